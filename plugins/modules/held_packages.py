@@ -12,6 +12,8 @@ version_added: 0.1.0
 description:
   - Adds a flat repository with its key, pins the wanted versions of its packages, installs the packages and holds them.
   - Before it adds a repository, the module verifies the index with the key.
+  - If a C(.list) file already has the repository, as in kubeadm's installation guide, the module uses this file and its
+    key. It refuses this if O(key) is the text of a key.
   - If the wanted versions are installed, the module contacts no server. Otherwise it fetches the index of this
     repository only. In check mode it does so in a temporary folder.
 author:
@@ -75,6 +77,7 @@ actions:
 
 import glob
 import os
+import re
 import tempfile
 from typing import Any
 
@@ -146,8 +149,10 @@ class Packages:
                 if key_path in apt.expired_keys():
                     self._replace_expired_key()
                 return
-        self._refuse_another_source()
-        self._take(self._given or self._fetch_key(), f"add the repository {self._name}")
+        if other := self._other_source():
+            self._source = other
+        else:
+            self._take(self._given or self._fetch_key(), f"add the repository {self._name}")
 
     def _take(self, key: bytes, action: str) -> None:
         """Write a key, and the source with its path, if the key verifies the index."""
@@ -171,7 +176,7 @@ class Packages:
         try:
             self._update(self._source)
         except ChangeFailed as refusal:
-            if self._given:
+            if self._given or not self._key_path:  # the user manages the key
                 raise
             self._take(self._renewed_key(refusal), f"renew the key of the repository {self._name}")
 
@@ -203,14 +208,22 @@ class Packages:
             ) from refusal
         return key
 
-    def _refuse_another_source(self) -> None:
-        """apt does not work at all if two sources have the same repository with different keys."""
+    def _other_source(self) -> str:
+        """The user's own file with this repository, or empty.
+
+        Raises:
+            ChangeFailed: the module cannot use it. apt does not work at all with two keys for one repository.
+        """
+        entry = re.compile(rf"^[^#\n]*{re.escape(self._url.rstrip('/'))}", re.MULTILINE)
         for path in ["/etc/apt/sources.list", *sorted(glob.glob(f"{apt.SOURCES}/*"))]:
-            if path != self._source and self._url.rstrip("/") in (read_text(path) or ""):
+            if path != self._source and path.endswith((".list", ".sources")) and entry.search(read_text(path) or ""):
+                if path.endswith(".list") and not self._given:
+                    return path
                 raise ChangeFailed(
                     f"{path}: found {self._url}, expected it only in {self._source} [DuplicateRepository]. "
                     f"Remove it from {path}."
                 )
+        return ""
 
     def _fetch_key(self) -> bytes:
         try:

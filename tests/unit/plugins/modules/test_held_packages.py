@@ -225,6 +225,20 @@ def test_second_source_for_the_same_repository_is_an_error(host: Host) -> None:
     assert host.deeds == []
 
 
+def test_source_from_the_guide_of_kubeadm_is_used(host: Host) -> None:
+    host.run()
+    (host.root / "sources" / "kubernetes.sources").unlink()
+    (host.root / "sources" / "kubernetes.list").write_text(f"deb [signed-by=/etc/apt/keyrings/other.gpg] {URL} /\n")
+    assert host.run(key=f"{URL}Release.key") == []
+
+
+@pytest.mark.parametrize(("name", "entry"), [("k8s.list", "# deb"), ("k8s.list.save", "deb")])
+def test_sources_that_apt_does_not_read_are_ignored(host: Host, name: str, entry: str) -> None:
+    (host.root / "sources").mkdir()
+    (host.root / "sources" / name).write_text(f"{entry} {URL} /\n")
+    assert "add the repository kubernetes" in host.run()
+
+
 def test_key_is_downloaded_only_once(host: Host) -> None:
     with mock.patch.object(held_packages, "open_url") as server:
         server.return_value.read.return_value = KEY.encode()
