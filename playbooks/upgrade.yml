@@ -173,10 +173,11 @@
             timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}"
           delegate_to: "{{ upgrade_made.api_host }}"
 
-        - name: Install kubeadm, kubelet and kubectl
+        - name: Install kubeadm
           ansible.builtin.import_role:
             name: kubeadm.ha.kubernetes_packages
           vars:
+            kubernetes_packages_only_kubeadm: true
             kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
         - name: Configure the container runtime for this version
@@ -184,6 +185,19 @@
             name: kubeadm.ha.container_runtime
           vars:
             container_runtime_install_packages: false
+
+        # If the host reboots after the installation, it starts the new kubelet. So its configuration comes first.
+        - name: Configure the new kubelet
+          kubeadm.ha.kubelet_upgrade:
+            version: "{{ cluster_kubernetes_version }}"
+            endpoint: "{{ cluster_control_plane_endpoint }}"
+            restart: false
+
+        - name: Install kubelet and kubectl
+          ansible.builtin.import_role:
+            name: kubeadm.ha.kubernetes_packages
+          vars:
+            kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
         - name: Run the new kubelet
           kubeadm.ha.kubelet_upgrade:

@@ -28,6 +28,13 @@ options:
     description: The control plane endpoint, C(host:port).
     type: str
     required: true
+  restart:
+    description:
+      - With V(false), the module only writes the configuration and the flags. This needs only the new kubeadm.
+      - Do this before you install the new kubelet. Otherwise, a reboot starts it with the old configuration.
+      - In check mode, the module then reports a change whenever the node has another version.
+    type: bool
+    default: true
   timeout_seconds:
     description: How long to wait until the node is Ready.
     type: int
@@ -58,7 +65,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
@@ -102,6 +109,9 @@ class Upgrade:
         if before == f"v{self._version}":
             return {"changed": False, "before": before}
         if not self._module.check_mode:
+            diffs = self._configure()
+            if not self._module.params["restart"]:
+                return {"changed": bool(diffs), "before": before, "diff": diffs}
             self._restart()
             self._wait()
         diff = difference(f"kubelet of {self._name}", before, f"v{self._version}")
@@ -110,13 +120,19 @@ class Upgrade:
     def _node(self) -> dict[str, Any]:
         return kube_api.describe_node(self._api.get(f"/api/v1/nodes/{self._name}"))
 
-    def _restart(self) -> None:
+    def _configure(self) -> list[dict[str, str]]:
+        """Write the configuration and the flags. The diffs only name the files, which can contain passwords."""
+        before = {path: read_text(path) for path in (constants.KUBELET_CONFIGURATION, FLAGS_FILE)}
         option = [f"--patches={patches.FOLDER}"] if os.path.isdir(patches.FOLDER) and self._version.minor >= 25 else []
         Kubeadm(self._module, self._lock).run(["upgrade", "node", "phase", "kubelet-config", *option])
         flags = read_text(FLAGS_FILE) or ""
         wanted = without_removed(flags, self._version)
         if wanted != flags:
             write_atomic(FLAGS_FILE, wanted.encode(), 0o644)
+        changed = [path for path, text in before.items() if read_text(path) != text]
+        return [difference(path, "", f"written for v{self._version}") for path in changed]
+
+    def _restart(self) -> None:
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
         stopped_pods.restart_kubelet(self._name, self._module.run_command)
 
@@ -150,6 +166,7 @@ def main() -> None:
         argument_spec={
             "version": {"type": "str", "required": True},
             "endpoint": {"type": "str", "required": True},
+            "restart": {"type": "bool", "default": True},
             "timeout_seconds": {"type": "int", "default": 180},
         },
         supports_check_mode=True,

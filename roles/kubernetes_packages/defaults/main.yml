@@ -16,6 +16,9 @@ kubernetes_packages_cni_bin_dir: "{{ cluster_cni_bin_dir | default('/opt/cni/bin
 
 # packages
 kubernetes_packages_package_manager: apt
-kubernetes_packages_repository: "{{ cluster_package_repository | default(__kubernetes_packages_upstream, true) }}"
-kubernetes_packages_key: "{{ cluster_package_key | default(kubernetes_packages_repository ~ __kubernetes_packages_key_name, true) }}"
+kubernetes_packages_repository: >-
+  {{ cluster_package_repository | default(__kubernetes_packages_upstream, true) | replace(*__kubernetes_packages_series) }}
+kubernetes_packages_key: >-
+  {{ cluster_package_key | default('', true) | replace(*__kubernetes_packages_series)
+  or kubernetes_packages_repository ~ __kubernetes_packages_key_name }}
 kubernetes_packages_downgrade: "{{ cluster_package_downgrade | default(false, true) | bool }}"

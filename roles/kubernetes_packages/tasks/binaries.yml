@@ -3,7 +3,7 @@
   kubeadm.ha.verified_binaries:
     binaries: >-
       {{ __kubernetes_packages_binaries[:1] if kubernetes_packages_only_kubeadm | bool
-      else __kubernetes_packages_binaries + __kubernetes_packages_archives }}
+      else __kubernetes_packages_archives + __kubernetes_packages_binaries }}
 
 - name: Configure the kubelet's systemd unit
   kubeadm.ha.service_config:

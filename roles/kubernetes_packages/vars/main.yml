@@ -7,15 +7,16 @@ __kubernetes_packages_binaries:
     dest: "{{ kubernetes_packages_bin_dir }}/kubeadm"
     version: "{{ kubernetes_packages_version }}"
     version_command: [version, -o, short]
-  - url: "{{ __kubernetes_packages_url }}/kubelet"
-    sha256: "{{ kubernetes_packages_checksums.kubelet | default(omit) }}"
-    dest: "{{ kubernetes_packages_bin_dir }}/kubelet"
-    version: "{{ kubernetes_packages_version }}"
   - url: "{{ __kubernetes_packages_url }}/kubectl"
     sha256: "{{ kubernetes_packages_checksums.kubectl | default(omit) }}"
     dest: "{{ kubernetes_packages_bin_dir }}/kubectl"
     version: "{{ kubernetes_packages_version }}"
     version_command: [version, --client]
+  # The kubelet is the last one, because a node that reports the new version counts as upgraded.
+  - url: "{{ __kubernetes_packages_url }}/kubelet"
+    sha256: "{{ kubernetes_packages_checksums.kubelet | default(omit) }}"
+    dest: "{{ kubernetes_packages_bin_dir }}/kubelet"
+    version: "{{ kubernetes_packages_version }}"
 __kubernetes_packages_archives:
   - url: >-
       {{ kubernetes_packages_crictl_url }}/{{ kubernetes_packages_crictl_version }}/crictl-{{
@@ -51,3 +52,7 @@ __kubernetes_packages_format: "{{ 'deb' if kubernetes_packages_package_manager =
 __kubernetes_packages_upstream: >-
   https://pkgs.k8s.io/core:/stable:/{{ kubernetes_packages_version.split('.')[:2] | join('.') }}/{{ __kubernetes_packages_format }}/
 __kubernetes_packages_key_name: "{{ 'Release.key' if __kubernetes_packages_format == 'deb' else 'repodata/repomd.xml.key' }}"
+# Each minor version has its own repository. An upgrade also needs those of the versions before its target.
+__kubernetes_packages_series:
+  - "/v1.{{ (cluster_kubernetes_version | default(kubernetes_packages_version)).split('.')[1] }}/"
+  - "/v1.{{ kubernetes_packages_version.split('.')[1] }}/"
