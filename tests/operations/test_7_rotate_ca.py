@@ -10,7 +10,7 @@ from __future__ import annotations
 import pytest
 from support import KUBECONFIG, NODES, Run, answers, api, cluster_id, eventually, host, node_is_ready, succeed
 from support import playbook as run_playbook
-from traffic import Writer, expect_service_across_nodes
+from traffic import PODS, Writer, expect_service_across_nodes, pod
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -38,16 +38,19 @@ def works(config: str) -> bool:
 
 def test_ca_is_replaced_while_the_cluster_serves() -> None:
     before, former = KUBECONFIG.read_text(), cluster_id()
+    api().create(PODS, pod("old", "w1", ["sleep", "86400"]))
     for stage in STAGES:
         assert works(before), f"the former kubeconfig before stage {stage}"
         with Writer(f"ca-{stage}") as writer:
-            succeed(rotate(former))
+            run = succeed(rotate(former))
             writer.goes_on()
         assert writer.wrong == writer.lost() == []
+        assert ("found default/old" in " ".join(run.output.split())) == (stage < 3)
         print(f"\nstage {stage}: the longest gap was {writer.longest_gap:.1f} s")
         eventually(answers, "the API answers")
         for name in NODES:
             eventually(lambda name=name: node_is_ready(name), f"{name} is Ready")
+    api().delete(f"{PODS}/old")
     assert not works(before)
     assert cluster_id() != former
 

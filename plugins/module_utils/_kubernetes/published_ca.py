@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Callable, Iterator
 
 from .._common import wait
@@ -21,6 +22,9 @@ _CLIENT_CA = "client-ca-file"
 # The controller manager writes one into each namespace. The kubelet gives it to pods.
 FOR_PODS = "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt"
 ALL_FOR_PODS = "/api/v1/configmaps?fieldSelector=metadata.name%3Dkube-root-ca.crt"
+# Before 1.21, pods get their token and the CAs from such a Secret.
+TOKENS = "/api/v1/namespaces/kube-system/secrets?fieldSelector=type%3Dkubernetes.io/service-account-token"
+_TOKEN_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount"
 _KINDS = {"DaemonSet": "daemonsets", "Deployment": "deployments"}
 # On the pods of the system: the IDs of the CAs that were published when they started.
 ANNOTATION = "kubeadm.ha/trusted-ca"
@@ -90,8 +94,11 @@ class PublishedCA:
         return (template["metadata"].get("annotations") or {}).get(ANNOTATION) == self._mark
 
     def _reaches_pods(self) -> bool:
-        found = self._api.get(ALL_FOR_PODS)["items"]
-        return all({*_hashes((one.get("data") or {}).get("ca.crt", ""))} == {*_hashes(self._ca)} for one in found)
+        def cas(path: str) -> list[str]:
+            return [(one.get("data") or {}).get("ca.crt", "") for one in self._api.get(path)["items"]]
+
+        found = cas(ALL_FOR_PODS) + [base64.b64decode(one).decode() for one in cas(TOKENS) if one]
+        return all({*_hashes(one)} == {*_hashes(self._ca)} for one in found)
 
     def _config_maps(self) -> Iterator[tuple[str, Document]]:
         """Those with other CAs, as they have to be."""
@@ -149,6 +156,9 @@ def _started(pod: Document) -> str:
 
 def _has_token(pod: Document) -> bool:
     """Whether the kubelet gives it a token and the CA."""
+    mounts = (mount for one in pod["spec"].get("containers", ()) for mount in one.get("volumeMounts", ()))
+    if any(mount["mountPath"] == _TOKEN_FOLDER for mount in mounts):
+        return True
     projected = (volume.get("projected", {}) for volume in pod["spec"].get("volumes", ()))
     return any("serviceAccountToken" in source for entry in projected for source in entry.get("sources") or ())
 

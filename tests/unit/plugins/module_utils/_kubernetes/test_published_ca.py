@@ -6,6 +6,7 @@ The module cluster_ca_published does this.
 
 from __future__ import annotations
 
+import base64
 import copy
 from typing import Any
 
@@ -50,6 +51,7 @@ class Api:
             published_ca.FOR_PODS: config_map("root", {"ca.crt": for_pods}),
             PROXY: workload("kube-proxy", "system-node-critical"),
             "/apis/apps/v1/deployments": {"items": []},
+            published_ca.TOKENS: {"items": []},
             "/api/v1/pods": {"items": []},
         }
 
@@ -90,6 +92,14 @@ def test_pods_do_not_restart_before_the_controller_manager_has_published_it() ->
 def test_pods_do_not_restart_before_their_own_namespace_has_it() -> None:
     api = Api(for_pods=OLD + NEW)
     api.other_namespaces = [{"data": {"ca.crt": OLD}}]
+    with pytest.raises(Refusal):
+        PublishedCA(api, OLD + NEW).publish(0)  # type: ignore[arg-type]
+    assert api.objects[PROXY]["spec"]["template"]["metadata"] == {}
+
+
+def test_pods_do_not_restart_before_the_secrets_with_their_tokens_have_it() -> None:
+    api = Api(for_pods=OLD + NEW)
+    api.objects[published_ca.TOKENS] = {"items": [{"data": {"ca.crt": base64.b64encode(OLD.encode()).decode()}}]}
     with pytest.raises(Refusal):
         PublishedCA(api, OLD + NEW).publish(0)  # type: ignore[arg-type]
     assert api.objects[PROXY]["spec"]["template"]["metadata"] == {}
