@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from kubelab import packages, releases, upstream
 from kubelab.artifacts.kubernetes import PROGRAMS
-from kubelab.cache import Cache
+from kubelab.cache import Artifact, Cache
 from kubelab.errors import LabError, UsageError
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
@@ -41,6 +41,8 @@ def programs(folder: Path, version: str = VERSION, *more: str) -> Path:
 def _debian(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(packages, "candidates", lambda names, log: dict.fromkeys(names, "3.4.23+dfsg-4"))
     monkeypatch.setattr(upstream, "newest", lambda wanted=None, servers=None: None)
+    client = Artifact("crictl", "crictl", lambda target, _log: programs(target / "bin", "of the lab", "crictl"), {})
+    monkeypatch.setattr(releases.kubernetes, "client", lambda cache, log: client)
 
 
 @pytest.fixture
@@ -58,12 +60,18 @@ def test_newest_folder_is_chosen_and_all_are_offered(tmp_path: Path, choose: Cal
         choose(both, "1.34.1")
 
 
-@pytest.mark.parametrize(("version", "lacks"), [("1.36.2", "kubelet"), ("1.36.2", "etcd"), ("1.30.1", "crictl")])
+@pytest.mark.parametrize(("version", "lacks"), [("1.36.2", "kubelet"), ("1.36.2", "etcd")])
 def test_missing_program_is_named(tmp_path: Path, choose: Callable[..., list], version: str, lacks: str) -> None:
     folder = programs(tmp_path / "programs", version, "etcd", "crictl")
     (folder / lacks).unlink()
     with pytest.raises(UsageError, match=f"no {lacks}"):
         choose(str(folder), None)
+
+
+def test_folder_without_crictl_gets_that_of_the_lab(tmp_path: Path, choose: Callable[..., list]) -> None:
+    (release,) = choose(str(programs(tmp_path / "programs", VERSION, "etcd")), None)
+    folder = Cache(tmp_path / "cache", tmp_path / "logs").get(release.programs)
+    assert (folder / "bin" / "crictl").read_text() == "crictl of the lab"
 
 
 def test_cached_programs_are_used_without_a_folder(tmp_path: Path, choose: Callable[..., list]) -> None:
@@ -100,11 +108,13 @@ def server(tmp_path: Path) -> Iterator[tuple[Path, upstream.Servers]]:
     write_sum(etcd, "SHA256SUMS", "0000  etcd-v3.6.8-darwin-amd64.zip\n{digest}  {name}\n")
     coredns = pack(root / "coredns/v1.14.2/coredns_1.14.2_linux_amd64.tgz", "coredns")
     write_sum(coredns, f"{coredns.name}.sha256", "{digest}  {name}\n")
+    crictl = pack(root / "crictl/v1.36.0/crictl-v1.36.0-linux-amd64.tar.gz", "crictl")
+    write_sum(crictl, f"{crictl.name}.sha256", "{digest}")
     handler = functools.partial(Quiet, directory=str(root))
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as served:
         threading.Thread(target=served.serve_forever, daemon=True).start()
         base = f"http://127.0.0.1:{served.server_port}"
-        yield root, upstream.Servers(f"{base}/release", f"{base}/etcd", f"{base}/coredns")
+        yield root, upstream.Servers(f"{base}/release", f"{base}/etcd", f"{base}/coredns", f"{base}/crictl")
         served.shutdown()
 
 
@@ -134,7 +144,7 @@ def test_download_is_complete(server: tuple[Path, upstream.Servers], tmp_path: P
     assert upstream.newest("1.36.99", servers) is None
     with upstream.downloaded(VERSION, tmp_path / "cache", servers) as folder:
         found = {path.name: path.read_text() for path in folder.iterdir()}
-    assert set(found) == {*PROGRAMS, "etcd", "coredns"}
+    assert set(found) == {*PROGRAMS, "etcd", "coredns", "crictl"}
     assert found["coredns"] == "coredns"
 
 

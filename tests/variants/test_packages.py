@@ -33,7 +33,7 @@ def test_packages_have_the_wanted_version_and_are_held(cluster: None, name: str)
         policy = host(name).check_output(f"apt-cache policy {package}")
         assert f"{PACKAGE_VERSION} 1000" in policy
     assert set(host(name).check_output("apt-mark showhold").split()) == {"kubeadm", "kubelet", "kubectl"}
-    assert host(name).package("cri-tools").is_installed == ("cluster_crictl_version" in variables())
+    assert host(name).package("cri-tools").is_installed
     assert host(name).file("/opt/cni/bin/bridge").exists
 
 

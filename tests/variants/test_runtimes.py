@@ -60,11 +60,8 @@ def test_node_uses_the_configured_container_runtime(name: str) -> None:
         assert node["metadata"]["annotations"]["kubeadm.alpha.kubernetes.io/cri-socket"] == socket
     else:
         assert socket in host(name).file(RELEASE.socket_file).content_string
-    if "cluster_crictl_version" in variables():
-        assert socket in host(name).check_output("cat /etc/crictl.yaml")
-        assert "kube-proxy" in host(name).check_output(f"{CRICTL} ps")
-    else:
-        assert "kube-proxy" in host(name).check_output("ctr --namespace k8s.io containers list")
+    assert socket in host(name).check_output("cat /etc/crictl.yaml")
+    assert "kube-proxy" in host(name).check_output(f"{CRICTL} ps")
 
 
 @only_before(24, "dockershim")

@@ -18,6 +18,9 @@ from .errors import LabError, UsageError
 OPTIONAL_PROGRAMS = ("etcd", "etcdctl", "etcdutl", "coredns", "crictl")
 """More programs in a folder. Without etcd, the images have Debian's. Without coredns, there is no cluster DNS."""
 
+OTHER_ETCD = "etcd-v*"
+"""Other releases of etcd in a folder, such as etcd-v3.5.26. An upgrade may need one before the next minor version."""
+
 _KIND = "programs-"
 
 
@@ -61,9 +64,9 @@ def choose(cache: Cache, log: Path, folders: str | None, wanted: str | None) -> 
     """
     wanted = wanted.removeprefix("v") if wanted else None
     if folders:
-        offered = [of_folder(Path(folder).absolute(), log) for folder in folders.split(":") if folder]
+        offered = [of_folder(cache, Path(folder).absolute(), log) for folder in folders.split(":") if folder]
         return _ordered(offered, wanted, f"in {folders}")
-    stored = [of_folder(place / "bin", log) for place in _stored(cache, wanted)]
+    stored = [of_folder(cache, place / "bin", log) for place in _stored(cache, wanted)]
     if stored:
         return _ordered(stored, wanted, f"the newest in {cache.root}")[:1]
     if wanted == kubernetes.DEBIAN_VERSION:
@@ -71,7 +74,7 @@ def choose(cache: Cache, log: Path, folders: str | None, wanted: str | None) -> 
     found = upstream.newest(wanted)
     if found:
         with upstream.downloaded(found, cache.root) as folder:
-            release = of_folder(folder, log)
+            release = of_folder(cache, folder, log)
             cache.get(release.programs)
         return _ordered([release], wanted, "downloaded from upstream")
     if wanted:
@@ -108,15 +111,16 @@ def _of_debian(cache: Cache, log: Path) -> Release:
     return Release(kubernetes.DEBIAN_VERSION, kubernetes.binaries(cache, log))
 
 
-def of_folder(folder: Path, log: Path) -> Release:
+def of_folder(cache: Cache, folder: Path, log: Path) -> Release:
     """The release of the programs in a folder. The cache gets a copy of them."""
     _require(folder, PROGRAMS)
     version = shell.output([folder / "kubeadm", "version", "--output=short"]).strip().removeprefix("v")
-    if order(version) < (1, 32):
-        _require(folder, ["crictl"])  # kubeadm's preflight checks need it
     if not _suits(packages.candidates(["etcd-server"], log)["etcd-server"], list_images(folder, version)):
         _require(folder, ["etcd"])
     files = [folder / name for name in (*PROGRAMS, *OPTIONAL_PROGRAMS) if (folder / name).is_file()]
+    files += sorted(folder.glob(OTHER_ETCD))
+    if not (folder / "crictl").is_file():  # the collection always installs it
+        files.append(cache.get(kubernetes.client(cache, log)) / "bin" / "crictl")
 
     def build(target: Path, log: Path) -> None:
         (target / "bin").mkdir()
@@ -132,7 +136,7 @@ def _require(folder: Path, programs: Sequence[str]) -> None:
         raise UsageError(
             f"KUBERNETES_PROGRAMS, {folder}",
             found=f"no {', no '.join(missing)}",
-            expected=f"a folder with {', '.join(PROGRAMS)}, and etcd, coredns and crictl where this version needs them",
+            expected=f"a folder with {', '.join(PROGRAMS)}, and etcd and coredns where this version needs them",
         )
 
 

@@ -32,6 +32,7 @@ class Servers:
     kubernetes: str = "https://dl.k8s.io/release"
     etcd: str = "https://github.com/etcd-io/etcd/releases/download"
     coredns: str = "https://github.com/coredns/coredns/releases/download"
+    crictl: str = "https://github.com/kubernetes-sigs/cri-tools/releases/download"
 
 
 def newest(wanted: str | None = None, servers: Servers | None = None) -> str | None:
@@ -46,7 +47,7 @@ def newest(wanted: str | None = None, servers: Servers | None = None) -> str | N
 
 @contextlib.contextmanager
 def downloaded(version: str, parent: Path, servers: Servers | None = None) -> Iterator[Path]:
-    """A temporary folder in ``parent`` with the programs of a version, and with the etcd and CoreDNS for its kubeadm.
+    """A temporary folder in ``parent`` with the programs of a version, and with its etcd, CoreDNS and crictl.
 
     Raises:
         LabError: a download fails or has another checksum.
@@ -67,6 +68,9 @@ def downloaded(version: str, parent: Path, servers: Servers | None = None) -> It
             dns = tags["coredns"]
             archive = f"{servers.coredns}/{dns}/coredns_{dns.removeprefix('v')}_linux_amd64.tgz"
             _members(archive, f"{archive}.sha256", folder, ("coredns",))
+            tools = f"v{version.rpartition('.')[0]}.0"
+            archive = f"{servers.crictl}/{tools}/crictl-{tools}-linux-amd64.tar.gz"
+            _members(archive, f"{archive}.sha256", folder, ("crictl",))
         yield folder
 
 

@@ -25,6 +25,8 @@ def variables(programs: Path, offered: Sequence[Release]) -> dict[str, Any]:
         "cluster_kubernetes_version": release.version,
         "cluster_release_url": f"{MIRROR}/release",
         "cluster_package_repository": f"{MIRROR}/core:/stable:/v1.{release.minor}/deb/",
+        "cluster_crictl_url": f"{MIRROR}/cri-tools",
+        "cluster_crictl_version": f"v{crictl_version(programs / 'crictl')}",
         "cluster_cni_plugins_url": f"{MIRROR}/cni-plugins",
         "cluster_cni_plugins_version": f"v{CNI_VERSION}",
         "cluster_kubeadm_skip_phases": [],
@@ -34,9 +36,6 @@ def variables(programs: Path, offered: Sequence[Release]) -> dict[str, Any]:
         "lab_images": list_images(programs, release.version),
         "lab_versions": [other.version for other in offered],
     }
-    if (programs / "crictl").exists():
-        found["cluster_crictl_url"] = f"{MIRROR}/cri-tools"
-        found["cluster_crictl_version"] = f"v{crictl_version(programs / 'crictl')}"
     if not (programs / "coredns").exists():
         found["cluster_kubeadm_skip_phases"] += ["addon/coredns"]
         found["cluster_kubeadm_ignore_preflight_errors"] += ["ImagePull"]

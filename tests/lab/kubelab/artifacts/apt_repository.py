@@ -92,26 +92,25 @@ class Package:
 
 
 def catalogue(
-    version: str, programs: Path, crictl: tuple[Path, str] | None, plugins: Path, plugins_version: str
+    version: str, programs: Path, crictl: tuple[Path, str], plugins: Path, plugins_version: str
 ) -> list[Package]:
     """Upstream's packages of one version, with their names, dependencies, the kubelet's unit and its drop-in.
 
     Args:
         version: of Kubernetes.
         programs: folder of Kubernetes' programs.
-        crictl: the program and its version; kubeadm's package depends on it where it is there.
+        crictl: the program and its version.
         plugins: folder of the CNI plugins.
         plugins_version: of the CNI plugins.
     """
     network = {f"opt/cni/bin/{plugin.name}": plugin.resolve() for plugin in sorted(plugins.iterdir())}
-    needed = "kubelet (>= 1.19.0), kubectl (>= 1.19.0), kubernetes-cni (>= 1.1.1)"
-    client = [Package("cri-tools", f"{crictl[1]}-{REVISION}", files={"usr/bin/crictl": crictl[0]})] if crictl else []
+    needed = "kubelet (>= 1.19.0), kubectl (>= 1.19.0), kubernetes-cni (>= 1.1.1), cri-tools (>= 1.19.0)"
     return [
-        *client,
+        Package("cri-tools", f"{crictl[1]}-{REVISION}", files={"usr/bin/crictl": crictl[0]}),
         Package(
             "kubeadm",
             f"{version}-{REVISION}",
-            f"{needed}, cri-tools (>= 1.19.0)" if crictl else needed,
+            needed,
             {
                 "usr/bin/kubeadm": programs / "kubeadm",
                 "usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf": _DROP_IN,

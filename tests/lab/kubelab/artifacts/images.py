@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .. import chroot, shell
 from ..cache import Artifact, Cache
-from ..releases import Release
+from ..releases import OTHER_ETCD, Release
 from .kubernetes import list_images
 from .parts import parts
 
@@ -140,6 +140,9 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
             for reference in list_images(programs, release.version):
                 if image := _image(reference, programs, root):
                     image.write(target / f"{reference.rpartition('/')[2]}.tar")
+            for program in programs.glob(OTHER_ETCD):
+                name = program.name.replace("-", ":", 1)
+                Image(f"quay.io/coreos/{name}", {"usr/local/bin/etcd": program}).write(target / f"{name}.tar")
 
     ingredients = {"programs": " ".join(release.programs.key for release in releases), "parts": debian.key}
     return Artifact("images", "container images", build, ingredients, (Path(__file__),))

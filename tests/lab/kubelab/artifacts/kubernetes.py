@@ -51,11 +51,17 @@ cp /usr/share/gocode/src/github.com/modern-go/reflect2/*.go /usr/share/gocode/sr
 apt-get clean
 """
 
-_COMPILE = f"""
+_PREPARE = f"""
 cd {TREE}
 export HOME=/tmp GOPATH=/build/go GOCACHE=/tmp/go-build CGO_ENABLED=0 GO111MODULE=off
 mkdir cmd/crictl
-cp /srv/*.go cmd/crictl/
+cp /srv/*.go cmd/crictl/"""
+
+_COMPILE_CLIENT = f"""{_PREPARE}
+go build -ldflags "-s -w -X main.version=v$VERSION" -o /mnt/ ./cmd/crictl
+"""
+
+_COMPILE = f"""{_PREPARE}
 # The one generated file that the source package lacks: descriptions of the API's types.
 folders=$(ls -d vendor/k8s.io/*/ | grep -v 'kube-openapi\\|code-generator\\|sample-apiserver')
 types=$(grep -Rl --include='*.go' '+k8s:openapi-gen=' pkg $folders | xargs -n1 dirname | sort -u)
@@ -97,6 +103,11 @@ def binaries(cache: Cache, log: Path, version: str = DEBIAN_VERSION) -> Artifact
 
     They report the given version, whatever the source is.
     """
+    title = f"compile Kubernetes {version}, about 5 minutes on two cores"
+    return _compiled(cache, log, "kubernetes", title, _COMPILE, version)
+
+
+def _compiled(cache: Cache, log: Path, name: str, title: str, script: str, version: str) -> Artifact:
     tree = source(log)
 
     def build(target: Path, log: Path) -> None:
@@ -105,7 +116,7 @@ def binaries(cache: Cache, log: Path, version: str = DEBIAN_VERSION) -> Artifact
         (scratch / "tmp").mkdir(parents=True)
         chroot.run(
             cache.get(tree) / "root",
-            _COMPILE,
+            script,
             log,
             read_only=True,
             writable={"/mnt": results, "/tmp": scratch / "tmp"},
@@ -116,9 +127,14 @@ def binaries(cache: Cache, log: Path, version: str = DEBIAN_VERSION) -> Artifact
         shutil.rmtree(scratch)
 
     return Artifact(
-        "kubernetes",
-        f"compile Kubernetes {version}, about 5 minutes on two cores",
+        name,
+        title,
         build,
-        {"source": tree.key, "script": _COMPILE, "version": version},
+        {"source": tree.key, "script": script, "version": version},
         recipe=tuple(sorted(CRICTL.glob("*.go"))),
     )
+
+
+def client(cache: Cache, log: Path) -> Artifact:
+    """Only the lab's own CRI client, in bin/."""
+    return _compiled(cache, log, "crictl", "compile a CRI client", _COMPILE_CLIENT, CRICTL_VERSION)

@@ -36,12 +36,10 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
             for name in ("kubeadm", "kubelet", "kubectl"):
                 shutil.copy2(programs / name, folder / name)
                 _write_checksum(folder / name)
-            client = programs / "crictl"
-            crictl = (client, crictl_version(client)) if client.exists() else None
-            if crictl:
-                name = f"v{crictl[1]}/crictl-v{crictl[1]}-{PLATFORM}.tar.gz"
-                _pack(target / "cri-tools" / name, [client], prefix="")
-                _write_checksum(target / "cri-tools" / name)
+            crictl = (programs / "crictl", crictl_version(programs / "crictl"))
+            archive = target / "cri-tools" / f"v{crictl[1]}/crictl-v{crictl[1]}-{PLATFORM}.tar.gz"
+            _pack(archive, [crictl[0]], prefix="")
+            _write_checksum(archive)
             (target / "release" / f"stable-1.{release.minor}.txt").write_text(f"v{release.version}\n")
             packages = apt_repository.catalogue(release.version, folder, crictl, network, CNI_VERSION)
             offered = series.setdefault(release.version.rpartition(".")[0], {})
