@@ -12,23 +12,25 @@ from scenarios import Build, Replace, ScaleUp
 from support import lab, playbook, succeed
 
 
-@pytest.fixture(scope="session")
-def own_lab() -> Iterator[None]:
-    """A lab for this session only, removed after it."""
+@pytest.fixture(scope="module")
+def own_lab(keeps_lab: bool) -> Iterator[None]:
+    """A lab for the tests of one file, removed after it."""
     require_own_lab()
-    lab("down")
+    if not keeps_lab:
+        lab("down")
     yield
-    lab("down")
+    if not keeps_lab:
+        lab("down")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def build(own_lab: None) -> Build:
     scenario = Build()
     scenario.begin()
     return scenario
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def scale_up(build: Build) -> ScaleUp:
     """Adds nodes to the cluster from the interrupted build."""
     scenario = ScaleUp()
@@ -37,7 +39,7 @@ def scale_up(build: Build) -> ScaleUp:
     return scenario
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def replace(scale_up: ScaleUp) -> Replace:
     """Replaces a control plane of the extended cluster."""
     scenario = Replace()
@@ -46,7 +48,7 @@ def replace(scale_up: ScaleUp) -> Replace:
     return scenario
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def cluster(own_lab: None) -> None:
     """The cluster of the other samples, or a new one if they do not run."""
     operation = Settings()

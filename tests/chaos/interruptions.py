@@ -36,9 +36,16 @@ BOUNDARIES = STATE / "logs" / "chaos-boundaries.jsonl"
 
 
 class Controller:
-    """A run of a playbook that can be killed."""
+    """A run of a playbook that can be killed. For ``halt`` and ``tested``, see the callback ``boundaries``."""
 
-    def __init__(self, book: str, inventory: Path, arguments: Sequence[str], halt: list[Any] | None) -> None:
+    def __init__(
+        self,
+        book: str,
+        inventory: Path,
+        arguments: Sequence[str],
+        halt: list[Any] | None = None,
+        tested: list[Any] | None = None,
+    ) -> None:
         self._group = ControlGroup(GROUP)
         self._group.kill()
         for path in (LOG, BOUNDARIES):
@@ -51,11 +58,12 @@ class Controller:
             "ANSIBLE_CALLBACKS_ENABLED": "kubeadm.ha.phases,boundaries",
             "KUBEADM_HA_BOUNDARIES": str(BOUNDARIES),
             "KUBEADM_HA_HALT": json.dumps(halt),
+            "KUBEADM_HA_TESTED": json.dumps(tested),
         }
         command = ["ansible-playbook", book, "-i", inventory, *arguments]
         self._process = spawn(command, self._group, LOG, environment, ROOT)
 
-    def wait(self, condition: Callable[[], bool], seconds: float) -> bool:
+    def wait(self, condition: Callable[[], bool], seconds: float, pause: float = 0.005) -> bool:
         """Return whether the condition became true before the run ended and before the time limit."""
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
@@ -63,7 +71,7 @@ class Controller:
                 return True
             if self._process.poll() is not None:
                 return False
-            time.sleep(0.005)
+            time.sleep(pause)
         return False
 
     def end(self) -> int:
@@ -84,10 +92,15 @@ class Controller:
         """The lines that the callback ``boundaries`` has written so far."""
         return [json.loads(line) for line in BOUNDARIES.read_text().splitlines()]
 
+    @property
+    def halted(self) -> tuple[Any, ...] | None:
+        """Where the callback has halted the run."""
+        return tuple(self.boundaries[-1]["halted"]) if '"halted"' in BOUNDARIES.read_text() else None
+
 
 def record(book: str, inventory: Path, arguments: Sequence[str]) -> list[dict[str, Any]]:
     """Complete a run of a playbook, and return its boundaries."""
-    run = Controller(book, inventory, arguments, None)
+    run = Controller(book, inventory, arguments)
     code = run.end()
     assert code == 0, LOG.read_text()[-4000:]
     return run.boundaries
@@ -113,7 +126,7 @@ def interrupt(
         return False
     run = Controller(book, inventory, arguments, task_of(point) if point.how == BOUNDARY else None)
     try:
-        arrived = sign.exists if sign else lambda: '"halted"' in BOUNDARIES.read_text()
+        arrived = sign.exists if sign else lambda: bool(run.halted)
         reached = run.wait(arrived, LONGEST_RUN_SECONDS)
         if reached and sign and point.how in (POWER_OFF, POWER_LOSS):
             power_off(sign.host)

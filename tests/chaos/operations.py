@@ -8,7 +8,7 @@ import json
 
 from aging import age
 from kubelab.settings import HOSTS as LAB
-from release import upgrade_target
+from release import upgrade_arguments, upgrade_target
 from scenarios import ENVIRONMENT, Operation, errors
 from signs import KUBERNETES, NODES, Sign, cordoned, started, within_one_step
 from support import api, cluster_id, host, playbook, succeed
@@ -49,12 +49,12 @@ class Settings(Operation):
         """The new name in the certificates of API servers."""
         return f"trial-{self._value}.example.com"
 
-    def signs(self) -> list[list[Sign]]:
+    def signs(self, control_plane: str = "cp2", worker: str = "w1") -> list[list[Sign]]:
         return [
             self.written_files(
-                "cp2", "pki/apiserver.key", "manifests/kube-apiserver.yaml", "manifests/kube-scheduler.yaml"
+                control_plane, "pki/apiserver.key", "manifests/kube-apiserver.yaml", "manifests/kube-scheduler.yaml"
             ),
-            self.written_files("w1", KUBELET_CONFIGURATION),
+            self.written_files(worker, KUBELET_CONFIGURATION),
         ]
 
     def expect_complete_cluster(self) -> None:
@@ -99,15 +99,23 @@ class Reboot(Operation):
     name = "reboot"
     book = "playbooks/reboot.yml"
 
+    def __init__(self, *needing: str) -> None:
+        super().__init__()
+        self._needing = needing or ("cp2", "w1")
+
     def use_running_cluster(self) -> None:
-        for name in ("cp2", "w1"):
+        for name in self._needing:
             host(name).check_output("touch /run/reboot-required")
         super().use_running_cluster()
 
-    def signs(self) -> list[list[Sign]]:
+    def after_power_failure(self, name: str, where: str) -> None:
+        if "Uncordon" not in where:  # the last task for a host
+            host(name).check_output("touch /run/reboot-required")
+
+    def signs(self, control_plane: str = "cp2", worker: str = "w1") -> list[list[Sign]]:
         return [
-            [cordoned("cp2", by="cp1"), started("cp2", "etcd", self.since)],
-            [cordoned("w1", by="cp1"), started("w1", "kube-proxy", self.since)],
+            [cordoned(control_plane, by="cp3"), started(control_plane, "etcd", self.since)],
+            [cordoned(worker, by="cp3"), started(worker, "kube-proxy", self.since)],
         ]
 
 
@@ -194,15 +202,15 @@ class Upgrade(Operation):
     book = "playbooks/upgrade.yml"
 
     def use_running_cluster(self) -> None:
-        self.arguments = ("-e", f"cluster_kubernetes_version={upgrade_target()}")
+        self.arguments = upgrade_arguments()
         super().use_running_cluster()
 
-    def signs(self) -> list[list[Sign]]:
-        kubelet = ("/usr/local/bin/kubelet", KUBELET_CONFIGURATION)
+    def signs(self, control_plane: str = "cp2", worker: str = "w1") -> list[list[Sign]]:
+        kubelet = (KUBELET_CONFIGURATION, "/usr/local/bin/kubelet")
         return [
-            self.written_files("cp2", "manifests/etcd.yaml", "manifests/kube-apiserver.yaml"),
-            [cordoned("cp2", by="cp1"), *self.written_files("cp2", *kubelet)],
-            [cordoned("w1", by="cp1"), *self.written_files("w1", *kubelet)],
+            self.written_files(control_plane, "manifests/etcd.yaml", "manifests/kube-apiserver.yaml"),
+            [cordoned(control_plane, by="cp3"), *self.written_files(control_plane, *kubelet)],
+            [cordoned(worker, by="cp3"), *self.written_files(worker, *kubelet)],
         ]
 
     def expect_complete_cluster(self) -> None:
@@ -212,6 +220,8 @@ class Upgrade(Operation):
 
     def finish(self) -> None:
         super().finish()
+        # It would install or configure what the upgrade has left out.
+        assert succeed(playbook(*self.arguments, inventory=self.inventory, env=ENVIRONMENT)).changes == set()
         self.discard()  # Kubernetes cannot go back
 
 

@@ -297,6 +297,9 @@ class Operation(Scenario):
     def discard(self) -> None:
         self._complete = False
 
+    def after_power_failure(self, name: str, where: str) -> None:
+        """Restore the reason for the run, if a host has lost it with its power at this task or sign."""
+
     def written_files(self, name: str, *paths: str) -> list[Sign]:
         """The signs that the run has written files. Paths can be relative to /etc/kubernetes."""
         return [

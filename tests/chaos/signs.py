@@ -10,6 +10,7 @@ import contextlib
 import functools
 import glob
 import os
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -110,12 +111,13 @@ def started(host: str, container: str, since: float) -> Sign:
 
 
 def cordoned(name: str, by: str) -> Sign:
-    """A cordoned node."""
-    return Sign(
-        name,
-        f"node {name} cordoned",
-        lambda: bool(((found(by, f"{NODES}/{name}") or {}).get("spec") or {}).get("unschedulable")),
-    )
+    """A cordoned node. A drain takes seconds, so the sign asks only once a second."""
+
+    @functools.lru_cache(maxsize=1)
+    def exists(_second: int) -> bool:
+        return bool(((found(by, f"{NODES}/{name}") or {}).get("spec") or {}).get("unschedulable"))
+
+    return Sign(name, f"node {name} cordoned", lambda: exists(int(time.monotonic())))
 
 
 def api_of(host: str, timeout: float = 2.0) -> KubeApi:

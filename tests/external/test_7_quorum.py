@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The etcd hosts permanently lose their quorum. etcd is restored from the data of one member."""
+"""The etcd hosts permanently lose their quorum. etcd is restored from the data of one member, and from a snapshot."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 from external import NODES, current_inventory, etcd_is_healthy, members, site
+from owner import create_owner
 from support import answers, cluster_id, destroy_member, eventually, node_is_ready, succeed
-from traffic import Writer
+from traffic import Writer, expect_service_across_nodes
 
 pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]
 
@@ -41,3 +42,32 @@ def test_restores_the_quorum_from_the_data_of_one_member(tmp_path: Path) -> None
         eventually(lambda name=name: node_is_ready(name), f"{name} is Ready")
     again = succeed(site("-e", "recover_apply=true", inventory=inventory, book=BOOK))
     assert set(again.changed.values()) == {0}, again.changes
+
+
+def test_restores_the_quorum_from_a_snapshot(tmp_path: Path) -> None:
+    etcd = tuple(members(SURVIVOR))
+    inventory = current_inventory(tmp_path)
+    (tmp_path / ".owner").mkdir()  # Ansible reads other folders as a part of the inventory
+    owner = create_owner(tmp_path / ".owner", inventory)
+    with Writer("before-the-snapshot") as before:
+        before.goes_on()
+    succeed(owner.take())
+    with Writer("after-the-snapshot") as after:
+        after.goes_on()
+    for name in set(etcd) - {SURVIVOR}:
+        destroy_member(name)
+    eventually(lambda: not answers(), "the API does not answer without a quorum")
+
+    given = {
+        "recover_apply": True,
+        "recover_confirm": cluster_id(),
+        "recover_snapshot": str(owner.snapshots[0]),
+        "recover_private_key": str(owner.private),
+    }
+    succeed(site("-e", json.dumps(given), inventory=inventory, book=BOOK))
+    assert before.lost() == []
+    assert after.lost() == sorted(after.written)
+    assert etcd_is_healthy(etcd)
+    eventually(lambda: all(node_is_ready(name) for name in NODES), "all nodes are Ready")
+    expect_service_across_nodes("w1", "cp1")
+    assert succeed(site("-e", "recover_apply=true", inventory=inventory, book=BOOK)).changes == set()

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -24,15 +25,15 @@ path.write_text(re.sub("-----BEGIN CERT.*?-----END CERTIFICATE-----", sys.argv[2
 """
 
 
-def age(days: int) -> None:
+def age(days: int, control_planes: Sequence[str] = CONTROL_PLANES, workers: Sequence[str] = WORKERS) -> None:
     """Make every certificate of the cluster expire in this number of days.
 
     A control plane signs the certificates of workers and of the controller, which do not have the CA's key.
     """
     with ThreadPoolExecutor() as pool:
-        list(pool.map(_install_library, CONTROL_PLANES))
-    signer = host(CONTROL_PLANES[0])
-    for name in WORKERS:
+        list(pool.map(_install_library, control_planes))
+    signer = host(control_planes[0])
+    for name in workers:
         new = signer.check_output("python3 -c %s %s %s", AGE, str(days), host(name).check_output(SHOW))
         host(name).check_output("python3 -c %s %s %s", REPLACE, CLIENT, new)
     config = KUBECONFIG.read_text()
@@ -42,7 +43,7 @@ def age(days: int) -> None:
         config.replace(base64.b64encode(old.encode()).decode(), base64.b64encode(new.encode()).decode())
     )
     with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda name: host(name).check_output("python3 -c %s %s", AGE, str(days)), CONTROL_PLANES))
+        list(pool.map(lambda name: host(name).check_output("python3 -c %s %s", AGE, str(days)), control_planes))
 
 
 def _install_library(name: str) -> None:

@@ -3,9 +3,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
-from support import host
+from support import api, host
 
 CLIENT = """
 import json, os, socket, sys, time
@@ -51,3 +54,18 @@ def look_up(client: str, address: str, seconds: int, stop: str = "") -> list[tup
     """
     printed = host(client).check_output("python3 -c %s %s %s %s", CLIENT, address, str(seconds), stop)
     return [tuple(lookup) for lookup in json.loads(printed)]
+
+
+@contextlib.contextmanager
+def looking_up(client: str) -> Iterator[list[float]]:
+    """Look up a name from a host, for at most two hours. Afterwards, the list has the seconds of each lookup."""
+    address = api().get("/api/v1/namespaces/kube-system/services/kube-dns")["spec"]["clusterIP"]
+    stop, waits = "/run/stop-lookups", []
+    host(client).check_output(f"rm -f {stop}")
+    with ThreadPoolExecutor(1) as pool:
+        pending = pool.submit(look_up, client, address, 7200, stop)
+        try:
+            yield waits
+        finally:
+            host(client).check_output(f"touch {stop}")
+        waits += [waited for _started, waited in pending.result()]

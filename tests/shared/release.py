@@ -180,6 +180,13 @@ def upgrade_target() -> str:
     return newest()
 
 
+def upgrade_arguments() -> tuple[str, str]:
+    """Arguments of a playbook with the variables that a user changes for ``upgrade_target``."""
+    target = upgrade_target()
+    mirror = variables()["cluster_package_repository"].replace(f"v{RELEASE.series}", f"v{target.rpartition('.')[0]}")
+    return "-e", f"cluster_kubernetes_version={target} cluster_package_repository={mirror}"
+
+
 def _release() -> Release:
     """The release that ``lab up`` uses. The lab builds it first, if necessary."""
     done = subprocess.run([CLONE / "tests/lab/lab", "release"], stdout=subprocess.PIPE, text=True, check=True)

@@ -7,12 +7,14 @@ from collections.abc import Callable
 
 import pytest
 from release import upgrade_target
-from support import playbook, succeed
+from support import lab, playbook, succeed
 
 
 @pytest.fixture(scope="session")
 def target(boot: Callable[..., None], keeps_lab: bool) -> str:
     """The lab's newest version. The running cluster still has the version of RELEASE."""
+    if not keeps_lab:
+        lab("down")  # other tests have other clusters
     boot()
     version = upgrade_target()
     succeed(playbook())

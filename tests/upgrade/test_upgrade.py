@@ -9,16 +9,14 @@ from __future__ import annotations
 import re
 import statistics
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from lookups import look_up
+from lookups import looking_up
 from release import RELEASE
 from support import CONTROL_PLANES, NODES, Run, api, host, playbook, succeed
 from traffic import Writer
 
 CORDONED, CLIENT = "w2", "w1"
-STOP = "/run/stop-lookups"
 
 
 def upgrade(target: str, *argv: str) -> Run:
@@ -53,19 +51,12 @@ def test_check_mode_only_prints_the_plan(target: str) -> None:
 def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest.FixtureRequest) -> None:
     node = f"/api/v1/nodes/{CORDONED}"
     api().request("PATCH", node, {"spec": {"unschedulable": True}}, "application/merge-patch+json")
-    address = api().get("/api/v1/namespaces/kube-system/services/kube-dns")["spec"]["clusterIP"]
-    host(CLIENT).check_output(f"rm -f {STOP}")
     before = {name: flags(name) for name in NODES}
     started = time.monotonic()
-    with Writer("upgrade") as writer, ThreadPoolExecutor(1) as pool:
-        pending = pool.submit(look_up, CLIENT, address, 1800, STOP)
-        try:
-            run = upgrade(target)
-            seconds = time.monotonic() - started
-            writer.goes_on()
-        finally:
-            host(CLIENT).check_output(f"touch {STOP}")
-        waits = [waited for _started, waited in pending.result()]
+    with Writer("upgrade") as writer, looking_up(CLIENT) as waits:
+        run = upgrade(target)
+        seconds = time.monotonic() - started
+        writer.goes_on()
     with request.config.pluginmanager.getplugin("capturemanager").global_and_fixture_disabled():
         print(
             f"\n{RELEASE.version} to {target} in {seconds:.0f} s. "

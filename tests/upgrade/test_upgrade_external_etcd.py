@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster with etcd on its own hosts is upgraded while a client writes: first these hosts, the leader last."""
+"""A cluster with etcd on its own hosts is upgraded while a client writes: first these hosts, the leader last.
+
+One control plane has packages from a mirror. The other hosts have downloaded programs.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from release import RELEASE, upgrade_target
+from lookups import looking_up
+from release import RELEASE, upgrade_arguments, upgrade_target
 from support import ROOT, Run, api, host, lab, playbook, rewritten, succeed
 from traffic import Writer
 
@@ -37,6 +41,7 @@ def inventory(target: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
     def reduce(everything: dict[str, Any]) -> None:
         for group, hosts in (("control_plane", CONTROL_PLANES), ("workers", [WORKER]), ("load_balancers", ["lb1"])):
             everything["children"][group]["hosts"] = dict.fromkeys(hosts)
+        everything["children"]["control_plane"]["hosts"]["cp2"] = {"cluster_install_method": "packages"}
 
     folder = rewritten(tmp_path_factory.mktemp("inventory"), reduce, ROOT / "inventories" / "lab_external_etcd")
     succeed(playbook(inventory=folder))
@@ -48,8 +53,7 @@ def upgrade(target: str, inventory: Path) -> Upgrade:
     """Runs a playbook with the new version, by default the upgrade."""
 
     def run(*argv: str, book: str = "playbooks/upgrade.yml") -> Run:
-        version = f"cluster_kubernetes_version={target}"
-        return playbook("-e", version, *argv, inventory=inventory, book=book, seconds=2400.0)
+        return playbook(*upgrade_arguments(), *argv, inventory=inventory, book=book, seconds=5400.0)
 
     return run
 
@@ -76,13 +80,13 @@ def test_upgrades_etcd_hosts_first_and_the_leader_last(
     upgrade: Upgrade, target: str, request: pytest.FixtureRequest
 ) -> None:
     last = leader()
-    with Writer("upgrade-external") as writer:
+    with Writer("upgrade-external") as writer, looking_up(WORKER) as waits:
         run = upgrade()
         writer.goes_on()
     with request.config.pluginmanager.getplugin("capturemanager").global_and_fixture_disabled():
         print(
-            f"\nLongest gap of the API: {writer.longest_gap:.1f} s. "
-            f"{len(writer.written)} writes of {writer.started} were acknowledged"
+            f"\nLongest gap of the API: {writer.longest_gap:.1f} s at {writer.gap_began}. "
+            f"{len(writer.written)} writes of {writer.started} were acknowledged. Longest lookup: {max(waits):.1f} s"
         )
     succeed(run)
     assert writer.lost() == writer.wrong == []

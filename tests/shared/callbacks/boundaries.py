@@ -9,6 +9,9 @@ Each line contains:
 
 KUBEADM_HA_HALT selects one task, as play, task and number in JSON. The run records ``halted`` there and waits.
 The test then kills it.
+
+KUBEADM_HA_TESTED is a list in JSON, with pairs of a host and ``play > task``. The run halts after the first change that
+is not in the list.
 """
 
 from __future__ import annotations
@@ -29,6 +32,9 @@ short_description: record the start of each task, and stop at one
 description: For tests that kill a run between two tasks.
 """
 
+SILENT_CHANGES = ("kubeadm.ha.before_shutdown", "kubeadm.ha.host_prepared")
+"""Modules that leave a lock or a record, and report no change."""
+
 
 class CallbackModule(CallbackBase):
     """Ansible calls it before it starts a task on any host."""
@@ -46,6 +52,8 @@ class CallbackModule(CallbackBase):
         self._hosts: set[str] = set()
         self._changed = False
         self._halt = json.loads(os.environ.get("KUBEADM_HA_HALT", "null"))
+        self._tested = json.loads(os.environ.get("KUBEADM_HA_TESTED", "null"))
+        self._untested: list[str] | None = None
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self._play = play.get_name().strip()
@@ -57,8 +65,8 @@ class CallbackModule(CallbackBase):
         self._write(here=here, changed=self._changed or bool(self._running), before=sorted(self._hosts))
         self._changed = False
         self._hosts = set()
-        if here == self._halt:
-            self._write(halted=here)
+        if here == self._halt or self._untested:
+            self._write(halted=self._untested or here)
             while True:
                 signal.pause()
 
@@ -72,6 +80,10 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
         self._finished(result)
+        place = [result.host.get_name(), f"{self._play} > {result.task.get_name().strip()}"]
+        changed = result.result.get("changed") or result.task.action in SILENT_CHANGES
+        if changed and self._tested is not None and place not in self._tested:
+            self._untested = place
 
     def v2_runner_on_skipped(self, result: CallbackTaskResult) -> None:
         self._finished(result)

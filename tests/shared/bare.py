@@ -13,7 +13,7 @@ import re
 import shlex
 import subprocess
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from concurrent.futures import ThreadPoolExecutor
 
 from kubelab.settings import STATE
@@ -28,12 +28,7 @@ PROGRAMS = f"{FOUND['cluster_release_url']}/$VERSION/bin/linux/amd64"
 PLUGINS = "{0}/{1}/cni-plugins-linux-amd64-{1}.tgz".format(
     FOUND["cluster_cni_plugins_url"], FOUND["cluster_cni_plugins_version"]
 )
-# kubeadm needs crictl only before 1.32.
-CRICTL = (
-    "{0}/{1}/crictl-{1}-linux-amd64.tar.gz".format(FOUND["cluster_crictl_url"], FOUND["cluster_crictl_version"])
-    if "cluster_crictl_url" in FOUND
-    else ""
-)
+CRICTL = "{0}/{1}/crictl-{1}-linux-amd64.tar.gz".format(FOUND["cluster_crictl_url"], FOUND["cluster_crictl_version"])
 SOCKET = "/run/containerd/containerd.sock"
 _FIELDS = {"cgroupDriver": "systemd", **FOUND["cluster_kubelet_configuration"]}
 KUBELET = "\n".join(f"{name}: {json.dumps(value)}" for name, value in _FIELDS.items())
@@ -412,12 +407,17 @@ def build(topology: str) -> None:
     in_parallel(lambda host: prepare(host, topology), [*NODES, *LOAD_BALANCERS, *(ETCD if external else ())])
     if external:
         start_etcd()
-    printed = ssh("cp1", INITIALISE, ENDPOINT=ENDPOINTS[topology], ETCD=EXTERNAL if external else "")
+    start_nodes(NODES, ENDPOINTS[topology], EXTERNAL if external else "")
+
+
+def start_nodes(names: Collection[str], endpoint: str, etcd: str) -> None:
+    """Initialise cp1, and join the other prepared hosts. ``etcd`` is a part of the ClusterConfiguration, or empty."""
+    printed = ssh("cp1", INITIALISE, ENDPOINT=endpoint, ETCD=etcd)
     key = re.findall(r"--certificate-key ([0-9a-f]{64})", printed)[0]
     line = ssh("cp1", "kubeadm token create --print-join-command").strip()
-    in_parallel(lambda host: join(host, line, key), [host for host in NODES if host != "cp1"])
+    in_parallel(lambda host: join(host, line, key), [host for host in names if host != "cp1"])
     found = networks()
-    in_parallel(lambda host: connect(host, found), NODES)
+    in_parallel(lambda host: connect(host, found), names)
     ssh("cp1", f"{KUBECTL} wait --for condition=Ready --timeout 300s nodes --all")
 
 

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One operation is interrupted again and again, until a run completes it. No run may fail.
+
+Each run is killed after the first task that makes a new change, or at the first new sign inside a task. After a task
+without a change, the hosts are in a state that was already tested. On some hosts, the power also fails at these points.
+"""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+from interruptions import LOG, LONGEST_RUN_SECONDS, Controller, power_off, power_on
+from operations import Reboot, Settings, Upgrade
+from scenarios import Operation
+
+# The first control plane also runs the tasks for the whole cluster, such as drains and `kubeadm upgrade apply`.
+LOSING_POWER = ("cp1", "w1")
+KEEPING_POWER = ("cp2", "w2")
+
+Place = tuple[str, str]
+"""A host, and a task or a sign."""
+
+
+def interrupt_at_next_place(operation: Operation, tested: list[Place]) -> Place | None:
+    """Start a run, and interrupt it at the first untested place. Return this place, or None if the run succeeded."""
+    operation.since = time.time()
+    signs = [sign for hosts in (LOSING_POWER, KEEPING_POWER) for job in operation.signs(*hosts) for sign in job]
+    signs = [sign for sign in signs if (sign.host, sign.what) not in tested and not sign.exists()]
+    run = Controller(operation.book, operation.inventory, operation.arguments, tested=tested)
+    place = None
+
+    def arrived() -> bool:
+        nonlocal place
+        place = run.halted or next(((sign.host, sign.what) for sign in signs if sign.exists()), None)
+        return place is not None
+
+    try:
+        if not run.wait(arrived, LONGEST_RUN_SECONDS, pause=0.1):
+            assert run.end() == 0, f"the run after {tested[-1:]} failed: {LOG.read_text()[-5000:]}"
+            return None
+        if place[0] in LOSING_POWER:
+            power_off(place[0])
+    finally:
+        run.kill()
+    if place[0] in LOSING_POWER:
+        power_on(place[0])
+        operation.after_power_failure(*place)
+    return place
+
+
+@pytest.mark.parametrize("kind", [Settings, Reboot, Upgrade], ids=lambda kind: kind.name)
+def test_operation_survives_an_interruption_at_every_task(cluster: None, kind: type[Operation]) -> None:
+    operation = Reboot(*LOSING_POWER, *KEEPING_POWER) if kind is Reboot else kind()
+    operation.use_running_cluster()
+    tested: list[Place] = []
+    while place := interrupt_at_next_place(operation, tested):
+        tested.append(place)
+        print(time.strftime("%X"), len(tested), "power-off" if place[0] in LOSING_POWER else "kill", *place)
+    assert {host for host, _where in tested} >= {*LOSING_POWER, *KEEPING_POWER}
+    operation.finish()
