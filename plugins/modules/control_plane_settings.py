@@ -133,7 +133,7 @@ class ControlPlane:
             self._run(["certs", "apiserver"], {**self._cluster, "certificatesDir": folder, "apiServer": server})
             pair = {"apiserver.key": 0o600, "apiserver.crt": 0o644}
             write_together(
-                {f"{PKI}/{name}": ((read_text(f"{folder}/{name}") or "").encode(), mode) for name, mode in pair.items()}
+                PKI, {name: ((read_text(f"{folder}/{name}") or "").encode(), mode) for name, mode in pair.items()}
             )
         self._diffs.append(difference(f"{PKI}/apiserver.crt", "\n".join(present), "\n".join([*present, *missing])))
 

@@ -9,6 +9,7 @@ import contextlib
 import errno
 import fcntl
 import os
+import shutil
 import socket
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping
@@ -52,39 +53,58 @@ def read_each(paths: Iterable[str]) -> dict[str, str | OSError]:
 
 def write_atomic(path: str, content: bytes, mode: int) -> None:
     """Replace ``path`` with a file with this content and mode. Also after a crash, the file is complete."""
-    write_together({path: (content, mode)})
+    folder = os.path.dirname(path) or "."
+    os.makedirs(folder, mode=0o755, exist_ok=True)
+    # mkstemp creates the file with mode 0600, so other users can never read the content.
+    handle, temporary = tempfile.mkstemp(dir=folder, prefix=f".{os.path.basename(path)}.")
+    try:
+        with os.fdopen(handle, "wb") as stream:
+            stream.write(content)
+            os.fchmod(stream.fileno(), mode)
+            stream.flush()
+            os.fsync(stream.fileno())
+        os.replace(temporary, path)
+    except BaseException:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(temporary)
+        raise
+    _sync_folder(folder)
 
 
-def write_together(files: Mapping[str, tuple[bytes, int]]) -> None:
-    """Replace files that need each other, such as a key and its certificate.
+def write_together(folder: str, files: Mapping[str, tuple[bytes, int]]) -> None:
+    """Replace existing files that need each other, such as a key and its certificate.
 
-    All new files are on disk before the first one replaces an old one. So less than a millisecond is left in which
-    a power loss can leave old and new files together.
+    Also after a crash, all of them are old or all are new. For a moment, the files are links through one link to a
+    folder, and one rename changes this link. The kubelet updates volumes in the same way (atomic_writer.go).
 
     Args:
-        files: content and mode by path.
+        folder: the folder of the files.
+        files: content and mode by name.
     """
-    new: dict[str, str] = {}
-    try:
-        for path, (content, mode) in files.items():
-            folder = os.path.dirname(path) or "."
-            os.makedirs(folder, mode=0o755, exist_ok=True)
-            # mkstemp creates the file with mode 0600, so other users can never read the content.
-            handle, new[path] = tempfile.mkstemp(dir=folder, prefix=f".{os.path.basename(path)}.")
-            with os.fdopen(handle, "wb") as stream:
-                stream.write(content)
-                os.fchmod(stream.fileno(), mode)
-                stream.flush()
-                os.fsync(stream.fileno())
-        for path, temporary in new.items():
-            os.replace(temporary, path)
-    except BaseException:
-        for temporary in new.values():
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(temporary)
-        raise
-    for folder in {os.path.dirname(path) or "." for path in files}:
-        _sync_folder(folder)
+    versions = f"{folder}/.{min(files)}.versions"
+    os.makedirs(versions, mode=0o700, exist_ok=True)
+    old, new = tempfile.mkdtemp(dir=versions), tempfile.mkdtemp(dir=versions)
+    for name, (content, mode) in files.items():
+        os.link(os.path.realpath(f"{folder}/{name}"), f"{old}/{name}")
+        write_atomic(f"{new}/{name}", content, mode)
+    _sync_folder(old)
+    link_atomic(f"{versions}/current", os.path.basename(old))
+    for name in files:
+        link_atomic(f"{folder}/{name}", f"{os.path.basename(versions)}/current/{name}")
+    link_atomic(f"{versions}/current", os.path.basename(new))
+    for name in files:
+        os.replace(f"{new}/{name}", f"{folder}/{name}")
+    _sync_folder(folder)
+    shutil.rmtree(versions)
+
+
+def link_atomic(path: str, target: str) -> None:
+    """Replace ``path`` with a symbolic link. The path exists at every moment."""
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(partial(path))
+    os.symlink(target, partial(path))
+    os.replace(partial(path), path)
+    _sync_folder(os.path.dirname(path))
 
 
 @contextlib.contextmanager

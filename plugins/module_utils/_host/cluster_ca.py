@@ -18,7 +18,7 @@ import socket
 from typing import Any
 
 from .._common import constants
-from .._common.files import read_text, write_together
+from .._common.files import read_text, write_atomic, write_together
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
 from .._kubeadm.command import Kubeadm
@@ -174,8 +174,13 @@ def _signing_files(authorities: list[x509.Certificate]) -> dict[str, str]:
 
 
 def write(files: dict[str, str]) -> None:
-    """Write these files. The CA's key and its certificates need each other."""
-    write_together({path: (text.encode(), 0o644 if path.endswith(".crt") else 0o600) for path, text in files.items()})
+    """Write these files in their order. A new key of the CA comes first, together with its certificates."""
+    left = {path: (text.encode(), 0o644 if path.endswith(".crt") else 0o600) for path, text in files.items()}
+    if _CA_KEY in left:
+        paths = filter(os.path.exists, left.keys() & {_CA_KEY, constants.CLUSTER_CA, pki.SIGNING_CA})
+        write_together(os.path.dirname(_CA_KEY), {os.path.basename(path): left.pop(path) for path in paths})
+    for path, (content, mode) in left.items():
+        write_atomic(path, content, mode)
 
 
 def tidy(ca: str) -> None:

@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
+import itertools
 import os
 import stat
 import subprocess
@@ -104,33 +106,32 @@ def test_write_atomic_accepts_a_name_without_a_folder(tmp_path: Path, monkeypatc
     assert (tmp_path / "file").read_bytes() == b"x"
 
 
-def test_files_that_need_each_other_are_all_on_disk_before_one_is_replaced(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """A power loss between two renames with a slow write between them would leave a key with another certificate."""
-    calls = []
-
-    def watch(name: str) -> None:
-        real = getattr(os, name)
-        monkeypatch.setattr(files.os, name, lambda *arguments: (calls.append(name), real(*arguments))[1])
-
-    watch("fsync")
-    watch("replace")
-    pair = {str(tmp_path / "server.key"): (b"key", 0o600), str(tmp_path / "server.crt"): (b"certificate", 0o644)}
-    files.write_together(pair)
-    assert calls == ["fsync", "fsync", "replace", "replace", "fsync"]  # the last one is for the folder
-    assert {path: (Path(path).read_bytes(), mode_of(path)) for path in pair} == pair
+def write_pair(folder: Path, content: bytes, renames: int = -1) -> None:
+    """Write a key and its certificate. Stop after this number of renames, as after a power failure."""
+    rename, count = os.replace, itertools.count()
+    with pytest.MonkeyPatch.context() as patch, contextlib.suppress(SystemExit):
+        patch.setattr(os, "replace", lambda *paths: sys.exit() if next(count) == renames else rename(*paths))
+        files.write_together(str(folder), {"server.key": (content, 0o600), "server.crt": (content, 0o644)})
 
 
-def test_files_that_need_each_other_stay_if_one_cannot_be_written(tmp_path: Path) -> None:
-    (tmp_path / "server.key").write_text("old", encoding="ascii")
-    (tmp_path / "file").touch()
-    with pytest.raises(OSError, match="file"):
-        files.write_together(
-            {str(tmp_path / "server.key"): (b"new", 0o600), str(tmp_path / "file" / "x"): (b"", 0o600)}
-        )
-    assert (tmp_path / "server.key").read_text(encoding="ascii") == "old"
-    assert sorted(os.listdir(tmp_path)) == ["file", "server.key"]
+@pytest.mark.parametrize("first", range(9))
+@pytest.mark.parametrize("second", range(9))
+def test_key_and_certificate_match_after_any_interruptions(tmp_path: Path, first: int, second: int) -> None:
+    key, certificate = tmp_path / "server.key", tmp_path / "server.crt"
+    for path in (key, certificate):
+        path.write_bytes(b"old")
+    for content, renames in ((b"first", first), (b"second", second), (b"last", -1)):
+        write_pair(tmp_path, content, renames)
+        assert key.read_bytes() == certificate.read_bytes()
+    assert key.read_bytes() == b"last"
+    assert {path: mode_of(path) for path in tmp_path.iterdir()} == {key: 0o600, certificate: 0o644}
+
+
+def test_files_that_need_each_other_stay_if_one_is_missing(tmp_path: Path) -> None:
+    (tmp_path / "server.key").write_bytes(b"old")
+    with pytest.raises(FileNotFoundError):
+        write_pair(tmp_path, b"new")
+    assert (tmp_path / "server.key").read_bytes() == b"old"
 
 
 def test_read_text_returns_none_without_a_file(tmp_path: Path) -> None:
