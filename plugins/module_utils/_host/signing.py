@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 import datetime
-import os
 import re
 from collections.abc import Mapping
 
 from .._common import constants, versions
-from .._common.files import read_text, write_atomic
+from .._common.files import link_atomic, read_text, write_atomic
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
 from .._kubeadm.command import Kubeadm
@@ -63,17 +62,14 @@ def renew_kubelet_client(kubeadm: Kubeadm, node: str) -> None:
         KubeadmFailed: kubeadm failed.
     """
     user = ["--client-name", f"{constants.NODE_USER}{node}", "--org", "system:nodes"]
-    text = kubeadm.run(["kubeconfig", "user", *user], config=configuration(kubeadm.version))
+    command = ["kubeconfig"] if kubeadm.version.minor >= 21 else ["alpha", "kubeconfig"]
+    text = kubeadm.run([*command, "user", *user], config=configuration(kubeadm.version))
     found = kubeconfig.parse(text)
     # As the kubelet names and links its files (client-go's util/certificate/certificate_store.go).
     moment = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%d-%H-%M-%S")
     path = f"{constants.KUBELET}/pki/kubelet-client-{moment}.pem"
     write_atomic(path, (found.certificate + found.key).encode(), 0o600)
-    link = f"{constants.KUBELET}/pki/.kubelet-client-new"
-    if os.path.lexists(link):
-        os.unlink(link)
-    os.symlink(path, link)
-    os.replace(link, constants.KUBELET_CERTIFICATE)
+    link_atomic(constants.KUBELET_CERTIFICATE, path)
 
 
 def configuration(kubeadm: versions.Version) -> str:
