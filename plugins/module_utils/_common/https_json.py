@@ -94,7 +94,8 @@ class JsonClient:
             response = connection.getresponse()
             text = response.read().decode("utf-8", "replace")
         except (OSError, http.client.HTTPException, UnicodeError) as error:
-            failure = NoAnswer if connected and isinstance(error, socket.timeout) else RequestFailed
+            accepted = connected or connection.sock is not None  # also before the end of the TLS handshake
+            failure = NoAnswer if accepted and isinstance(error, socket.timeout) else RequestFailed
             raise failure(f"{method} {self.server}{path}: {error}") from error
         finally:
             connection.close()

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import socket
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -138,6 +139,17 @@ def test_read_without_an_answer_is_repeated(hanging_api: ApiAndServer) -> None:
     api, server = hanging_api
     assert api.find("/known") == {"answered": True}
     assert server.paths.count("/known") > 1
+
+
+def test_read_with_a_slow_handshake_is_repeated(ca: Identity) -> None:
+    admin = ca.issue("kubernetes-admin")
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        server = f"https://127.0.0.1:{silent.getsockname()[1]}"
+        with pytest.raises(NoAnswer):
+            kube_api.KubeApi(kubeconfig.Kubeconfig(server, ca.pem, admin.pem, admin.key_pem), 0.5).get("/known")
+        silent.setblocking(False)
+        for _attempt in range(2):
+            silent.accept()[0].close()
 
 
 def test_write_without_an_answer_is_not_repeated(hanging_api: ApiAndServer) -> None:
