@@ -16,7 +16,7 @@ from . import cards, network, shell
 from .cgroups import ControlGroup
 from .errors import LabError
 from .processes import Process, launch
-from .settings import HOSTS, Host
+from .settings import GO_ENVIRONMENT, HOSTS, Host
 from .ssh import Ssh
 
 BOOT_SECONDS = 90
@@ -27,6 +27,12 @@ REAL_FOLDERS = ("containerd", "docker", "kubelet", "etcd")
 
 SYSTEM_CALLS = "add_key keyctl bpf perf_event_open @mount @module"
 """System calls of container runtimes and the kubelet that systemd-nspawn does not allow by default."""
+
+# Each Go program has a thread that sleeps for 20 µs at a time. With less exact timers, it causes fewer interrupts.
+_MANAGER = f"""[Manager]
+TimerSlackNSec=2ms
+DefaultEnvironment={" ".join(GO_ENVIRONMENT)}
+"""
 
 _POWER = """
 while "$@"; [ $? = 133 ]; do  # the exit code of systemd-nspawn if the host reboots
@@ -102,6 +108,7 @@ class Machine:
             "etc/machine-id": (f"{uuid.uuid4().hex}\n", 0o444),
             "etc/hosts": (f"127.0.0.1 localhost\n::1 localhost ip6-localhost\n{hosts}", 0o644),
             "etc/resolv.conf": (_resolvers(), 0o644),
+            "etc/systemd/system.conf": (_MANAGER, 0o644),
             "etc/lab-network": (cards.configuration(self.host), 0o644),
             "etc/ssh/ssh_host_ed25519_key": (key.read_text(), 0o600),
             "etc/ssh/ssh_host_ed25519_key.pub": (key.with_suffix(".pub").read_text(), 0o644),
@@ -109,8 +116,8 @@ class Machine:
             # As if apt had updated its package lists today.
             "var/lib/apt/periodic/update-success-stamp": ("", 0o644),
         }
-        for name in ("etc", "etc/ssh", "var", "var/lib", "var/lib/apt", "var/lib/apt/periodic", "root", "root/.ssh"):
-            (self.upper / name).mkdir(mode=0o700 if name.startswith("root") else 0o755)
+        for folder in sorted({parent for name in files for parent in Path(name).parents[:-1]}):
+            (self.upper / folder).mkdir(mode=0o700 if folder.is_relative_to("root") else 0o755)
         for name, (content, mode) in files.items():
             (self.upper / name).write_text(content)
             (self.upper / name).chmod(mode)

@@ -31,6 +31,9 @@ VIRTUAL_MACHINE = "vm1"
 NAT_HOSTS = ("cp2", "w2")
 """Hosts with a second network card, as with VirtualBox."""
 
+GO_ENVIRONMENT = ("GOMAXPROCS=1", "GOGC=200")
+"""For Go programs on the hosts. About 40 of them share the processors of this machine."""
+
 PACKAGE = Path(__file__).resolve().parent
 LAB_SOURCES = PACKAGE.parent
 CLONE = LAB_SOURCES.parent.parent

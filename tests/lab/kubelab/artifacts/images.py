@@ -15,6 +15,7 @@ from pathlib import Path
 from .. import chroot, shell
 from ..cache import Artifact, Cache
 from ..releases import OTHER_ETCD, Release
+from ..settings import GO_ENVIRONMENT
 from .kubernetes import list_images
 from .parts import parts
 
@@ -64,7 +65,7 @@ class Image:
             {
                 "architecture": "amd64",
                 "os": "linux",
-                "config": {"Env": [f"PATH={PATH}"], "Entrypoint": list(self.entrypoint)},
+                "config": {"Env": [f"PATH={PATH}", *GO_ENVIRONMENT], "Entrypoint": list(self.entrypoint)},
                 "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
             }
         ).encode()
@@ -145,7 +146,7 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
                 Image(f"quay.io/coreos/{name}", {"usr/local/bin/etcd": program}).write(target / f"{name}.tar")
 
     ingredients = {"programs": " ".join(release.programs.key for release in releases), "parts": debian.key}
-    return Artifact("images", "container images", build, ingredients, (Path(__file__),))
+    return Artifact("images", "container images", build, {**ingredients, "go": str(GO_ENVIRONMENT)}, (Path(__file__),))
 
 
 _IMPORT = """
