@@ -9,6 +9,7 @@
 #   plan_control_plane_settings, plan_kubelet_settings, plan_cluster_settings   where settings change
 #   plan_initialise                                the first control plane of a new cluster
 #   plan_join, plan_receive                        joining hosts, and those that get copies of the certificates
+#   plan_labels                                    existing nodes whose labels or taints change
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
 
@@ -206,6 +207,7 @@
         apply:
           delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
+      when: cluster_plan_made.applies_network
 
 - name: Copy the shared certificates to joining control planes, encrypted
   hosts: plan_receive
@@ -308,7 +310,7 @@
         virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
 
 - name: Set labels and taints of nodes
-  hosts: control_plane:workers:!cluster_dead
+  hosts: plan_initialise:plan_join:plan_labels
   gather_facts: false
   tasks:
     - name: Set them from a control plane

@@ -26,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
     host_changes,
     host_software,
     kubeadm_input,
+    labels,
     machine_checks,
     manifests,
     node_registration,
@@ -103,7 +104,8 @@ class ActionModule(PlanAction):
         made.warnings.extend(unused)
         made.warnings.extend(proxied_registries.check(cluster, inventory.host_names()))
         made.warnings.extend(etcd_settings.unread(inventory.set_in_run(etcd_settings.VARIABLES), inventory.groups))
-        recorded = seen[made.api_host].settings if made.api_host and seen[made.api_host] else {}
+        source = seen[made.api_host] if made.api_host else None
+        recorded = source.settings if source else {}
         if inventory.set_in_run(["cluster_dns_domain"]):
             made.refusals.extend(settings.fixed(cluster["cluster_dns_domain"], recorded))
         named = {"clusterName": cluster["cluster_name"]} if inventory.set_in_run(["cluster_name"]) else {}
@@ -112,10 +114,11 @@ class ActionModule(PlanAction):
         changing = {host: look for host in changed_settings.control_planes if (look := seen[host])}
         made.refusals.extend(conflicts.unfinished_ca(changing) + changed_settings.refusals)
         made.warnings = variables.merge(made.warnings, inventory.scope)
-        changes = "" if made.refusals else changed_settings.text()
-        Display().display("\n".join(filter(None, [build.text(wanted, made), changes])))
+        changed_labels = labels.decide(_node_labels(inventory, made), source.labels) if source else {}
+        changes = [] if made.refusals else [changed_settings.text(), labels.text(changed_labels)]
+        Display().display("\n".join(filter(None, [build.text(wanted, made), *changes])))
         refuse(made.refusals)
-        return _answer(inventory, wanted, seen, made, changed_settings)
+        return _answer(inventory, wanted, seen, made, changed_settings, changed_labels)
 
 
 def _virtual_ip_hosts(inventory: Inventory) -> dict[str, dict[str, Any]]:
@@ -161,16 +164,26 @@ def _changed_settings(
     return settings.decide(inventory.applied, wanted.version, recorded, nodes, patches, endpoints, complete=complete)
 
 
+def _node_labels(inventory: Inventory, made: build.Plan) -> dict[str, dict[str, Any]]:
+    """The name, labels and taints of each node in this run, by host."""
+    return {
+        host: {"name": step.node_name, **inventory.nodes[host]}
+        for host, step in made.steps.items()
+        if step.role in (build.CONTROL_PLANE, build.WORKER)
+    }
+
+
 def _answer(
     inventory: Inventory,
     wanted: build.Wanted,
     seen: Mapping[str, build.Observation | None],
     made: build.Plan,
     changed_settings: settings.Decision,
+    changed_labels: Collection[str],
 ) -> dict[str, Any]:
     """The return values, for the next plays."""
     sealed = inventory.cluster["cluster_certificate_distribution"] == "sealed"
-    nodes = {host: step for host, step in made.steps.items() if step.role in (build.CONTROL_PLANE, build.WORKER)}
+    nodes = _node_labels(inventory, made)
     role = build.ETCD_MEMBER if wanted.external_etcd else build.CONTROL_PLANE
     members = [step for step in made.steps.values() if step.role == role]
     return {
@@ -180,13 +193,14 @@ def _answer(
         "control_plane_addresses": made.control_plane_addresses,
         "addresses": made.addresses,
         "is_complete": made.is_complete,
-        "nodes": sorted(step.node_name for step in nodes.values()),
+        "nodes": sorted(node["name"] for node in nodes.values()),
         "members": sorted(step.node_name for step in members),
-        "node_labels": {host: {"name": step.node_name, **inventory.nodes[host]} for host, step in nodes.items()},
+        "node_labels": nodes,
         "etcd": _etcd(wanted, made),
         "virtual_ip": virtual_ip.describe(wanted),
         "virtual_ip_hosts": made.virtual_ip_hosts,
         "cordoned": made.cordoned,
+        "applies_network": made.applies_network,
         "spreads_dns": made.spreads_dns,
         "given": made.given,
         "settings": {name: getattr(changed_settings, name) for name in ("cluster", "kube_proxy", "objects")},
@@ -198,7 +212,7 @@ def _answer(
                     step,
                     seen[host],
                     sealed=sealed,
-                    groups=_groups_besides(wanted, made, host) + changed_settings.groups(host),
+                    groups=_groups_besides(wanted, made, host, changed_labels) + changed_settings.groups(host),
                 ),
                 "packages": _packages(wanted, made, host),
                 "has_runtime": host_software.has_runtime(seen[host], inventory.runtime(host)),
@@ -244,9 +258,10 @@ def _packages(wanted: build.Wanted, made: build.Plan, host: str) -> list[str]:
     return packages
 
 
-def _groups_besides(wanted: build.Wanted, made: build.Plan, host: str) -> list[str]:
-    """The groups of a host that do not depend on its step: for client certificates of etcd, and the virtual address."""
+def _groups_besides(wanted: build.Wanted, made: build.Plan, host: str, changed_labels: Collection[str]) -> list[str]:
+    """The groups of a host that do not depend on its step."""
     groups = ["plan_etcd_client"] if host in made.etcd.clients else []
+    groups += ["plan_labels"] if host in changed_labels else []
     if wanted.virtual_ip and host in made.virtual_ip_hosts:
         groups.append("plan_kube_vip" if wanted.virtual_ip.in_pods else "plan_virtual_ip")
     return groups

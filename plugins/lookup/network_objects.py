@@ -60,6 +60,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import bridge
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import manifests, pod_network
 
 
@@ -80,4 +81,5 @@ class LookupModule(LookupBase):
             objects, problems = manifests.load(asked, (variables or {}).get("inventory_dir"))
         if problems:
             raise AnsibleLookupError(describe(problems))
-        return [pod_network.record(asked["cluster_network"], objects), *objects]
+        network = asked["cluster_network"]
+        return [pod_network.record(network, objects), *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

@@ -150,6 +150,10 @@ cordoned:
   returned: when a plan was made
   type: list
   elements: str
+applies_network:
+  description: Whether the run applies the objects of the pod network.
+  returned: when a plan was made
+  type: bool
 spreads_dns:
   description: Whether pods of cluster DNS share a node, and other nodes can run them now or after this run.
   returned: when a plan was made

@@ -26,7 +26,7 @@ from typing import Any
 
 from kubelab.settings import TOPOLOGIES
 from release import RELEASE, newest
-from support import INVENTORY, ROOT, STATE, extended, host, rewritten
+from support import INVENTORY, ROOT, STATE, extended, rewritten, sessions
 
 DEAD = "cp3"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
@@ -183,20 +183,14 @@ def upgrade() -> list[Figure]:
     return [ratio("upgrade_over_bare", UPGRADE_GOAL, ours, bare)]
 
 
-def executions(topology: str) -> dict[str, int]:
-    """The number of SSH sessions on each host since its boot, from the host's journal."""
-    count = "journalctl -t sshd --no-pager | grep -c 'Starting session'"
-    return {name: int(host(name).check_output(count)) for name in TOPOLOGIES[topology]}
-
-
 def without_changes(topology: str) -> list[Figure]:
     """A run without changes: remote executions for each host, and its time divided by that of a ping."""
     say("runs without changes ...")
     site()
-    before = executions(topology)
+    before = {name: sessions(name) for name in TOPOLOGIES[topology]}
     idle = seconds(site)
     # Subtract the session that reads the journal.
-    counts = {name: after - before[name] - 1 for name, after in executions(topology).items()}
+    counts = {name: sessions(name) - count - 1 for name, count in before.items()}
     ping = min(seconds(lambda: run("ansible", "all", "-m", "ping", "-i", INVENTORY)) for _round in range(3))
     say(f"  {idle:.1f} s, ping {ping:.1f} s, {max(counts.values())} executions")
     by_kind: dict[str, int] = {}
@@ -205,7 +199,7 @@ def without_changes(topology: str) -> list[Figure]:
         by_kind[kind] = max(count, by_kind.get(kind, 0))
     most = ", ".join(f"{kind} {count}" for kind, count in by_kind.items())
     return [
-        Figure("noop_executions_per_host", 11, max(counts.values()), f"by its sshd's journal; {most}"),
+        Figure("noop_executions_per_host", 2, max(counts.values()), f"by its sshd's journal; {most}"),
         Figure("noop_over_ping", 15, idle / ping, f"{idle:.1f} s over {ping:.1f} s"),
     ]
 

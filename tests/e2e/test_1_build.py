@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from support import (
     CONTROL_PLANES,
+    HOSTS,
     KUBECONFIG,
     NODES,
     ROOT,
@@ -21,6 +22,7 @@ from support import (
     host,
     listing,
     playbook,
+    sessions,
     shuffled,
     succeed,
 )
@@ -98,6 +100,16 @@ def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_chang
     installed = {"ANSIBLE_COLLECTIONS_PATH": str(tmp_path / ".ansible" / "collections")}
     folder = tmp_path / "inventory"
     folder.mkdir()
+    before = {name: sessions(name) for name in HOSTS}
     run = succeed(playbook(inventory=shuffled(folder), book="kubeadm.ha.site", env=installed))
     assert set(run.changed.values()) == {0}
     assert "initialise" not in run.output.split("PLAY RECAP")[0].split("Plan for")[1].split("PLAY")[0]
+    assert max(sessions(name) - count - 1 for name, count in before.items()) <= 2
+
+
+def test_restores_the_permissions_of_the_pod_network(cluster: None) -> None:
+    path = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/kubeadm-ha:bridge-network"
+    before = api().get(path)["subjects"]
+    api().request("PATCH", path, {"subjects": []}, "application/merge-patch+json")
+    succeed(playbook())
+    assert api().get(path)["subjects"] == before

@@ -170,6 +170,11 @@ def listing(name: str) -> dict[str, str]:
     return dict(line.split(" ", 1) for line in found.splitlines())
 
 
+def sessions(name: str) -> int:
+    """The number of SSH sessions on a host since its boot, with the one that counts them."""
+    return int(host(name).check_output("journalctl -t sshd --no-pager | grep -c 'Starting session'"))
+
+
 def succeed(run: Run) -> Run:
     """Assert that the run succeeded, and return it."""
     assert run.code == 0, "\n".join([run.output[-6000:], *run.failures])

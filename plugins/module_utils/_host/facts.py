@@ -29,8 +29,8 @@ from .._etcd import probe as etcd_probe
 from .._etcd import static_pod
 from .._etcd.external import FILES
 from .._kubeadm import patches, phases
+from .._kubernetes import bridge, components, disruptions, kubeconfig, network_policies, node_labels
 from .._kubernetes import client as kube_api
-from .._kubernetes import components, disruptions, kubeconfig, network_policies
 from .._kubernetes import dns as cluster_dns
 from .._pki import files as pki
 from .._pki import x509
@@ -273,6 +273,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         Otherwise ``answers`` (True), and:
 
         - ``nodes``: by name; see ``client.describe_node``.
+        - ``labels``: see ``node_labels.describe``.
         - ``finished_phases``: see ``finished_phases``; empty without a version.
         - ``subnets``, ``etcd``, ``network``: see ``cluster_subnets``, ``cluster_etcd`` and ``cluster_network``.
         - ``dns``: see ``dns.describe``.
@@ -297,6 +298,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
     return {
         "answers": True,
         "nodes": {node["metadata"]["name"]: kube_api.describe_node(node) for node in nodes},
+        "labels": node_labels.describe(nodes),
         "finished_phases": found,
         "subnets": cluster_subnets(configuration),
         "etcd": cluster_etcd(configuration),
@@ -373,7 +375,7 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
 
     Returns:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
-        has the names of those that exist.
+        has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -382,6 +384,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     if "network" not in data:
         return {}
     found = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
+    if data["network"] == "bridge":
+        found["applied"] = bridge.is_applied(api)
     if data["network"] in network_policies.IGNORED_BY:
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
         found["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)

@@ -183,6 +183,20 @@ def decide(node: Document, wanted: Wanted) -> Change | None:
     return Change(patch, _shown(labels, taints), _shown(new_labels, new_taints))
 
 
+def describe(nodes: Sequence[Document]) -> str:
+    """The parts of Node objects that ``decide`` reads, by name.
+
+    The result is JSON, because Ansible handles one text much faster than thousands of values.
+    """
+
+    def parts(node: Document) -> Document:
+        note = {key: value for key, value in node["metadata"].get("annotations", {}).items() if key == ANNOTATION}
+        metadata = {"labels": node["metadata"].get("labels"), "annotations": note}
+        return {"metadata": metadata, "spec": {"taints": node.get("spec", {}).get("taints")}}
+
+    return json.dumps({node["metadata"]["name"]: parts(node) for node in nodes})
+
+
 def expected_node(wanted: Wanted) -> Document:
     """The object of a node that does not exist yet, for check mode."""
     key, effect = CONTROL_PLANE_TAINTS[0].split(":")

@@ -131,6 +131,7 @@ class Plan:
         is_complete: all hosts of the inventory have answered.
         etcd: the decision on etcd hosts.
         virtual_ip_hosts: the hosts that can have the virtual IP; see ``virtual_ip.Placement``.
+        applies_network: the run applies the objects of the pod network. Only the API server can compare manifests.
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
@@ -147,6 +148,7 @@ class Plan:
     is_complete: bool = False
     etcd: etcd_hosts.Decision = field(default_factory=etcd_hosts.Decision)
     virtual_ip_hosts: dict[str, dict[str, str]] = field(default_factory=dict)
+    applies_network: bool = True
     spreads_dns: bool = False
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)
@@ -680,6 +682,7 @@ def _extend(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], source
         refused, known = pod_network.check_record(wanted.network, wanted.network_objects, source.network)
         plan.refusals += refused
         plan.warnings += known + network_policies.ignored(source.network)
+        plan.applies_network = not source.network.get("applied")
     if source.etcd_record and (source.etcd_record["topology"] == "external") != wanted.external_etcd:
         return  # check_record refuses. The steps would be those of control planes that have lost their members.
     if not wanted.external_etcd and not source.members:

@@ -102,6 +102,7 @@ class Observation:
         api_error: why it does not answer; empty if it answers, or if there is none.
         api_forbids: it is ready, but the user of admin.conf has no permissions.
         nodes: the cluster's nodes from this API server; see ``client.describe_node``.
+        labels: their labels and taints; see ``node_labels.describe``.
         init_phases: completed phases of kubeadm init, by the objects in this API server.
         subnets: the subnets with which the cluster was created, by ``cluster_*`` variable; see
             ``facts.cluster_subnets``.
@@ -147,6 +148,7 @@ class Observation:
     api_error: str = ""
     api_forbids: bool = False
     nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    labels: str = "{}"
     init_phases: frozenset[str] = frozenset()
     subnets: Mapping[str, str] = field(default_factory=dict)
     etcd_record: Mapping[str, Any] = field(default_factory=dict)

@@ -1,6 +1,5 @@
 ---
 - name: Apply the objects of the pod network
   kubeadm.ha.kubernetes_objects:
-    objects: "{{ __cni_objects[cni_network] | default([]) }}"
     packed_objects: "{{ query('kubeadm.ha.network_objects', **__cni_manifests) | to_json | b64encode }}"
   when: cni_network != 'none'

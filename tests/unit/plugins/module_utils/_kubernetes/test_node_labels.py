@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.node_labels import CONTROL_PLANE_TAINTS, Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import labels as plan
 
 MASTER = {"key": "node-role.kubernetes.io/master", "effect": "NoSchedule"}
 UNREACHABLE = {"key": "node.kubernetes.io/unreachable", "effect": "NoExecute", "timeAdded": "2026-01-01T00:00:00Z"}
@@ -256,3 +257,18 @@ def test_taint_that_others_have_restored_with_a_value_stays() -> None:
     opened = after_runs({"metadata": {"name": "n"}, "spec": {"taints": [MASTER]}}, Wanted("n", schedulable=True))
     opened["spec"]["taints"] = [{**MASTER, "value": "theirs"}]
     assert after_runs(opened, NOTHING_WANTED)["spec"]["taints"] == [{**MASTER, "value": "theirs"}]
+
+
+@given(nodes(), WANTED, WANTED)
+def test_plan_selects_the_nodes_that_the_module_changes(node: Document, earlier: Wanted, later: Wanted) -> None:
+    node = after_runs(node, earlier)
+    for wanted in (earlier, later):
+        planned = plan.decide({"host": vars(wanted), "new": {"name": "new"}}, node_labels.describe([node]))
+        assert list(planned) == (["host"] if node_labels.decide(node, wanted) else [])
+
+
+def test_plan_prints_each_difference_once() -> None:
+    found = [after_runs({"metadata": {"name": name}}, Wanted(name, {"a": "1"})) for name in ("w1", "w2")]
+    wanted = {name: {"name": name, "taints": [taint("b", "2", "NoExecute")]} for name in ("w1", "w2")}
+    lines = plan.text(plan.decide(wanted, node_labels.describe(found))).splitlines()
+    assert lines[1:] == ["  remove label a=1 (w1, w2)", "  add taint b=2:NoExecute (w1, w2)"]
