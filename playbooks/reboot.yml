@@ -30,6 +30,19 @@
         reboot_observation: __cluster_plan_observation
         reboot_outside: "{{ __cluster_plan_outside.results }}"
 
+# The pods of the next drained node may need these nodes.
+- name: Uncordon nodes that an interrupted run left cordoned
+  hosts: reboot_end
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Uncordon the node
+      kubeadm.ha.node_drain:
+        name: "{{ item }}"
+        state: schedulable
+      loop: "{{ reboot_made.cordoned }}"
+      delegate_to: "{{ reboot_made.api_host }}"
+
 - name: Reboot etcd hosts and control planes, one at a time
   hosts: reboot_one_by_one
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
@@ -91,13 +104,6 @@
   hosts: reboot_end
   gather_facts: false
   tasks:
-    - name: Uncordon nodes that an interrupted run left cordoned
-      kubeadm.ha.node_drain:
-        name: "{{ item }}"
-        state: schedulable
-      loop: "{{ reboot_made.cordoned }}"
-      delegate_to: "{{ reboot_made.api_host }}"
-
     - name: Wait until everything is healthy that was healthy before
       kubeadm.ha.cluster_health: *health
       delegate_to: "{{ reboot_made.api_host }}"

@@ -29,6 +29,19 @@
         upgrade_observation: __cluster_plan_observation
         upgrade_outside: "{{ __cluster_plan_outside.results }}"
 
+# The pods of the next drained node may need these nodes.
+- name: Uncordon nodes that an interrupted run left cordoned
+  hosts: upgrade_end
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Uncordon the node
+      kubeadm.ha.node_drain:
+        name: "{{ item }}"
+        state: schedulable
+      loop: "{{ upgrade_made.cordoned }}"
+      delegate_to: "{{ upgrade_made.api_host }}"
+
 - name: Take a snapshot
   hosts: upgrade_snapshot
   gather_facts: false
@@ -222,13 +235,6 @@
   hosts: upgrade_end
   gather_facts: false
   tasks:
-    - name: Uncordon nodes that an interrupted run left cordoned
-      kubeadm.ha.node_drain:
-        name: "{{ item }}"
-        state: schedulable
-      loop: "{{ upgrade_made.cordoned }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
-
     - name: Spread cluster DNS over several nodes
       kubeadm.ha.cluster_dns:
         nodes: "{{ upgrade_made.nodes }}"

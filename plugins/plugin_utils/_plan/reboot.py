@@ -64,6 +64,10 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         if why or ask.force:
             made.hosts[host] = "; ".join(why) or "forced"
     members = rolling.find_members(made, looks)
+    # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
+    starting = {look.node_name for host, look in looks.items() if host not in made.hosts} & {*made.cordoned}
+    made.nodes = sorted({*made.nodes, *starting})
+    made.members = sorted({*made.members, *(member.name for member in members if member.name in starting)})
     for host in made.hosts:
         name = looks[host].node_name
         if host in nodes and name not in cluster.nodes:
@@ -77,7 +81,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     made.refusals += errors
     made.warnings += warnings
     if made.hosts.keys() - wanted.workers:
-        made.refusals += rolling.unwell_members(members)
+        made.refusals += rolling.unwell_members(member for member in members if member.name not in starting)
         missing = sorted({*made.control_planes} - {*made.nodes})
         made.refusals += [rolling.not_ready(name, "ControlPlaneNodesReady") for name in missing]
     return made

@@ -23,14 +23,20 @@ def member(name: str, *, healthy: bool = True) -> Member:
 
 
 def decide(
-    ask: reboot.Ask, *, silent: str = "", not_ready: str = "", unhealthy: str = "", external: bool = False
+    ask: reboot.Ask,
+    *,
+    silent: str = "",
+    not_ready: str = "",
+    unhealthy: str = "",
+    drained: str = "",
+    external: bool = False,
 ) -> tuple[Wanted, reboot.Reboot]:
     """Decide for a cluster in which these hosts do not answer, are not Ready, or have an unhealthy member."""
     hosts = {*CONTROL_PLANES, *WORKERS, *(ETCD if external else ())}
     with_etcd = ETCD if external else CONTROL_PLANES
     members = tuple(member(name, healthy=name != unhealthy) for name in with_etcd)
     nodes = {
-        name: {"ready": name != not_ready, "control_plane": name in CONTROL_PLANES}
+        name: {"ready": name != not_ready, "control_plane": name in CONTROL_PLANES, "drained": name == drained}
         for name in (*CONTROL_PLANES, *WORKERS)
     }
     wanted = Wanted(
@@ -104,3 +110,12 @@ def test_reboot_warns_if_etcd_cannot_keep_its_quorum(control_planes: tuple[str, 
     seen = {name: Observation(name, "", members=members, api_answers=True, nodes=nodes) for name in hosts}
     made = reboot.decide(wanted, seen, reboot.Ask(force=True))
     assert ([problem.code for problem in made.warnings], made.refusals) == (codes, [])
+
+
+@pytest.mark.parametrize("name", ["cp2", "w1"])
+def test_waits_for_the_host_that_an_interrupted_run_has_rebooted(name: str) -> None:
+    ask = reboot.Ask({"cp1": ["kernel"], "w2": ["kernel"]})
+    _wanted, made = decide(ask, not_ready=name, unhealthy=name, drained=name)
+    assert made.refusals == []
+    assert name in made.nodes
+    assert made.members == [*CONTROL_PLANES]
