@@ -127,7 +127,9 @@ def _image(reference: str, programs: Path, root: Path) -> Image | None:
     if name == "coredns":
         program = programs / name
         return Image(reference, {name: program}, entrypoint=(f"/{name}",)) if program.exists() else None
-    return Image(reference, {f"usr/local/bin/{name}": programs / name})
+    # Position-independent builds need the loader, even without libraries.
+    loader = {"lib64/ld-linux-x86-64.so.2": root / "lib/x86_64-linux-gnu/ld-linux-x86-64.so.2"}
+    return Image(reference, {**loader, f"usr/local/bin/{name}": programs / name})
 
 
 def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
