@@ -71,7 +71,12 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic, write_together
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
+    finish_together,
+    read_text,
+    write_atomic,
+    write_together,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
@@ -121,6 +126,7 @@ class ControlPlane:
 
     def _certify(self) -> None:
         """Replace the API server's certificate if it lacks names."""
+        finish_together(PKI)
         present = facts.api_server_names()
         missing = missing_names(self._cluster, present)
         if not missing:

@@ -19,6 +19,7 @@ from .problems import Problem, Refusal
 
 # The first words of files from this collection at paths where other programs may also write.
 WRITTEN = "# Written by kubeadm.ha."
+_VERSIONS = ".kubeadm-ha-versions"
 
 
 def read_text(path: str) -> str | None:
@@ -81,21 +82,29 @@ def write_together(folder: str, files: Mapping[str, tuple[bytes, int]]) -> None:
         folder: the folder of the files.
         files: content and mode by name.
     """
-    versions = f"{folder}/.{min(files)}.versions"
-    os.makedirs(versions, mode=0o700, exist_ok=True)
-    old, new = tempfile.mkdtemp(dir=versions), tempfile.mkdtemp(dir=versions)
+    finish_together(folder)
+    versions = f"{folder}/{_VERSIONS}"
+    old, new = f"{versions}/old", f"{versions}/new"
     for name, (content, mode) in files.items():
-        os.link(os.path.realpath(f"{folder}/{name}"), f"{old}/{name}")
+        with open(f"{folder}/{name}", "rb") as file:
+            write_atomic(f"{old}/{name}", file.read(), mode)
         write_atomic(f"{new}/{name}", content, mode)
-    _sync_folder(old)
-    link_atomic(f"{versions}/current", os.path.basename(old))
+    link_atomic(f"{versions}/current", "old")
     for name in files:
-        link_atomic(f"{folder}/{name}", f"{os.path.basename(versions)}/current/{name}")
-    link_atomic(f"{versions}/current", os.path.basename(new))
-    for name in files:
-        os.replace(f"{new}/{name}", f"{folder}/{name}")
+        link_atomic(f"{folder}/{name}", f"{_VERSIONS}/current/{name}")
+    link_atomic(f"{versions}/current", "new")
+    finish_together(folder)
+
+
+def finish_together(folder: str) -> None:
+    """Replace the links of ``write_together`` with their files, and delete the other version. It may have a key."""
+    if not os.path.isdir(f"{folder}/{_VERSIONS}"):
+        return
+    for entry in list(os.scandir(folder)):
+        if entry.is_symlink() and os.readlink(entry) == f"{_VERSIONS}/current/{entry.name}":
+            os.replace(os.path.realpath(entry), entry)
     _sync_folder(folder)
-    shutil.rmtree(versions)
+    shutil.rmtree(f"{folder}/{_VERSIONS}")
 
 
 def link_atomic(path: str, target: str) -> None:

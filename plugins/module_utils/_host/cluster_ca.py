@@ -18,7 +18,7 @@ import socket
 from typing import Any
 
 from .._common import constants
-from .._common.files import read_text, write_atomic, write_together
+from .._common.files import finish_together, read_text, write_atomic, write_together
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
 from .._kubeadm.command import Kubeadm
@@ -185,6 +185,7 @@ def write(files: dict[str, str]) -> None:
 
 def tidy(ca: str) -> None:
     """Remove the copies of CAs that these CAs (PEM) make useless."""
+    finish_together(pki.FOLDER)
     authorities = x509.parse_all(ca)
     if len(authorities) == 1 and os.path.exists(pki.SIGNING_CA):
         os.unlink(pki.SIGNING_CA)

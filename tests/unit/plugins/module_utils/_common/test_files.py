@@ -114,8 +114,8 @@ def write_pair(folder: Path, content: bytes, renames: int = -1) -> None:
         files.write_together(str(folder), {"server.key": (content, 0o600), "server.crt": (content, 0o644)})
 
 
-@pytest.mark.parametrize("first", range(9))
-@pytest.mark.parametrize("second", range(9))
+@pytest.mark.parametrize("first", range(11))
+@pytest.mark.parametrize("second", range(0, 13, 2))
 def test_key_and_certificate_match_after_any_interruptions(tmp_path: Path, first: int, second: int) -> None:
     key, certificate = tmp_path / "server.key", tmp_path / "server.crt"
     for path in (key, certificate):
@@ -125,6 +125,17 @@ def test_key_and_certificate_match_after_any_interruptions(tmp_path: Path, first
         assert key.read_bytes() == certificate.read_bytes()
     assert key.read_bytes() == b"last"
     assert {path: mode_of(path) for path in tmp_path.iterdir()} == {key: 0o600, certificate: 0o644}
+
+
+@pytest.mark.parametrize("renames", range(11))
+def test_no_other_key_stays_after_an_interruption(tmp_path: Path, renames: int) -> None:
+    pair = {tmp_path / "server.key", tmp_path / "server.crt"}
+    for path in pair:
+        path.write_bytes(b"old")
+    write_pair(tmp_path, b"new", renames)
+    files.finish_together(str(tmp_path))
+    assert {path for path in tmp_path.rglob("*") if not path.is_symlink()} == pair
+    assert len({path.read_bytes() for path in pair}) == 1
 
 
 def test_files_that_need_each_other_stay_if_one_is_missing(tmp_path: Path) -> None:
