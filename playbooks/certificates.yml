@@ -84,6 +84,7 @@
 - name: Sign the certificates of API servers with the new CA
   hosts: certificates_ca_api_servers
   gather_facts: false
+  order: sorted # after an interruption, the next run continues with the same host
   serial: 1
   any_errors_fatal: true
   tasks:
@@ -100,6 +101,7 @@
 - name: Change the CAs of control planes, one after the other
   hosts: certificates_ca_control_planes
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   tasks:

@@ -36,6 +36,16 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Wait until the rebooted hosts are healthy
+      kubeadm.ha.cluster_health: &health
+        endpoint: "{{ cluster_control_plane_endpoint }}"
+        nodes: "{{ reboot_made.nodes }}"
+        members: "{{ reboot_made.members }}"
+        external_etcd: "{{ reboot_made.external_etcd }}"
+        timeout_seconds: 300
+      delegate_to: "{{ reboot_made.api_host }}"
+      when: reboot_made.cordoned | length > 0
+
     - name: Uncordon the node
       kubeadm.ha.node_drain:
         name: "{{ item }}"
@@ -47,16 +57,12 @@
   hosts: reboot_one_by_one
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
+  order: sorted # after an interruption, the next run continues with the same host
   serial: 1
   any_errors_fatal: true
   tasks: &host
     - name: Wait until everything is healthy that was healthy before
-      kubeadm.ha.cluster_health: &health
-        endpoint: "{{ cluster_control_plane_endpoint }}"
-        nodes: "{{ reboot_made.nodes }}"
-        members: "{{ reboot_made.members }}"
-        external_etcd: "{{ reboot_made.external_etcd }}"
-        timeout_seconds: 300
+      kubeadm.ha.cluster_health: *health
       delegate_to: "{{ reboot_made.api_host }}"
       run_once: true
 
@@ -96,6 +102,7 @@
   hosts: reboot_workers
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
+  order: sorted
   serial: "{{ (groups.reboot_workers | default([]) | map('extract', hostvars, 'reboot_made') | first | default({'batch': 1})).batch }}"
   any_errors_fatal: true
   tasks: *host

@@ -111,6 +111,7 @@
 - name: Update the etcd endpoints of the API servers, one at a time
   hosts: plan_etcd_endpoints
   gather_facts: false
+  order: sorted # after an interruption, the next run continues with the same host
   serial: 1
   any_errors_fatal: true
   tasks:
@@ -121,6 +122,7 @@
 - name: Correct the addresses of nodes, one at a time
   hosts: plan_node_address
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   tasks:
@@ -135,6 +137,7 @@
 - name: Change the settings of control planes, one at a time
   hosts: plan_control_plane_settings
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   tasks:
@@ -145,6 +148,7 @@
 - name: Change the settings of kubelets, one at a time
   hosts: plan_kubelet_settings
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   tasks:

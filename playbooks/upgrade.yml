@@ -29,19 +29,6 @@
         upgrade_observation: __cluster_plan_observation
         upgrade_outside: "{{ __cluster_plan_outside.results }}"
 
-# The pods of the next drained node may need these nodes.
-- name: Uncordon nodes that an interrupted run left cordoned
-  hosts: upgrade_end
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Uncordon the node
-      kubeadm.ha.node_drain:
-        name: "{{ item }}"
-        state: schedulable
-      loop: "{{ upgrade_made.cordoned }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
-
 - name: Take a snapshot
   hosts: upgrade_snapshot
   gather_facts: false
@@ -119,6 +106,7 @@
   hosts: upgrade_round_1
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
+  order: sorted # after an interruption, the next run continues with the same host
   serial: 1
   any_errors_fatal: true
   vars:
@@ -144,6 +132,7 @@
   hosts: upgrade_round_2
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   vars:
@@ -154,6 +143,7 @@
   hosts: upgrade_round_3
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   vars:
@@ -164,6 +154,7 @@
   hosts: upgrade_control_plane
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
+  order: sorted
   serial: 1
   any_errors_fatal: true
   tasks: &kubelet
@@ -227,6 +218,7 @@
   hosts: upgrade_workers
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
+  order: sorted
   serial: "{{ (groups.upgrade_workers | default([]) | map('extract', hostvars, 'upgrade_made') | first | default({'batch': 1})).batch }}"
   any_errors_fatal: true
   tasks: *kubelet
@@ -235,6 +227,13 @@
   hosts: upgrade_end
   gather_facts: false
   tasks:
+    - name: Uncordon nodes that an interrupted run left cordoned
+      kubeadm.ha.node_drain:
+        name: "{{ item }}"
+        state: schedulable
+      loop: "{{ upgrade_made.cordoned }}"
+      delegate_to: "{{ upgrade_made.api_host }}"
+
     - name: Spread cluster DNS over several nodes
       kubeadm.ha.cluster_dns:
         nodes: "{{ upgrade_made.nodes }}"

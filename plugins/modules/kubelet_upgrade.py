@@ -107,6 +107,8 @@ class Upgrade:
         """
         before = self._node()["kubelet"] or ""
         if before == f"v{self._version}":
+            if self._module.params["restart"] and not self._module.check_mode:
+                self._wait()  # an interrupted run may have restarted it just now
             return {"changed": False, "before": before}
         if not self._module.check_mode:
             diffs = self._configure()

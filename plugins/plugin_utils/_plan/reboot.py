@@ -65,7 +65,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
             made.hosts[host] = "; ".join(why) or "forced"
     members = rolling.find_members(made, looks)
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
-    starting = {look.node_name for host, look in looks.items() if host not in made.hosts} & {*made.cordoned}
+    starting = {look.node_name for host, look in looks.items() if not ask.reasons.get(host)} & {*made.cordoned}
     made.nodes = sorted({*made.nodes, *starting})
     made.members = sorted({*made.members, *(member.name for member in members if member.name in starting)})
     for host in made.hosts:

@@ -188,7 +188,8 @@ def _lead_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         node = cluster.nodes.get(looks[host].node_name)
         if node is None:
             made.refusals.append(rolling.no_node(host, looks[host].node_name))
-        elif node["kubelet"] != f"v{wanted.version}":
+        # After an interruption, a node may report the new version before its last steps.
+        elif node["kubelet"] != f"v{wanted.version}" or node.get("drained"):
             made.kubelets[host] = node["kubelet"] or "unknown"
 
 

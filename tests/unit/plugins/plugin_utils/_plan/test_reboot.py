@@ -113,8 +113,9 @@ def test_reboot_warns_if_etcd_cannot_keep_its_quorum(control_planes: tuple[str, 
 
 
 @pytest.mark.parametrize("name", ["cp2", "w1"])
-def test_waits_for_the_host_that_an_interrupted_run_has_rebooted(name: str) -> None:
-    ask = reboot.Ask({"cp1": ["kernel"], "w2": ["kernel"]})
+@pytest.mark.parametrize("force", [False, True])
+def test_waits_for_the_host_that_an_interrupted_run_has_rebooted(name: str, force: bool) -> None:
+    ask = reboot.Ask({"cp1": ["kernel"], "w2": ["kernel"]}, force=force)
     _wanted, made = decide(ask, not_ready=name, unhealthy=name, drained=name)
     assert made.refusals == []
     assert name in made.nodes

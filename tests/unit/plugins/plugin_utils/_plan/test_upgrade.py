@@ -37,6 +37,7 @@ class Cluster:
     kube_proxy: Version
     silent: set[str] = field(default_factory=set)
     not_ready: set[str] = field(default_factory=set)
+    drained: set[str] = field(default_factory=set)
     members: tuple[Member, ...] = (member("cp1"), member("cp2"), member("cp3"))
     files: frozenset[str] = frozenset()  # of control planes
     kubelet_unit: dict[str, Any] = field(default_factory=dict)  # of all nodes
@@ -70,6 +71,7 @@ class Cluster:
                 "control_plane": name in self.control_planes,
                 "kubelet": f"v{version}",
                 "address": None,
+                "drained": name in self.drained,
             }
             for name, version in self.kubelets.items()
         }
@@ -311,6 +313,11 @@ def test_control_planes_on_a_full_disk_are_refused() -> None:
 )
 def test_batch_is_a_number_or_a_percentage(batch: str, right: bool) -> None:
     assert (rolling.check_batch(batch, "upgrade_batch") == []) is right
+
+
+def test_finishes_a_node_that_has_the_new_version_and_is_still_drained() -> None:
+    made = replace(Cluster.of("1.36.2"), drained={"w1"}, not_ready={"w1"}).decide("1.36.2")
+    assert (made.refusals, [*made.kubelets]) == ([], ["w1"])
 
 
 def test_plan_shows_the_way_and_what_restarts() -> None:
