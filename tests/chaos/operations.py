@@ -109,7 +109,7 @@ class Reboot(Operation):
         super().use_running_cluster()
 
     def after_power_failure(self, name: str, where: str) -> None:
-        if "Uncordon" not in where:  # the last task for a host
+        if "Uncordon the node, unless" not in where:  # the last task for a host
             host(name).check_output("touch /run/reboot-required")
 
     def signs(self, control_plane: str = "cp2", worker: str = "w1") -> list[list[Sign]]:

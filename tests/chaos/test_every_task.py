@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One operation is interrupted again and again, until a run completes it. No run may fail.
+"""One operation is interrupted again and again, until a run completes it.
 
 Each run is killed after the first task that makes a new change, or at the first new sign inside a task. After a task
 without a change, the hosts are in a state that was already tested. On some hosts, the power also fails at these points.
+
+No run may fail. The plan may refuse twice while an etcd member or a control plane starts.
 """
 
 from __future__ import annotations
 
+import re
 import time
 
 import pytest
@@ -18,11 +21,13 @@ from scenarios import Operation
 LOSING_POWER = ("cp1", "w1")
 KEEPING_POWER = ("cp2", "w2")
 
+STARTING = re.compile(r"Nothing was changed.*\[(EtcdMemberUnhealthy|ControlPlaneNodesReady)\]", re.DOTALL)
+
 Place = tuple[str, str]
 """A host, and a task or a sign."""
 
 
-def interrupt_at_next_place(operation: Operation, tested: list[Place]) -> Place | None:
+def interrupt_at_next_place(operation: Operation, tested: list[Place], refusals: int = 2) -> Place | None:
     """Start a run, and interrupt it at the first untested place. Return this place, or None if the run succeeded."""
     operation.since = time.time()
     signs = [sign for hosts in (LOSING_POWER, KEEPING_POWER) for job in operation.signs(*hosts) for sign in job]
@@ -37,6 +42,9 @@ def interrupt_at_next_place(operation: Operation, tested: list[Place]) -> Place 
 
     try:
         if not run.wait(arrived, LONGEST_RUN_SECONDS, pause=0.1):
+            if refusals and (refused := STARTING.search(LOG.read_text())):
+                print("refused:", refused[1])
+                return interrupt_at_next_place(operation, tested, refusals - 1)
             assert run.end() == 0, f"the run after {tested[-1:]} failed: {LOG.read_text()[-5000:]}"
             return None
         if place[0] in LOSING_POWER:

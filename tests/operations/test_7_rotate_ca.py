@@ -45,7 +45,7 @@ def test_ca_is_replaced_while_the_cluster_serves() -> None:
             run = succeed(rotate(former))
             writer.goes_on()
         assert writer.wrong == writer.lost() == []
-        assert ("found default/old" in " ".join(run.output.split())) == (stage < 3)
+        assert "found default/old" in " ".join(run.output.split())
         print(f"\nstage {stage}: the longest gap was {writer.longest_gap:.1f} s")
         eventually(answers, "the API answers")
         for name in NODES:

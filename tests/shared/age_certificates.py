@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Changes the expiry date of certificates. Runs on a control plane. Keys, names and usages stay the same.
 
-Usage: age_certificates.py DAYS [PEM]
+Usage: age_certificates.py DAYS [PEM [CA]]
 
 With PEM, it prints the new certificate. Without PEM, it changes the files of this host. DAYS may be negative.
 """
@@ -63,6 +63,6 @@ def age_host(days: float) -> None:
 
 
 if len(sys.argv) > 2:
-    print(aged(sys.argv[2], float(sys.argv[1])), end="")
+    print(aged(sys.argv[2], float(sys.argv[1]), *sys.argv[3:]), end="")
 else:
     age_host(float(sys.argv[1]))

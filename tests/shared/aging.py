@@ -13,6 +13,7 @@ from support import CONTROL_PLANES, KUBECONFIG, WORKERS, host
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 
 AGE = (Path(__file__).parent / "age_certificates.py").read_text()
+PKI = "/etc/kubernetes/pki"
 CLIENT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 SHOW = f"sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' {CLIENT}"
 # The key does not leave the host.
@@ -44,6 +45,15 @@ def age(days: int, control_planes: Sequence[str] = CONTROL_PLANES, workers: Sequ
     )
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda name: host(name).check_output("python3 -c %s %s", AGE, str(days)), control_planes))
+
+
+def age_etcd(days: int, names: Sequence[str]) -> None:
+    """The same for the certificates of an external etcd and its clients. One of these hosts has the CA's key."""
+    signer = next(host(name) for name in names if host(name).file(f"{PKI}/etcd/ca.key").exists)
+    for one in map(host, names):
+        for path in one.check_output(f"find {PKI} -path '*etcd*.crt' ! -name ca.crt").split():
+            new = signer.check_output("python3 -c %s %s %s etcd/ca", AGE, str(days), one.file(path).content_string)
+            one.check_output("python3 -c %s %s %s", REPLACE, path, new)
 
 
 def _install_library(name: str) -> None:
