@@ -26,7 +26,7 @@ from typing import Any
 
 from kubelab.settings import TOPOLOGIES
 from release import RELEASE, newest
-from support import INVENTORY, ROOT, STATE, extended, rewritten, sessions
+from support import INVENTORY, ROOT, STATE, executions, extended, rewritten
 
 DEAD = "cp3"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
@@ -187,10 +187,7 @@ def without_changes(topology: str) -> list[Figure]:
     """A run without changes: remote executions for each host, and its time divided by that of a ping."""
     say("runs without changes ...")
     site()
-    before = {name: sessions(name) for name in TOPOLOGIES[topology]}
-    idle = seconds(site)
-    # Subtract the session that reads the journal.
-    counts = {name: sessions(name) - count - 1 for name, count in before.items()}
+    counts, idle = executions(TOPOLOGIES[topology], site), seconds(site)
     ping = min(seconds(lambda: run("ansible", "all", "-m", "ping", "-i", INVENTORY)) for _round in range(3))
     say(f"  {idle:.1f} s, ping {ping:.1f} s, {max(counts.values())} executions")
     by_kind: dict[str, int] = {}

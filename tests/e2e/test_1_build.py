@@ -19,10 +19,10 @@ from support import (
     CheckModeRun,
     Run,
     api,
+    executions,
     host,
     listing,
     playbook,
-    sessions,
     shuffled,
     succeed,
 )
@@ -100,11 +100,9 @@ def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_chang
     installed = {"ANSIBLE_COLLECTIONS_PATH": str(tmp_path / ".ansible" / "collections")}
     folder = tmp_path / "inventory"
     folder.mkdir()
-    before = {name: sessions(name) for name in HOSTS}
     run = succeed(playbook(inventory=shuffled(folder), book="kubeadm.ha.site", env=installed))
     assert set(run.changed.values()) == {0}
     assert "initialise" not in run.output.split("PLAY RECAP")[0].split("Plan for")[1].split("PLAY")[0]
-    assert max(sessions(name) - count - 1 for name, count in before.items()) <= 2
 
 
 def test_restores_the_permissions_of_the_pod_network(cluster: None) -> None:
@@ -113,3 +111,8 @@ def test_restores_the_permissions_of_the_pod_network(cluster: None) -> None:
     api().request("PATCH", path, {"subjects": []}, "application/merge-patch+json")
     succeed(playbook())
     assert api().get(path)["subjects"] == before
+
+
+def test_run_without_changes_executes_at_most_two_modules_on_a_host(cluster: None) -> None:
+    counts = executions(HOSTS, lambda: succeed(playbook()))
+    assert max(counts.values()) <= 2, counts

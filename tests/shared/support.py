@@ -11,7 +11,7 @@ import re
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -170,7 +170,15 @@ def listing(name: str) -> dict[str, str]:
     return dict(line.split(" ", 1) for line in found.splitlines())
 
 
-def sessions(name: str) -> int:
+def executions(names: Collection[str], run: Callable[[], object]) -> dict[str, int]:
+    """How many modules a run of a playbook executes on each of these hosts."""
+    before = {name: _sessions(name) for name in names}
+    run()
+    # One session reads the journal. In another one, Ansible looks for Python.
+    return {name: _sessions(name) - count - 2 for name, count in before.items()}
+
+
+def _sessions(name: str) -> int:
     """The number of SSH sessions on a host since its boot, with the one that counts them."""
     return int(host(name).check_output("journalctl -t sshd --no-pager | grep -c 'Starting session'"))
 
