@@ -258,7 +258,9 @@ def _packages(wanted: build.Wanted, made: build.Plan, host: str) -> list[str]:
     return packages
 
 
-def _groups_besides(wanted: build.Wanted, made: build.Plan, host: str, changed_labels: Collection[str]) -> list[str]:
+def _groups_besides(
+    wanted: build.Wanted, made: build.Plan, host: str, changed_labels: Collection[str] = ()
+) -> list[str]:
     """The groups of a host that do not depend on its step."""
     groups = ["plan_etcd_client"] if host in made.etcd.clients else []
     groups += ["plan_labels"] if host in changed_labels else []

@@ -54,5 +54,5 @@ __kubernetes_packages_upstream: >-
 __kubernetes_packages_key_name: "{{ 'Release.key' if __kubernetes_packages_format == 'deb' else 'repodata/repomd.xml.key' }}"
 # Each minor version has its own repository. An upgrade also needs those of the versions before its target.
 __kubernetes_packages_series:
-  - "/v1.{{ (cluster_kubernetes_version | default(kubernetes_packages_version)).split('.')[1] }}/"
+  - "/v1.{{ (cluster_kubernetes_version | default(kubernetes_packages_version, true)).split('.')[1] }}/"
   - "/v1.{{ kubernetes_packages_version.split('.')[1] }}/"
