@@ -11,7 +11,7 @@ from external import CONTROL_PLANES, current_inventory, etcd_is_healthy, leader,
 from support import answers, eventually, host, lab, succeed
 from traffic import Writer
 
-pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]
+pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]  # it restarts every member twice
 
 
 def renew(inventory: Path) -> set[str]:

@@ -109,8 +109,7 @@ def build(kind: str) -> None:
         subprocess.run(copy, check=True)
         bare.ssh(CONTROL_PLANE, START_ETCD)
     bare.start_nodes(NODES, ADDRESS, "" if kind == "packages" else USE_ETCD)
-    wait = "kubectl --kubeconfig /etc/kubernetes/admin.conf wait --for=condition=Ready --timeout=3m --all"
-    bare.ssh(CONTROL_PLANE, f"{wait} nodes && {wait} pods --namespace kube-system")
+    bare.ssh(CONTROL_PLANE, f"{bare.KUBECTL} wait --for=condition=Ready --timeout=3m --all pods -n kube-system")
 
 
 @pytest.fixture(scope="module", params=KINDS)

@@ -58,18 +58,24 @@ def write_atomic(path: str, content: bytes, mode: int) -> None:
     os.makedirs(folder, mode=0o755, exist_ok=True)
     # mkstemp creates the file with mode 0600, so other users can never read the content.
     handle, temporary = tempfile.mkstemp(dir=folder, prefix=f".{os.path.basename(path)}.")
+    with os.fdopen(handle, "wb") as file, _renaming(file, temporary, path):
+        file.write(content)
+        os.fchmod(file.fileno(), mode)
+
+
+@contextlib.contextmanager
+def _renaming(file: BinaryIO, temporary: str, path: str) -> Iterator[None]:
+    """After the block, write the open file to disk and rename it. After an error, delete it."""
     try:
-        with os.fdopen(handle, "wb") as stream:
-            stream.write(content)
-            os.fchmod(stream.fileno(), mode)
-            stream.flush()
-            os.fsync(stream.fileno())
+        yield
+        file.flush()
+        os.fsync(file.fileno())
         os.replace(temporary, path)
     except BaseException:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(temporary)
         raise
-    _sync_folder(folder)
+    _sync_folder(os.path.dirname(path) or ".")
 
 
 def write_together(folder: str, files: Mapping[str, tuple[bytes, int]]) -> None:
@@ -84,11 +90,14 @@ def write_together(folder: str, files: Mapping[str, tuple[bytes, int]]) -> None:
     """
     finish_together(folder)
     versions = f"{folder}/{_VERSIONS}"
-    old, new = f"{versions}/old", f"{versions}/new"
-    for name, (content, mode) in files.items():
-        with open(f"{folder}/{name}", "rb") as file:
-            write_atomic(f"{old}/{name}", file.read(), mode)
-        write_atomic(f"{new}/{name}", content, mode)
+    try:
+        for name, (content, mode) in files.items():
+            with open(f"{folder}/{name}", "rb") as file:
+                write_atomic(f"{versions}/old/{name}", file.read(), mode)
+            write_atomic(f"{versions}/new/{name}", content, mode)
+    except OSError:
+        finish_together(folder)
+        raise
     link_atomic(f"{versions}/current", "old")
     for name in files:
         link_atomic(f"{folder}/{name}", f"{_VERSIONS}/current/{name}")
@@ -131,19 +140,10 @@ def replacing(path: str, folder_mode: int = 0o700) -> Iterator[BinaryIO]:
     """
     folder, part = os.path.dirname(path) or ".", partial(path)
     os.makedirs(folder, mode=folder_mode, exist_ok=True)
-    with _locked(part, path) as file:
-        try:
-            os.fchmod(file.fileno(), 0o600)
-            file.truncate()
-            yield file
-            file.flush()
-            os.fsync(file.fileno())
-            os.replace(part, path)
-        except BaseException:
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(part)
-            raise
-    _sync_folder(folder)
+    with _locked(part, path) as file, _renaming(file, part, path):
+        os.fchmod(file.fileno(), 0o600)
+        file.truncate()
+        yield file
 
 
 def partial(path: str) -> str:

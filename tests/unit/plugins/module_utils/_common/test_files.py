@@ -143,6 +143,15 @@ def test_files_that_need_each_other_stay_if_one_is_missing(tmp_path: Path) -> No
     with pytest.raises(FileNotFoundError):
         write_pair(tmp_path, b"new")
     assert (tmp_path / "server.key").read_bytes() == b"old"
+    assert os.listdir(tmp_path) == ["server.key"]
+
+
+def test_file_is_on_disk_before_it_replaces_another(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    calls = []
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: calls.append("fsync"))
+    monkeypatch.setattr(os, "replace", lambda *_paths: calls.append("replace"))
+    files.write_atomic(str(tmp_path / "server.key"), b"key", 0o600)
+    assert calls == ["fsync", "replace", "fsync"]  # the last one is for the folder
 
 
 def test_read_text_returns_none_without_a_file(tmp_path: Path) -> None:
