@@ -28,7 +28,8 @@ _IMPATIENT = (0.2, 0.2, 0.2, 0.4)
 """The time-outs of the first attempts of a read, as parts of the full one.
 
 After an etcd host has lost its power, an API server of Kubernetes 1.20 still sends every third read to it for up to
-40 s. Such a read hangs, and the next attempt may reach another member.
+40 s. Such a read hangs, and the next attempt may reach another member. When the host is back, it resets the former
+connections. Then one read on each of them fails with status 500, also with current versions.
 """
 
 
@@ -41,12 +42,13 @@ class KubeApi(JsonClient):
         super().__init__(config.server, context, timeout)
 
     def get(self, path: str) -> Document:
-        """The object at ``path``. The read is repeated if the server accepts it and does not answer."""
+        """The object at ``path``. The read is repeated if the server does not answer, or has an internal error."""
         for part in _IMPATIENT:
             try:
                 return self.request("GET", path, timeout=part * self._timeout)
-            except NoAnswer:
-                continue
+            except RequestFailed as error:
+                if not isinstance(error, NoAnswer) and error.status != 500:
+                    raise
         return self.request("GET", path)
 
     def find(self, path: str) -> Document | None:

@@ -152,6 +152,14 @@ def test_read_with_a_slow_handshake_is_repeated(ca: Identity) -> None:
             silent.accept()[0].close()
 
 
+def test_read_with_an_internal_error_is_repeated(ca: Identity, tmp_path: Path) -> None:
+    answers = [status(500, "error reading from server: connection reset by peer"), (200, {"answered": True})]
+    admin = ca.issue("kubernetes-admin")
+    with https_server.serve(lambda _request: answers.pop(0), ca, tmp_path) as server:
+        api = kube_api.KubeApi(kubeconfig.Kubeconfig(server.url, ca.pem, admin.pem, admin.key_pem), 5)
+        assert api.get("/known") == {"answered": True}
+
+
 def test_write_without_an_answer_is_not_repeated(hanging_api: ApiAndServer) -> None:
     api, server = hanging_api
     with pytest.raises(NoAnswer):
