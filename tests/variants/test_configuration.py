@@ -3,17 +3,24 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
-from support import Run, api, host
+from support import Run, api, eventually, host
 
 CONTROL_PLANES = ("cp1", "cp2")
 each_control_plane = pytest.mark.parametrize("name", CONTROL_PLANES)
 
 
+def static_pod(component: str, name: str) -> dict[str, Any]:
+    """A kubelet that uses its own API server reports the static pods only about a minute after the join."""
+    path = f"/api/v1/namespaces/kube-system/pods/{component}-{name}"
+    eventually(lambda: api().find(path) is not None, f"{name} reports its {component}")
+    return api().get(path)
+
+
 def command(component: str, name: str) -> list[str]:
-    """The command of a static pod."""
-    pod = api().get(f"/api/v1/namespaces/kube-system/pods/{component}-{name}")
-    return pod["spec"]["containers"][0]["command"]
+    return static_pod(component, name)["spec"]["containers"][0]["command"]
 
 
 @each_control_plane
@@ -31,8 +38,7 @@ def test_etcd_uses_the_configured_data_folder(build: Run, name: str) -> None:
 @each_control_plane
 @pytest.mark.parametrize("component", ["kube-apiserver", "etcd"])
 def test_patches_change_the_static_pods(build: Run, component: str, name: str) -> None:
-    pod = api().get(f"/api/v1/namespaces/kube-system/pods/{component}-{name}")
-    assert pod["metadata"]["annotations"]["example.com/owner"] == "variants"
+    assert static_pod(component, name)["metadata"]["annotations"]["example.com/owner"] == "variants"
 
 
 @pytest.mark.parametrize("name", [*CONTROL_PLANES, "w1"])

@@ -16,6 +16,8 @@ from typing import Any
 import pytest
 import yaml
 from conftest import MANIFEST
+from kubelab.settings import HOSTS as LAB
+from release import RELEASE
 from support import KUBECONFIG, ROOT, STATE, Run, api, eventually, host, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import present_certificate, verified_context
@@ -60,7 +62,9 @@ def test_every_load_balancer_uses_every_control_plane(name: str) -> None:
 def test_users_and_nodes_use_the_load_balancer() -> None:
     assert kubeconfig.parse(KUBECONFIG.read_text()).server == ENDPOINT
     for name in ("cp1", "cp2", "w1"):
-        assert ENDPOINT in host(name).file("/etc/kubernetes/kubelet.conf").content_string
+        own = name != "w1" and RELEASE.kubelet_uses_own_api_server
+        server = f"https://{LAB[name].address}:6443" if own else ENDPOINT
+        assert f"server: {server}\n" in host(name).file("/etc/kubernetes/kubelet.conf").content_string
 
 
 @pytest.mark.parametrize(
