@@ -6,9 +6,11 @@ The playbook reboot.yml uses the modules reboot_info, reboot_plan, before_shutdo
 
 from __future__ import annotations
 
+import re
+
 import pytest
-from support import CONTROL_PLANES, NODES, api, host, playbook, succeed
-from traffic import Writer
+from support import CONTROL_PLANES, NODES, api, eventually, host, playbook, succeed
+from traffic import PODS, Writer, pod
 
 pytestmark = pytest.mark.usefixtures("cluster")
 
@@ -39,6 +41,18 @@ def test_reboots_no_host_without_need() -> None:
     before = boots()
     assert succeed(playbook(book=REBOOT)).changes == set()
     assert boots() == before
+
+
+def test_plan_of_a_reboot_warns_of_pods_without_a_controller() -> None:
+    api().create(PODS, pod("alone", "w1", ["sleep", "86400"]))
+    try:
+        eventually(lambda: "nodeName" in api().get(f"{PODS}/alone")["spec"], "the pod has a node")
+        run = succeed(playbook("--check", "--limit", "w1", "-e", "reboot_force=true", book=REBOOT))
+        assert re.search(r"default/alone[^\[]*\[UnmanagedPods\]", run.output)
+        assert run.changes == cordoned() == set()
+        assert "deletionTimestamp" not in api().get(f"{PODS}/alone")["metadata"]
+    finally:
+        api().delete(f"{PODS}/alone")
 
 
 @pytest.mark.on_demand  # it takes four minutes

@@ -22,6 +22,15 @@
   run_once: true
   register: reboot_made
 
+- name: Warn of pods that nothing creates again after the drain
+  kubeadm.ha.node_drain:
+    name: "{{ reboot_made.names[inventory_hostname] }}"
+  delegate_to: "{{ reboot_made.api_host }}"
+  throttle: 5 # all of them run kubectl on one control plane
+  check_mode: true
+  changed_when: false
+  when: inventory_hostname in reboot_made.hosts and inventory_hostname in reboot_made.names
+
 - name: Put each host into the groups of its steps
   ansible.builtin.group_by:
     key: "{{ item }}"

@@ -32,6 +32,15 @@
   run_once: true
   register: upgrade_made
 
+- name: Warn of pods that nothing creates again after the drain
+  kubeadm.ha.node_drain:
+    name: "{{ upgrade_made.names[inventory_hostname] }}"
+  delegate_to: "{{ upgrade_made.api_host }}"
+  throttle: 5 # all of them run kubectl on one control plane
+  check_mode: true
+  changed_when: false
+  when: inventory_hostname in upgrade_made.kubelets
+
 - name: Put each host into the groups of its steps
   ansible.builtin.group_by:
     key: "{{ item }}"
