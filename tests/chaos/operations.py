@@ -10,7 +10,7 @@ from aging import age
 from kubelab.settings import HOSTS as LAB
 from release import upgrade_arguments, upgrade_target
 from scenarios import ENVIRONMENT, Operation, errors
-from signs import KUBERNETES, NODES, Sign, cordoned, started, within_one_step
+from signs import KUBERNETES, NODES, Sign, cordoned, etcd, started, within_one_step
 from support import api, cluster_id, host, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import certificate_of
@@ -77,12 +77,13 @@ class Renew(Operation):
         age(days=5)
         super().use_running_cluster()
 
-    def signs(self) -> list[list[Sign]]:
+    def signs(self, control_plane: str = "cp2", worker: str = "w1") -> list[list[Sign]]:
+        renewed = self.written_files(control_plane, "pki/apiserver.crt", "pki/etcd/server.crt", "admin.conf")
         return [
-            within_one_step(*self.written_files("cp2", "pki/apiserver.crt", "pki/etcd/server.crt", "admin.conf")),
-            self.written_files("cp2", KUBELET_CLIENT),
-            [started("cp2", "etcd", self.since), started("cp2", "kube-apiserver", self.since)],
-            self.written_files("w1", KUBELET_CLIENT),
+            within_one_step(*renewed),
+            self.written_files(control_plane, KUBELET_CLIENT),
+            [started(control_plane, pod, self.since) for pod in ("etcd", "kube-apiserver")],
+            self.written_files(worker, KUBELET_CLIENT),
         ]
 
     def expect_complete_cluster(self) -> None:
@@ -225,6 +226,25 @@ class Upgrade(Operation):
         self.discard()  # Kubernetes cannot go back
 
 
+class UpgradeEtcdHosts(Upgrade):
+    """upgrade.yml with etcd on its own hosts. The only control plane is the endpoint."""
+
+    name = "upgrade_etcd_hosts"
+    control_planes = ("cp1",)
+    etcd = ("etcd1", "etcd2", "etcd3")
+    workers = balancers = ()
+
+    def signs(self, member: str = "etcd2") -> list[list[Sign]]:
+        return [self.written_files(member, "/usr/local/bin/kubelet", "manifests/etcd.yaml", "kubeadm-etcd.yaml")]
+
+    def expect_complete_cluster(self) -> None:
+        super().expect_complete_cluster()
+        for name in self.etcd:
+            running = host(name).check_output("/proc/$(pidof kubelet)/exe --version")
+            assert running == f"Kubernetes v{upgrade_target()}", f"{name} runs its former kubelet"
+        assert len({etcd(name, "maintenance/status")["version"] for name in self.etcd}) == 1
+
+
 def served(name: str, port: int) -> x509.Certificate:
     """The certificate that a server of a host presents."""
     found = certificate_of(LAB[name].address, port, 5.0)
@@ -232,4 +252,4 @@ def served(name: str, port: int) -> x509.Certificate:
     return x509.parse(found)
 
 
-OPERATIONS = (Settings, Renew, Reboot, TrustNewCA, SignWithNewCA, RemoveFormerCA, Upgrade)
+OPERATIONS = (Settings, Renew, Reboot, TrustNewCA, SignWithNewCA, RemoveFormerCA, Upgrade, UpgradeEtcdHosts)

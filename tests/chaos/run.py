@@ -40,10 +40,10 @@ def choose(only: str, folders: str) -> list[Scenario]:
     """
     first = only.partition("/")[0]
     found = [SCENARIOS[first]] if first in SCENARIOS else [*SCENARIOS.values()]
-    if Upgrade in found and ":" not in folders:
-        print("Left out: upgrade. It needs two versions: KUBERNETES_PROGRAMS=OLDER:NEWER KUBERNETES_VERSION=1.x.y.")
-        found.remove(Upgrade)
-    return [kind() for kind in found]
+    left_out = [kind for kind in found if issubclass(kind, Upgrade) and ":" not in folders]
+    if left_out:
+        print("Left out: upgrades. They need two versions: KUBERNETES_PROGRAMS=OLDER:NEWER KUBERNETES_VERSION=1.x.y.")
+    return [kind() for kind in found if kind not in left_out]
 
 
 def run_trial(scenario: Scenario, trial: list[Point], grace: float) -> tuple[dict[Point, bool | None], str]:

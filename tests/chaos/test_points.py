@@ -100,5 +100,5 @@ def test_points_of_the_sample_exist(point: Point) -> None:
 
 
 def test_upgrade_needs_two_versions() -> None:
-    assert "upgrade" not in [scenario.name for scenario in choose("", "/programs/1.36")]
+    assert not [scenario.name for scenario in choose("", "/programs/1.36") if "upgrade" in scenario.name]
     assert [scenario.name for scenario in choose("upgrade/kill/*", "/programs/1.35:/programs/1.36")] == ["upgrade"]

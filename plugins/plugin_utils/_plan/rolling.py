@@ -136,7 +136,7 @@ def unwell_members(members: Iterable[Member]) -> list[Problem]:
             subject="etcd member",
             found="a learner" if member.learner else f"not healthy ({member.error or 'no answer'})",
             expected="a healthy voter, as the run restarts one member after the other",
-            action="Repair it first: recover.yml shows how.",
+            action="If a run was interrupted just now, wait a minute. Otherwise, recover.yml shows how to repair it.",
             code="EtcdMemberUnhealthy",
         )
         for member in members

@@ -373,7 +373,7 @@ def _unknown_version(host: str) -> Problem:
         if host != CLUSTER
         else "none in the ConfigMap kube-system/kubeadm-config",
         expected="a release of the form v1.x.y",
-        action="See the static pods of this host, and how its images are tagged.",
+        action="If the host has just joined, wait two minutes. Otherwise, see the image tags of its static pods.",
         code="UnknownVersion",
     )
 
