@@ -62,7 +62,9 @@
   any_errors_fatal: true
   tasks: &host
     - name: Wait until everything is healthy that was healthy before
-      kubeadm.ha.cluster_health: *health
+      kubeadm.ha.cluster_health:
+        <<: *health
+        leaders: true # the last host may have had them
       delegate_to: "{{ reboot_made.api_host }}"
       run_once: true
 

@@ -159,7 +159,9 @@
   any_errors_fatal: true
   tasks: &kubelet
     - name: Wait until all control planes are healthy
-      kubeadm.ha.cluster_health: *health
+      kubeadm.ha.cluster_health:
+        <<: *health
+        leaders: true # a new kubelet restarts the static pods of its host
       delegate_to: "{{ upgrade_made.api_host }}"
       run_once: true
 

@@ -44,6 +44,12 @@ options:
       - kubeadm's C(etcd.external), if etcd does not run on the control planes.
     type: dict
     default: {}
+  leaders:
+    description:
+      - Also wait until the controller manager and the scheduler have a leader. This takes at least 2 seconds.
+      - Use it before a drain. Without these leaders, Services send requests to evicted pods.
+    type: bool
+    default: false
   timeout_seconds:
     description: How long to wait.
     type: int
@@ -102,16 +108,17 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, pod_routes, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies, users
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 API_SERVER_PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver"
@@ -177,6 +184,12 @@ def ready_api_servers() -> set[str]:
     return {pod["spec"]["nodeName"] for pod in pods if kube_api.is_ready(pod)}
 
 
+def electing() -> list[str]:
+    """The components that elect a leader. A single control plane can run them without."""
+    manifests = dict(zip(constants.CONTROL_PLANE_PODS[1:], map(read_text, constants.POD_MANIFESTS[1:])))
+    return [name for name, text in manifests.items() if static_pods.flags_of(text or "").get("leader-elect") != "false"]
+
+
 def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
     """The current state of the cluster, and its problems."""
     problems = []
@@ -228,6 +241,7 @@ def main() -> None:
             "ready": {"type": "bool", "default": True},
             "members": {"type": "list", "elements": "str", "default": []},
             "external_etcd": {"type": "dict", "default": {}},
+            "leaders": {"type": "bool", "default": False},
             "timeout_seconds": {"type": "int", "default": 180},
         },
         supports_check_mode=True,
@@ -240,6 +254,10 @@ def main() -> None:
     if problems and not module.check_mode:
         module.fail_json(msg=describe(problems), **found)
     try:
+        if module.params["leaders"] and not module.check_mode:
+            problems = leaders.wait_for(kube_api.local_admin(), electing(), module.params["timeout_seconds"])
+            if problems:
+                module.fail_json(msg=describe(problems), **found)
         found["user_bindings"] = [one.as_dict() for one in users.bound(kube_api.local_admin())]
     except RequestFailed as error:
         if not module.check_mode:

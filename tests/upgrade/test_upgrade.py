@@ -66,6 +66,7 @@ def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest
         )
     succeed(run)
     assert writer.lost() == writer.wrong == []
+    assert max(waits) < 5
     assert kubelets() == dict.fromkeys(NODES, f"v{target}")
     cordoned = {
         one["metadata"]["name"] for one in api().get("/api/v1/nodes")["items"] if one["spec"].get("unschedulable")

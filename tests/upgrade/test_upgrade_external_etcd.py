@@ -7,6 +7,7 @@ One control plane has packages from a mirror. The other hosts have downloaded pr
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -15,7 +16,7 @@ import pytest
 from lookups import looking_up
 from release import RELEASE, upgrade_arguments, upgrade_target
 from support import ROOT, Run, api, host, lab, playbook, rewritten, succeed
-from traffic import Writer
+from traffic import PODS, Writer, pod
 
 pytestmark = pytest.mark.on_demand
 
@@ -71,7 +72,9 @@ def leader() -> str:
 
 
 def test_check_mode_only_prints_the_plan(upgrade: Upgrade, target: str) -> None:
+    api().create(PODS, pod("alone", WORKER, ["sleep", "86400"]))
     run = succeed(upgrade("--check"))
+    assert re.search(r"default/alone[^\[]*\[UnmanagedPods\]", run.output)
     assert f"kubelet and etcd restart, {RELEASE.version} -> {target}" in run.output
     assert set(run.changed.values()) == {0}
 
@@ -90,11 +93,13 @@ def test_upgrades_etcd_hosts_first_and_the_leader_last(
         )
     succeed(run)
     assert writer.lost() == writer.wrong == []
+    assert max(waits) < 5  # without a leader of the controller managers, Services keep evicted pods
     upgraded = [line["on"] for line in run.tasks if line["task"].endswith("Start the etcd member")]
     assert sorted(upgraded) == [*ETCD]
     assert upgraded[-1] == last
-    changed = [line["on"] for line in run.tasks if line["changed"] and "snapshot" not in line["task"]]
-    assert changed.index(CONTROL_PLANES[0]) > max(changed.index(name) for name in ETCD)
+    changed = [line["on"] for line in run.tasks if line["changed"]]
+    on_etcd = [index for index, name in enumerate(changed) if name in ETCD]
+    assert on_etcd == [*range(1, len(on_etcd) + 1)], "only the snapshot comes before the last change of an etcd host"
     nodes = api().get("/api/v1/nodes")["items"]
     assert {node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes} == {f"v{target}"}
     assert not any(node["spec"].get("unschedulable") for node in nodes)

@@ -86,3 +86,11 @@ def test_missing_pod_routes_to_expected_nodes_are_a_problem(monkeypatch: pytest.
     options = {"nodes": ["w1"], "ready": False, "members": [], "external_etcd": {}, "endpoint": "127.0.0.1:1"}
     _found, problems = cluster_health.look(options)
     assert [problem.found for problem in problems if problem.subject == "pod routes"] == [f"none to {routes[0]}"]
+
+
+def test_component_without_an_election_needs_no_leader(monkeypatch: pytest.MonkeyPatch) -> None:
+    def manifest(path: str) -> str:
+        return f"    - --leader-elect={'false' if 'scheduler' in path else 'true'}\n"
+
+    monkeypatch.setattr(cluster_health, "read_text", manifest)
+    assert cluster_health.electing() == ["kube-controller-manager"]
