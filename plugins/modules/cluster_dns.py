@@ -112,6 +112,8 @@ class Spread:
     def _settles(self, *, late: bool) -> bool:
         """Do the next step. Return whether everything is done."""
         dns, nodes = self.look()
+        if dns["displaced"] and not self.moved:
+            return True
         self._pods = max(self._pods, dns["pods"])
         whole = not dns["starting"] and dns["pods"] == self._pods
         if dns["movable"] and not late:

@@ -12,7 +12,8 @@ version_added: 0.1.0
 description:
   - Checks nodes, API servers, etcd's members, cluster DNS and the endpoint from a control plane. Waits until all of
     them are healthy. Changes nothing.
-  - If cluster DNS has pods, one of them must be Ready. The module warns if one node has most of them.
+  - If cluster DNS has pods, one of them must be Ready, unless they wait for a drained node. The module warns if one
+    node has most of them.
   - Warns about NetworkPolicy objects that the pod network ignores.
   - Fails with all problems that remain after O(timeout_seconds).
 author:

@@ -14,6 +14,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from .._common.constants import DRAINED
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
 
@@ -34,7 +35,8 @@ def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str,
         ``pods``: how many there are. ``ready``: the node of each Ready pod. ``starting``: by pod name, why a pod is not
         Ready. Pods on nodes that are not Ready are left out. ``crowded``: the node that has more than half of the pods,
         or empty. ``free``: another node has no such pod and would accept one. ``movable``: namespace, name and uid of
-        the pod to evict so that it goes there. None if that would not help, or not yet.
+        the pod to evict so that it goes there. None if that would not help, or not yet. ``displaced``: a pod has no
+        node, and a run has drained a node. The pod may start only when this run or the next one uncordons it.
     """
     active = [pod for pod in pods if _is_active(pod)]
     up = {node["metadata"]["name"] for node in nodes if _ready_since(node)}
@@ -48,6 +50,7 @@ def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str,
     decided = max(map(_scheduled_at, there), default="")
     came_later = any(_ready_since(node) >= decided for node in free)
     metadata = there[0]["metadata"] if there and came_later and not starting else None
+    drained = any(DRAINED in node["metadata"].get("annotations", {}) for node in nodes)
     return {
         "pods": len(active),
         "ready": sorted(_node_of(pod) for pod in active if _is_ready(pod)),
@@ -55,6 +58,7 @@ def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str,
         "crowded": crowded,
         "free": bool(free),
         "movable": metadata and {name: metadata[name] for name in ("namespace", "name", "uid")},
+        "displaced": drained and not all(map(_node_of, active)),
     }
 
 
@@ -67,12 +71,12 @@ def incomplete(dns: Mapping[str, Any], wanted: int) -> Problem:
 
 
 def unavailable(dns: Mapping[str, Any]) -> list[Problem]:
-    """The problem that cluster DNS has pods, and none of them is Ready.
+    """The problem that cluster DNS has pods, and none of them is Ready. Displaced pods must not stop the next run.
 
     Args:
         dns: see ``describe``; may be empty.
     """
-    return [incomplete(dns, 1)] if dns.get("pods") and not dns["ready"] else []
+    return [incomplete(dns, 1)] if dns.get("pods") and not dns["ready"] and not dns.get("displaced") else []
 
 
 def crowding(dns: Mapping[str, Any]) -> list[Problem]:

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import DRAINED
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
@@ -128,6 +129,14 @@ def test_missing_ready_pod_is_a_problem_with_its_reason() -> None:
     (problem,) = cluster_dns.unavailable(cluster_dns.describe([pulling], [FIRST]))
     assert (problem.code, problem.found) == ("ClusterDNSNotReady", "0 of 1 pods Ready (a: ErrImagePull)")
     assert cluster_dns.unavailable(cluster_dns.describe([pulling, pod("b")], [FIRST])) == []
+
+
+def test_pods_that_wait_for_a_drained_node_do_not_stop_the_next_run() -> None:
+    waiting, only = [pod("a", "", ready=False)], node("cp1", 0)
+    assert cluster_dns.unavailable(cluster_dns.describe(waiting, [only]))
+    only["metadata"]["annotations"] = {DRAINED: "cordoned"}
+    assert not cluster_dns.unavailable(cluster_dns.describe(waiting, [only]))
+    assert cluster_dns.unavailable(cluster_dns.describe([pod("a", "w1", ready=False)], [only, node("w1", 0)]))
 
 
 def test_cluster_without_dns_pods_has_no_problem() -> None:
