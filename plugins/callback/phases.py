@@ -7,10 +7,10 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: phases
 type: aggregate
-short_description: Say which phase runs, and how long each one took
+short_description: Print the time of each play
 version_added: 0.1.0
 description:
-  - Numbers the plays of a playbook as its phases when they begin, and closes with their times.
+  - At the end of a run, prints the time of each play that had hosts. A play with several batches has one line.
 requirements:
   - enable it in configuration (C(callbacks_enabled = kubeadm.ha.phases))
 """
@@ -31,20 +31,22 @@ class CallbackModule(CallbackBase):
 
     def __init__(self) -> None:
         super().__init__()
-        self._begun: list[tuple[str, float]] = []
-        self._worked: set[int] = set()
+        self._starts: list[tuple[str, float]] = []
+        self._with_hosts: set[int] = set()
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        self._begun.append((play.get_name().strip(), time.monotonic()))
+        name = play.get_name().strip()
+        if not self._starts or self._starts[-1][0] != name:  # Ansible starts a play again for each batch
+            self._starts.append((name, time.monotonic()))
 
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
-        self._worked.add(len(self._begun) - 1)
+        self._with_hosts.add(len(self._starts) - 1)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
-        ends = [begin for _name, begin in self._begun[1:]] + [time.monotonic()]
+        ends = [start for _name, start in self._starts[1:]] + [time.monotonic()]
         self._display.banner("TIME PER PHASE")
-        for index, ((name, begin), end) in enumerate(zip(self._begun, ends)):
-            if index in self._worked:
-                self._display.display(f"{end - begin:7.1f} s  {name}")
-        if self._begun:
-            self._display.display(f"{ends[-1] - self._begun[0][1]:7.1f} s  in all")
+        for index, ((name, start), end) in enumerate(zip(self._starts, ends)):
+            if index in self._with_hosts:
+                self._display.display(f"{end - start:7.1f} s  {name}")
+        if self._starts:
+            self._display.display(f"{ends[-1] - self._starts[0][1]:7.1f} s  in all")

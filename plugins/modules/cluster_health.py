@@ -253,16 +253,16 @@ def main() -> None:
         time.sleep(1)
         found, problems = look(module.params)
     if problems and not module.check_mode:
-        module.fail_json(msg=describe(problems), **found)
+        module.fail_json(msg=describe(problems))
     try:
         if module.params["leaders"] and not module.check_mode:
             problems = leaders.wait_for(kube_api.local_admin(), electing(), module.params["timeout_seconds"])
             if problems:
-                module.fail_json(msg=describe(problems), **found)
+                module.fail_json(msg=describe(problems))
         found["user_bindings"] = [one.as_dict() for one in users.bound(kube_api.local_admin())]
     except RequestFailed as error:
         if not module.check_mode:
-            module.fail_json(msg=str(error), **found)
+            module.fail_json(msg=str(error))
         found["user_bindings"] = []
     for problem in cluster_dns.crowding(found["dns"]) + network_policies.ignored(found["network"]):
         module.warn(str(problem))
