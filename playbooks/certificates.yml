@@ -140,7 +140,7 @@
       kubeadm.ha.join_credentials:
       delegate_to: "{{ groups.control_plane | difference(groups.cluster_dead | default([])) | first }}"
       run_once: true
-      no_log: true # the token lets a machine into the cluster
+      no_log: true # it returns the token
       register: certificates_credentials
 
     - name: Renew them, and delete the token in any case

@@ -49,7 +49,7 @@
   any_errors_fatal: true
   roles:
     - role: kubeadm.ha.virtual_ip
-      virtual_ip_packages: [] # they came with HAProxy
+      virtual_ip_packages: [] # load_balancer has installed them
       virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
       virtual_ip_router_id: "{{ cluster_plan_made.virtual_ip.router_id }}"
       virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
@@ -58,7 +58,7 @@
   hosts: control_plane:workers:etcd:&plan_prepare:!cluster_dead:!cluster_kept
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
-  any_errors_fatal: true # no cluster is begun or extended over hosts that are half prepared
+  any_errors_fatal: true # no host joins until all of them are prepared
   roles:
     - role: kubeadm.ha.preflight
       preflight_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
@@ -69,7 +69,7 @@
       preflight_hosts_complete: "{{ cluster_plan_made.is_complete }}"
     - role: kubeadm.ha.container_runtime
       container_runtime_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
-      container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # the host's own came with the others
+      container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # preflight installs the distribution's packages
     - role: kubeadm.ha.kubernetes_packages
       kubernetes_packages_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
 
@@ -89,7 +89,7 @@
     - role: kubeadm.ha.etcd
       etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"
       etcd_hosts: "{{ cluster_plan_made.hosts }}"
-      etcd_packages: [] # they came while the host was prepared
+      etcd_packages: [] # preflight has installed them
       etcd_initial_cluster: "{{ cluster_plan_made.etcd.initial_cluster if cluster_plan_made.hosts[inventory_hostname].action == 'start' else '' }}"
       etcd_endpoints: "{{ cluster_plan_made.etcd.external.endpoints }}"
 
@@ -105,7 +105,7 @@
       vars:
         etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"
         etcd_hosts: "{{ cluster_plan_made.hosts }}"
-        etcd_packages: [] # likewise
+        etcd_packages: [] # preflight has installed them
         etcd_profiles: [apiserver-etcd-client]
 
 - name: Update the etcd endpoints of the API servers, one at a time
@@ -238,7 +238,7 @@
         upload_certificates: "{{ groups.plan_receive is not defined }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
-      no_log: true # what it returns lets a machine into the cluster
+      no_log: true # it returns the credentials
       register: cluster_join_credentials
 
 - name: Join control planes and workers in parallel
@@ -247,16 +247,16 @@
   strategy: ansible.builtin.free
   tasks:
     - name: Join, and keep an error until the credentials are deleted
-      ignore_unreachable: true # where all who join got lost, Ansible would end the run with their credentials valid
+      ignore_unreachable: true # otherwise, the run could end before it deletes the credentials
       block:
         - name: Renew credentials that expire soon
           kubeadm.ha.join_credentials:
             token: "{{ cluster_join_credentials.token }}"
             certificate_key: "{{ cluster_join_credentials.certificate_key | default(omit) }}"
           delegate_to: "{{ cluster_plan_made.api_host }}"
-          no_log: true # it is given what lets a machine into the cluster
+          no_log: true # its arguments are credentials
           vars:
-            ansible_pipelining: true # as the roles do
+            ansible_pipelining: true # otherwise Ansible writes them to a temporary file on the host
           when: now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ') > cluster_join_credentials.renew_after | default('none')
 
         - name: Join with the planned role
@@ -277,8 +277,8 @@
         - name: Fail for a host that became unreachable
           ansible.builtin.fail:
             msg: >-
-              {{ inventory_hostname }}: connection: found none any more while the host joined, expected an answer.
-              Bring it up, and run again: what was begun there is finished.
+              {{ inventory_hostname }}: connection: found no answer while the host joined, expected one [Unreachable].
+              Start the host, and run the same command again. It continues the join.
           when: (control_plane_join_result | default(worker_join_result)).unreachable | default(false)
       rescue:
         - name: Keep the reason

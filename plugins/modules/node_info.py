@@ -338,7 +338,7 @@ def main() -> None:
     with reported(module):
         version = versions.parse(options["version"])
     with ThreadPoolExecutor(1) as beside:
-        met = beside.submit(_meet, options)
+        probing = beside.submit(_probe_virtual_ip, options)
         found = facts.collect(
             endpoint=options["endpoint"],
             version=version,
@@ -350,7 +350,7 @@ def main() -> None:
             rolling=options["rolling"],
         )
     try:
-        found["virtual_ip"] = met.result()
+        found["virtual_ip"] = probing.result()
     except OSError as error:
         reason = error.strerror or error
         module.fail_json(
@@ -387,7 +387,7 @@ def main() -> None:
     )
 
 
-def _meet(options: dict[str, Any]) -> dict[str, Any] | None:
+def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:
     """Information about the virtual IP address, if there is one."""
     if options["virtual_ip"] is None:
         return None

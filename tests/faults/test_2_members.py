@@ -72,7 +72,7 @@ def frozen(cluster: Cluster) -> Iterator[FrozenJoin]:
 def test_run_ends_although_a_host_freezes_during_its_join(frozen: FrozenJoin) -> None:
     run = frozen.run()
     assert run.code != 0
-    assert "w3: connection: found none any more while the host joined, expected an answer." in flat(run), run.output
+    assert "w3: connection: found no answer while the host joined, expected one [Unreachable]." in flat(run), run.output
     assert credentials() == set()
 
 

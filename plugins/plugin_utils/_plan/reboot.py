@@ -34,7 +34,7 @@ class Ask:
 
 @dataclass
 class Reboot(rolling.Rolling):
-    """The answer.
+    """The plan of the reboots.
 
     Attributes:
         hosts: the hosts to reboot, and why.
@@ -47,9 +47,9 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     """Choose the hosts in scope that need a reboot, and check whether the cluster can spare them one by one.
 
     Args:
-        wanted: what the inventory says.
-        seen: what each host showed that was looked at; None for one that did not answer.
-        ask: see there.
+        wanted: the cluster that the inventory describes.
+        seen: the state of each checked host; None if it did not answer.
+        ask: the needs of the hosts, and the user's options.
     """
     made, nodes = Reboot(), wanted.control_plane | wanted.workers
     scope = wanted.scope & (nodes | wanted.etcd)
@@ -81,7 +81,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     made.refusals += errors
     made.warnings += warnings
     if made.hosts.keys() - wanted.workers:
-        made.refusals += rolling.unwell_members(member for member in members if member.name not in starting)
+        made.refusals += rolling.unhealthy_members(one for one in members if one.name not in starting)
         missing = sorted({*made.control_planes} - {*made.nodes})
         made.refusals += [rolling.not_ready(name, "ControlPlaneNodesReady") for name in missing]
     return made
@@ -96,7 +96,7 @@ def _lost_quorum(made: Reboot) -> list[Problem]:
 
 
 def text(made: Reboot) -> str:
-    """The plan for people."""
+    """The printed plan."""
     cluster = f", cluster {pki.cluster_id(made.ca)}" if made.ca else ""
     width = max(map(len, made.hosts), default=0)
     lines = [f"Reboot of {len(made.hosts)} hosts{cluster}"]

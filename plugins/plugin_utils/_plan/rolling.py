@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The part that plans share which take hosts of a running cluster down, one after the other. Pure."""
+"""The common part of plans that take down the hosts of a running cluster, one after the other. Pure."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Rolling:
         nodes: names of the nodes that are Ready, and must be so afterwards.
         members: likewise the healthy voters of etcd, unless it is outside of the inventory.
         refusals: reasons to change nothing.
-        warnings: what the user should know.
+        warnings: problems that do not stop the run.
     """
 
     api_host: str = ""
@@ -53,8 +53,8 @@ def begin(made: Rolling, wanted: Wanted, looks: Mapping[str, Observation]) -> Ob
 
     Args:
         made: the plan.
-        wanted: what the inventory says.
-        looks: what the control planes and workers showed that answer.
+        wanted: the cluster that the inventory describes.
+        looks: the state of the control planes and workers that answer.
 
     Returns:
         The control plane that shows the cluster, or None, with a refusal, if no API server answers.
@@ -87,7 +87,7 @@ def find_members(made: Rolling, looks: Mapping[str, Observation]) -> tuple[Membe
 
     Args:
         made: the plan.
-        looks: what all hosts showed that answer.
+        looks: the state of all hosts that answer.
 
     Returns:
         All members of etcd; none if it is outside of the inventory.
@@ -128,8 +128,8 @@ def silent(hosts: Iterable[str], seen: Mapping[str, Observation | None]) -> list
     return [conflicts.silent(host, _REPLACE) for host in sorted(hosts) if seen.get(host) is None]
 
 
-def unwell_members(members: Iterable[Member]) -> list[Problem]:
-    """Members of etcd that would be missed while another one restarts."""
+def unhealthy_members(members: Iterable[Member]) -> list[Problem]:
+    """Members of etcd that cannot vote while another one restarts."""
     return [
         Problem(
             host=member.name or CLUSTER,

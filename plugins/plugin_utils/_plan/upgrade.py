@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The way of a running cluster to another version of Kubernetes, or why it is refused.
+"""The steps that upgrade a running cluster, or the reasons to refuse it.
 
 Pure. If etcd is too old for its next minor version, each member first restarts with a newer patch release. Then etcd
 hosts are upgraded, and go straight to the target version. Control planes go through every minor version, one
@@ -35,7 +35,7 @@ MOST_ROUNDS = 3
 _ETCD_BEFORE = {34: (3, 5, 26), 37: (3, 6, 11)}
 # The image of etcd's own releases. Kubernetes 1.31 to 1.33 have no newer one than 3.5.24.
 _ETCD_IMAGE = "quay.io/coreos/etcd"
-# What a machine check finds that the new version cannot work with; the others are no matter of an upgrade.
+# Only these machine checks can fail because of an upgrade.
 _MACHINE_CHECKS = ("SystemVerification", "DiskSpace")
 
 
@@ -57,7 +57,7 @@ class Ask:
 
 @dataclass
 class Upgrade(rolling.Rolling):
-    """The answer.
+    """The plan of an upgrade.
 
     Attributes:
         current: the oldest version of a control plane; None if it is unknown.
@@ -79,12 +79,12 @@ class Upgrade(rolling.Rolling):
 
 
 def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> Upgrade:
-    """What brings the hosts in scope to the wanted version.
+    """Plan the upgrade of the hosts in scope to the wanted version.
 
     Args:
         wanted: the cluster that the inventory describes.
-        seen: what each host showed that was looked at; None for one that did not answer.
-        ask: see there.
+        seen: the state of each checked host; None if it did not answer.
+        ask: the user's options.
     """
     made = Upgrade()
     nodes = wanted.control_plane | wanted.workers
@@ -96,24 +96,24 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if cluster is None:
         return made
     members = rolling.find_members(made, everyone)
-    _lead_etcd_hosts(made, wanted, everyone, members)
-    _lead_control_planes(made, wanted, cluster, ask)
-    _lead_kubelets(made, wanted, looks, cluster)
+    _plan_etcd_hosts(made, wanted, everyone, members)
+    _plan_control_planes(made, wanted, cluster, ask)
+    _plan_kubelets(made, wanted, looks, cluster)
     made.refusals += _foreign(made, wanted, looks)
     if made.path or made.kubelets or made.etcd:
-        _judge_cluster(made, wanted, everyone, cluster)
-        _judge_hosts(made, wanted, everyone)
+        _check_cluster(made, wanted, everyone, cluster)
+        _check_hosts(made, wanted, everyone)
         made.refusals += conflicts.unfinished_ca(looks)
         errors, warnings = rolling.blocked_drains(cluster, {made.names[host] for host in made.kubelets}, wanted.needs)
         made.refusals += errors + removed_settings.check(cluster.settings, wanted.version)
         made.warnings += warnings
     if made.path or made.etcd:
-        made.refusals += _judge_etcd(made, wanted, looks, members)
-        _lead_old_members(made, wanted, everyone, members, ask.etcd_image)
+        made.refusals += _check_etcd(made, wanted, looks, members)
+        _plan_old_members(made, wanted, everyone, members, ask.etcd_image)
     return made
 
 
-def _lead_etcd_hosts(
+def _plan_etcd_hosts(
     made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], members: Collection[Member]
 ) -> None:
     """Find the etcd hosts that are upgraded. The leader is the last one, so that it changes only once."""
@@ -135,8 +135,8 @@ def _old_etcd_hosts(wanted: Wanted, looks: Mapping[str, Observation]) -> set[str
     return {host for host in wanted.etcd & looks.keys() if looks[host].etcd.kubernetes != str(wanted.version)}
 
 
-def _lead_control_planes(made: Upgrade, wanted: Wanted, cluster: Observation, ask: Ask) -> None:
-    """Find the versions on the way, and who is upgraded to which."""
+def _plan_control_planes(made: Upgrade, wanted: Wanted, cluster: Observation, ask: Ask) -> None:
+    """Find the versions up to the target, and the control planes that need each one."""
     planes = cluster.versions.get("control_planes", {})
     running = {name: versions.find(planes.get(name)) for name in made.control_planes}
     recorded, proxy = (versions.find(cluster.versions.get(name)) for name in ("recorded", "kube_proxy"))
@@ -174,7 +174,7 @@ def _lead_control_planes(made: Upgrade, wanted: Wanted, cluster: Observation, as
         made.rounds.append(sorted(hosts[name] for name in names if name in hosts))
 
 
-def _lead_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
+def _plan_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
     """Find the kubelets that are upgraded, and nodes that the target version leaves behind."""
     for name, node in sorted(cluster.nodes.items()):
         version = versions.find(node["kubelet"])
@@ -193,8 +193,8 @@ def _lead_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
             made.kubelets[host] = node["kubelet"] or "unknown"
 
 
-def _judge_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
-    """What has to be well before the first host is upgraded."""
+def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
+    """Check that the run includes all hosts that it needs, and that their nodes are Ready."""
     lagging = {
         "ControlPlaneLeftOut": ("control planes", {host for hosts in made.rounds for host in hosts}),
         "EtcdHostLeftOut": ("etcd hosts", _old_etcd_hosts(wanted, looks) if made.path else set()),
@@ -220,10 +220,10 @@ def _judge_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
             made.warnings.append(rolling.not_ready(looks[host].node_name, "NodeNotReady"))
 
 
-def _judge_etcd(
+def _check_etcd(
     made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], members: Collection[Member]
 ) -> list[Problem]:
-    """Members that are not well, and versions of an etcd outside of the inventory that the target does not take."""
+    """Unhealthy members, and versions of an etcd outside of the inventory that the target does not support."""
     if wanted.foreign_etcd:
         views = {host: look.external_etcd for host, look in looks.items() if look.external_etcd}
         refusals, warnings = external_etcd.judge(
@@ -231,10 +231,10 @@ def _judge_etcd(
         )
         made.warnings += warnings
         return refusals
-    return rolling.unwell_members(members)
+    return rolling.unhealthy_members(members)
 
 
-def _lead_old_members(
+def _plan_old_members(
     made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], members: Collection[Member], image: str
 ) -> None:
     """Find members that need a newer patch release before the next minor version of etcd. The leader is the last one.
@@ -278,7 +278,7 @@ def _wrong_image(image: str, needed: str) -> Problem:
     return Problem(CLUSTER, "upgrade_etcd_image", image, expected, "Correct it.", "InvalidVariable")
 
 
-def _judge_hosts(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]) -> None:
+def _check_hosts(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]) -> None:
     """Check the hosts for the new version: kernel, control groups, disk space, and the source of its programs."""
     with_new_pods = {one for hosts in made.rounds for one in hosts}
     for host in sorted({*made.etcd, *made.kubelets, *with_new_pods} & looks.keys()):
@@ -329,7 +329,7 @@ def missing_releases(minors: Iterable[int]) -> list[Problem]:
 
 
 def _too_far(current: Version, target: Version) -> list[Problem]:
-    """More minor versions than one run crosses; kubelets of a sound cluster are in the way before."""
+    """More minor versions than one run crosses. Usually, the version skew of the kubelets is refused first."""
     if target.minor - current.minor <= MOST_ROUNDS:
         return []
     nearest = f"1.{current.minor + MOST_ROUNDS}"
@@ -353,7 +353,7 @@ def _foreign(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]) ->
             subject="inventory",
             found="no host for this control plane",
             expected="every control plane in it",
-            action="Add the host to the inventory. If it is gone for good, remove_node.yml removes its node.",
+            action="Add the host to the inventory. If it no longer exists, remove_node.yml removes its node.",
             code="NotInInventory",
         )
         for name in unknown
@@ -400,7 +400,7 @@ def _left_behind(name: str, kubelet: Version, target: Version, rule: str) -> Pro
 
 
 def text(wanted: Wanted, made: Upgrade) -> str:
-    """The plan for people: the way, what restarts on each host, then warnings and errors."""
+    """The printed plan: the versions, what restarts on each host, and the warnings."""
     cluster = f", cluster {pki.cluster_id(made.ca)}" if made.ca else ""
     lines = [f"Upgrade to Kubernetes {versions.described(wanted.version)}{cluster}"]
     if made.path:

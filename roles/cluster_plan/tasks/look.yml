@@ -50,15 +50,15 @@
     rolling: "{{ __cluster_plan_rolling | default(true) }}"
   loop: "{{ cluster_plan_check.outside }}"
   loop_control:
-    break_when: # workers alone need no more of the cluster than one control plane that speaks for it
+    break_when: # a run for workers needs only one working control plane
       - ansible_play_hosts_all is subset(cluster_plan_workers)
       - __cluster_plan_outside.api.answers | default(false)
       - __cluster_plan_outside.node_name in __cluster_plan_outside.api.nodes
   delegate_to: "{{ item }}"
   run_once: true
   register: __cluster_plan_outside
-  ignore_unreachable: true # a cluster is recognised by those that answer
-  # Where one does not, Ansible would end the run without a word: it takes run_once for any_errors_fatal.
+  ignore_unreachable: true # the plan uses the hosts that answer
+  # With run_once, Ansible would stop the run without a message if a host does not answer.
   ignore_errors: true # noqa: ignore-errors
   vars:
     ansible_ssh_timeout: "{{ cluster_plan_outside_timeout_seconds }}"
