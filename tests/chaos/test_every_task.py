@@ -21,11 +21,17 @@ from scenarios import Operation
 LOSING_POWER = ("cp1", "w1")
 KEEPING_POWER = ("cp2", "w2")
 
-STARTING = re.compile(r"Nothing was changed.*\[(EtcdMemberUnhealthy|ControlPlaneNodesReady)\]", re.DOTALL)
-
 Hosts = tuple[str, ...]
 Place = tuple[str, str]
 """A host, and a task or a sign."""
+
+
+def temporary_refusal(operation: Operation) -> re.Match[str] | None:
+    """The code with which the last run refused because a member or a control plane restarts."""
+    codes = "EtcdMemberUnhealthy|ControlPlaneNodesReady"
+    if len(operation.control_planes) == 1:
+        codes += "|NoAPIServer"  # a new kubelet restarts the only one
+    return re.search(rf"Nothing was changed.*\[({codes})\]", LOG.read_text(), re.DOTALL)
 
 
 def interrupt_at_next_place(
@@ -45,7 +51,7 @@ def interrupt_at_next_place(
 
     try:
         if not run.wait(arrived, LONGEST_RUN_SECONDS, pause=0.1):
-            if refusals and (refused := STARTING.search(LOG.read_text())):
+            if refusals and (refused := temporary_refusal(operation)):
                 print("refused:", refused[1])
                 time.sleep(30)  # a member needs this time to stop while API servers watch it
                 return interrupt_at_next_place(operation, losing, keeping, tested, refusals - 1)

@@ -72,7 +72,8 @@ def silent(host: str, more: str = "") -> Problem:
 def no_api_server(hosts: Iterable[str]) -> Problem:
     """No API server on these control planes can show the cluster."""
     found, expected = f"no answer on {', '.join(sorted(hosts))}", "an answer on a control plane that is a node"
-    return Problem(CLUSTER, "API servers", found, expected, "Run recover.yml to find the cause.", "NoAPIServer")
+    action = "If a run was interrupted just now, wait a minute. Otherwise, run recover.yml to find the cause."
+    return Problem(CLUSTER, "API servers", found, expected, action, "NoAPIServer")
 
 
 def unfinished_ca(looks: Mapping[str, Observation]) -> list[Problem]:
