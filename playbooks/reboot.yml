@@ -121,6 +121,11 @@
       kubeadm.ha.cluster_dns: *dns
       delegate_to: "{{ reboot_made.api_host }}"
 
+    - name: Print the result
+      ansible.builtin.debug:
+        msg: "Rebooted: {{ reboot_made.hosts | join(', ') }}. The cluster is as healthy as before."
+      when: reboot_made.hosts | length > 0
+
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:
         data:

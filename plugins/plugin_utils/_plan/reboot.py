@@ -99,8 +99,8 @@ def text(made: Reboot) -> str:
     """The printed plan."""
     cluster = f", cluster {pki.cluster_id(made.ca)}" if made.ca else ""
     width = max(map(len, made.hosts), default=0)
-    lines = [f"Reboot of {len(made.hosts)} hosts{cluster}"]
+    lines = [f"Hosts to reboot: {len(made.hosts)}{cluster}"]
     lines += [f"  {host:<{width}}  {why}" for host, why in made.hosts.items()]
     if not made.hosts and not made.refusals:
-        lines.append("  Nothing to do: no host of this run needs a reboot.")
+        lines.append("  Nothing to do: no host of this run needs a reboot. To reboot anyway, set reboot_force=true.")
     return "\n".join([*lines, *report(made.warnings)])

@@ -32,3 +32,9 @@
   delegate_to: "{{ __etcd_maintenance_found.item }}"
   run_once: true
   register: etcd_maintenance_made
+
+- name: Print the result
+  ansible.builtin.debug:
+    msg: "Defragmented: {{ etcd_maintenance_made.defragmented | join(', ') }}."
+  when: etcd_maintenance_made.defragmented | length > 0 and not ansible_check_mode
+  run_once: true

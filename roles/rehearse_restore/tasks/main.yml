@@ -36,5 +36,6 @@
       ansible.builtin.debug:
         msg: >-
           {{ rehearse_restore_made.file }} can be restored. It has {{ rehearse_restore_made.objects.snapshot }} objects, and the
-          cluster {{ rehearse_restore_made.objects.cluster }}. {{ rehearse_restore_made.objects.compared }} of them were compared.
+          cluster now has {{ rehearse_restore_made.objects.cluster }}.
+          All {{ rehearse_restore_made.objects.compared }} samples that have not changed since the snapshot are the same in both.
           A restore takes about {{ rehearse_restore_made.restore_seconds }} s until the API answers.
