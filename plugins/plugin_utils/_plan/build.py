@@ -8,7 +8,6 @@ Pure functions. Hosts are kept in sets, because their order in the inventory mus
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -27,8 +26,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
     Member,
-    alarm_problem,
-    hexadecimal,
     lost_data_problem,
     quorum,
 )
@@ -78,8 +75,6 @@ _MEANING = {
 WAIT = "Wait a minute and run again: after the loss of a member, etcd has to elect a leader. If the error remains,"
 _UPDATE_ETCD_ENDPOINTS = "update the etcd endpoints"
 _CORRECT_ADDRESS = "correct the address of the node"
-# In the status of a member; each member reports the alarms of all members.
-_ALARM = re.compile(r"memberID:(\d+) alarm:(\w+)")
 
 
 @dataclass(frozen=True)
@@ -848,7 +843,8 @@ def _control_plane_step(
 
 def _still_cordoned(name: str) -> Problem:
     """A node that a run has cordoned. It may still work on this node."""
-    action = f"If no other run is working on this node, uncordon it: `kubectl uncordon {name}`."
+    commands = f"kubectl uncordon {name}; kubectl annotate node {name} {constants.DRAINED}-"
+    action = f"If no other run is working on this node, uncordon it and remove the run's mark: `{commands}`."
     return Problem(f"node {name}", "scheduling", "cordoned by a run", "schedulable", action, "CordonedNode")
 
 
@@ -908,10 +904,7 @@ def _check_members(plan: Plan, wanted: Wanted, source: Observation) -> None:
     if wanted.external_etcd:
         return
     voters = sorted((each for each in source.members if not each.learner), key=lambda each: (each.name, each.id))
-    names = {each.id: each.name for each in voters}
-    raised = {alarm for each in voters for alarm in _ALARM.findall(each.error)}
-    alarms = [alarm_problem(kind, names.get(member) or hexadecimal(member)) for member, kind in sorted(raised)]
-    (plan.refusals if _joining(plan) else plan.warnings).extend(alarms)
+    (plan.refusals if _joining(plan) else plan.warnings).extend(conflicts.etcd_alarms(voters))
     plan.warnings += [
         Problem(
             host=CLUSTER,
@@ -922,7 +915,7 @@ def _check_members(plan: Plan, wanted: Wanted, source: Observation) -> None:
             code="EtcdMemberUnhealthy",
         )
         for each in voters
-        if not each.healthy and not _ALARM.search(each.error)
+        if not each.healthy and not conflicts.ALARM.search(each.error)
     ]
 
 

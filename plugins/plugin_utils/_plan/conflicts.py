@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import re
+from collections.abc import Collection, Iterable, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
     CLUSTER_CA,
@@ -14,6 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, alike, by_value
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, alarm_problem, hexadecimal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -21,6 +23,8 @@ from .machine_checks import OWN_ADDRESS
 from .node_registration import KEEP_ADDRESS, has_own_name, lost_address, restore_name
 from .state import Observation, Wanted
 
+# In the status of a member; each member reports the alarms of all members.
+ALARM = re.compile(r"memberID:(\d+) alarm:(\w+)")
 UNREACHABLE = "Unreachable"
 
 _LEAF_FILES = frozenset(pki.paths(pki.LEAVES))
@@ -74,6 +78,13 @@ def no_api_server(hosts: Iterable[str]) -> Problem:
     found, expected = f"no answer on {', '.join(sorted(hosts))}", "an answer on a control plane that is a node"
     action = "If a run was interrupted just now, wait a minute. Otherwise, run recover.yml to find the cause."
     return Problem(CLUSTER, "API servers", found, expected, action, "NoAPIServer")
+
+
+def etcd_alarms(members: Collection[Member]) -> list[Problem]:
+    """The alarms that these members report. With an alarm, etcd accepts no writes."""
+    names = {each.id: each.name for each in members}
+    raised = {alarm for each in members for alarm in ALARM.findall(each.error)}
+    return [alarm_problem(kind, names.get(member) or hexadecimal(member)) for member, kind in sorted(raised)]
 
 
 def unfinished_ca(looks: Mapping[str, Observation]) -> list[Problem]:

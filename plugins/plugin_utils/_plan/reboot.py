@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from . import rolling
+from . import conflicts, rolling
 from .state import Observation, Wanted
 
 
@@ -78,7 +78,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         made.warnings += _lost_quorum(made)
     drained = {looks[host].node_name for host in made.hosts}
     errors, warnings = rolling.blocked_drains(cluster, drained, wanted.needs)
-    made.refusals += errors
+    made.refusals += errors + (conflicts.etcd_alarms(members) if made.hosts else [])
     made.warnings += warnings
     if made.hosts.keys() - wanted.workers:
         made.refusals += rolling.unhealthy_members(one for one in members if one.name not in starting)
@@ -103,4 +103,4 @@ def text(made: Reboot) -> str:
     lines += [f"  {host:<{width}}  {why}" for host, why in made.hosts.items()]
     if not made.hosts and not made.refusals:
         lines.append("  Nothing to do: no host of this run needs a reboot. To reboot anyway, set reboot_force=true.")
-    return "\n".join([*lines, *report(made.warnings)])
+    return "\n".join([*lines, *rolling.closing_lines(made)])

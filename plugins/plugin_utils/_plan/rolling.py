@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -74,7 +74,20 @@ def begin(made: Rolling, wanted: Wanted, looks: Mapping[str, Observation]) -> Ob
     made.control_planes = sorted(name for name, node in cluster.nodes.items() if node["control_plane"])
     made.cordoned = cordoned(cluster)
     made.nodes = sorted(name for name, node in cluster.nodes.items() if node["ready"])
+    made.warnings += [_not_back(name) for name in made.cordoned if name not in made.nodes]
     return cluster
+
+
+def _not_back(name: str) -> Problem:
+    """A node that an interrupted run has drained, and that is not Ready."""
+    action = "The run waits for it. If it stays down, repair it, or leave its host out with --limit."
+    return replace(not_ready(name, "NodeNotReady"), found="not True since an interrupted run", action=action)
+
+
+def closing_lines(made: Rolling) -> list[str]:
+    """The end of the printed plan: nodes that the run uncordons, also outside of --limit, and the warnings."""
+    uncordons = f"This run uncordons nodes that an interrupted run left cordoned: {', '.join(made.cordoned)}"
+    return [*([uncordons] if made.cordoned and not made.refusals else []), *report(made.warnings)]
 
 
 def cordoned(cluster: Observation) -> list[str]:
@@ -129,7 +142,7 @@ def silent(hosts: Iterable[str], seen: Mapping[str, Observation | None]) -> list
 
 
 def unhealthy_members(members: Iterable[Member]) -> list[Problem]:
-    """Members of etcd that cannot vote while another one restarts."""
+    """Members of etcd that cannot vote while another one restarts. For alarms, see ``conflicts.etcd_alarms``."""
     return [
         Problem(
             host=member.name or CLUSTER,
@@ -140,7 +153,7 @@ def unhealthy_members(members: Iterable[Member]) -> list[Problem]:
             code="EtcdMemberUnhealthy",
         )
         for member in members
-        if member.learner or not member.healthy
+        if member.learner or not (member.healthy or conflicts.ALARM.search(member.error))
     ]
 
 

@@ -17,7 +17,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
@@ -103,7 +103,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if made.path or made.kubelets or made.etcd:
         _check_cluster(made, wanted, everyone, cluster)
         _check_hosts(made, wanted, everyone)
-        made.refusals += conflicts.unfinished_ca(looks)
+        made.refusals += conflicts.unfinished_ca(looks) + conflicts.etcd_alarms(members)
         errors, warnings = rolling.blocked_drains(cluster, {made.names[host] for host in made.kubelets}, wanted.needs)
         made.refusals += errors + removed_settings.check(cluster.settings, wanted.version)
         made.warnings += warnings
@@ -421,4 +421,4 @@ def text(wanted: Wanted, made: Upgrade) -> str:
     lines += [f"  {host:<{width}}  {steps}" for host, steps in rows]
     if not rows and not made.refusals:
         lines.append("  Nothing to do: every host of this run has this version.")
-    return "\n".join([*lines, *report(made.warnings)])
+    return "\n".join([*lines, *rolling.closing_lines(made)])

@@ -22,9 +22,20 @@
   run_once: true
   register: reboot_made
 
+- name: Check that the cluster can move the pods of a drained node
+  kubeadm.ha.cluster_health:
+    endpoint: "{{ cluster_control_plane_endpoint }}"
+    ready: false
+    leaders: true
+  delegate_to: "{{ reboot_made.api_host }}"
+  run_once: true
+  check_mode: false # it changes nothing
+  when: reboot_made.hosts | length > 0
+
 - name: Warn of pods that nothing creates again after the drain
   kubeadm.ha.node_drain:
     name: "{{ reboot_made.names[inventory_hostname] }}"
+    timeout_seconds: "{{ reboot_drain_timeout_seconds | default(omit) }}" # so that a wrong value stops the run here
   delegate_to: "{{ reboot_made.api_host }}"
   throttle: 5 # all of them run kubectl on one control plane
   check_mode: true

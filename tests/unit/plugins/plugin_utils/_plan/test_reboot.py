@@ -18,8 +18,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Obse
 CONTROL_PLANES, WORKERS, ETCD = ("cp1", "cp2", "cp3"), ("w1", "w2"), ("etcd1", "etcd2", "etcd3")
 
 
-def member(name: str, *, healthy: bool = True) -> Member:
-    return Member(name, name, (), (f"https://{name}:2379",), False, healthy=healthy)
+def member(name: str, *, healthy: bool = True, error: str = "") -> Member:
+    return Member(name, name, (), (f"https://{name}:2379",), False, healthy=healthy and not error, error=error)
 
 
 def decide(
@@ -29,12 +29,13 @@ def decide(
     not_ready: str = "",
     unhealthy: str = "",
     drained: str = "",
+    error: str = "",
     external: bool = False,
 ) -> tuple[Wanted, reboot.Reboot]:
     """Decide for a cluster in which these hosts do not answer, are not Ready, or have an unhealthy member."""
     hosts = {*CONTROL_PLANES, *WORKERS, *(ETCD if external else ())}
     with_etcd = ETCD if external else CONTROL_PLANES
-    members = tuple(member(name, healthy=name != unhealthy) for name in with_etcd)
+    members = tuple(member(name, healthy=name != unhealthy, error=error) for name in with_etcd)
     nodes = {
         name: {"ready": name != not_ready, "control_plane": name in CONTROL_PLANES, "drained": name == drained}
         for name in (*CONTROL_PLANES, *WORKERS)
@@ -120,3 +121,12 @@ def test_waits_for_the_host_that_an_interrupted_run_has_rebooted(name: str, forc
     assert made.refusals == []
     assert name in made.nodes
     assert made.members == [*CONTROL_PLANES]
+    printed = reboot.text(made)
+    assert f"uncordons nodes that an interrupted run left cordoned: {name}" in printed
+    assert [(one.host, one.code) for one in made.warnings] == [(f"node {name}", "NodeNotReady")]
+
+
+@pytest.mark.parametrize("name", ["cp2", "w1"])
+def test_alarm_of_etcd_stops_each_reboot_because_a_drain_writes(name: str) -> None:
+    _wanted, made = decide(reboot.Ask({name: ["kernel"]}), error="memberID:1 alarm:NOSPACE")
+    assert [problem.code for problem in made.refusals] == ["EtcdAlarm"]
