@@ -53,7 +53,7 @@ def interrupt_at_next_place(
         if not run.wait(arrived, LONGEST_RUN_SECONDS, pause=0.1):
             if refusals and (refused := temporary_refusal(operation)):
                 print("refused:", refused[1])
-                time.sleep(30)  # a member needs this time to stop while API servers watch it
+                time.sleep(30)  # twice, this is the minute that the message asks for
                 return interrupt_at_next_place(operation, losing, keeping, tested, refusals - 1)
             assert run.end() == 0, f"the run after {tested[-1:]} failed: {LOG.read_text()[-5000:]}"
             return None

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from release import RELEASE
+from release import RELEASE, variables
 from support import CONTROL_PLANES, HOSTS, NODES, api, eventually, extended, lab, node_is_ready, playbook, succeed
 
 # One worker of each Debian release. containerd 2 does not support kubelets before 1.26.
@@ -38,6 +38,10 @@ def test_new_worker_joins_with_limit_and_contacts_only_one_control_plane(
 ) -> None:
     lab("up", new)
     inventory = extended(tmp_path, workers=[new, *(f"elsewhere{number}" for number in range(20))])
+    if new == "forky1":  # the collection refuses Debian testing, which has no version number
+        ignored = [*variables()["cluster_kubeadm_ignore_preflight_errors"], "OperatingSystem"]
+        (inventory / "host_vars").mkdir()
+        (inventory / "host_vars" / new).write_text(f"cluster_kubeadm_ignore_preflight_errors: {ignored}")
     with disconnected(*(name for name in HOSTS if name != "cp1")):
         checked = succeed(playbook("--limit", new, "--check", "--diff", inventory=inventory))
         run = succeed(playbook("--limit", new, "--diff", inventory=inventory))

@@ -87,7 +87,9 @@ class Cluster:
 
     def run(self, book: str, *argv: str) -> Run:
         """Run a playbook twice. The second run changes nothing, and neither restarts the service etcd."""
-        first, second = (succeed(playbook(*argv, inventory=self.inventory, book=book, seconds=2400)) for _ in range(2))
+        first, second = (
+            succeed(playbook(*argv, inventory=self.inventory, book=book, seconds=2400)) for _run in range(2)
+        )
         assert second.changes == set()
         assert etcd_process() == self.etcd
         return first

@@ -109,8 +109,14 @@ def test_write_atomic_accepts_a_name_without_a_folder(tmp_path: Path, monkeypatc
 def write_pair(folder: Path, content: bytes, renames: int = -1) -> None:
     """Write a key and its certificate. Stop after this number of renames, as after a power failure."""
     rename, count = os.replace, itertools.count()
+
+    def rename_or_stop(*paths: str) -> None:
+        if next(count) == renames:
+            raise SystemExit
+        rename(*paths)
+
     with pytest.MonkeyPatch.context() as patch, contextlib.suppress(SystemExit):
-        patch.setattr(os, "replace", lambda *paths: sys.exit() if next(count) == renames else rename(*paths))
+        patch.setattr(os, "replace", rename_or_stop)
         files.write_together(str(folder), {"server.key": (content, 0o600), "server.crt": (content, 0o644)})
 
 
