@@ -994,8 +994,7 @@ def text(wanted: Wanted, plan: Plan) -> str:
             "  It installs missing packages, and configures the kernel and the container runtime.",
             "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
         ]
-    if plan.cordoned:
-        lines.append(f"This run uncordons nodes that an interrupted run left cordoned: {', '.join(plan.cordoned)}")
+    lines += rolling.uncordon_lines(plan.cordoned)
     width = max((len(host) for host in plan.steps), default=0)
     act = max((len(str(step)) for step in plan.steps.values()), default=0)
     lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]

@@ -86,8 +86,12 @@ def _not_back(name: str) -> Problem:
 
 def closing_lines(made: Rolling) -> list[str]:
     """The end of the printed plan: nodes that the run uncordons, also outside of --limit, and the warnings."""
-    uncordons = f"This run uncordons nodes that an interrupted run left cordoned: {', '.join(made.cordoned)}"
-    return [*([uncordons] if made.cordoned and not made.refusals else []), *report(made.warnings)]
+    return [*([] if made.refusals else uncordon_lines(made.cordoned)), *report(made.warnings)]
+
+
+def uncordon_lines(names: Collection[str]) -> list[str]:
+    """The line of a printed plan with the nodes that the run uncordons; none without such nodes."""
+    return [f"This run uncordons nodes that an interrupted run left cordoned: {', '.join(names)}"] if names else []
 
 
 def cordoned(cluster: Observation) -> list[str]:
