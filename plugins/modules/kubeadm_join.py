@@ -311,7 +311,7 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             if action != FINISH:
                 # If the folder does not exist when the kubelet starts, the kubelet looks for it only every 20 s.
                 os.makedirs(constants.MANIFESTS, mode=0o700, exist_ok=True)
-                run(phases.skipped_before_etcd(kubeadm_version))
+                run(phases.skipped_in_first_part(kubeadm_version, own_member=True))
             if action != FINISH or not votes(options):
                 etcd_join.join(
                     EtcdCluster(options["etcd_endpoints"], etcd.local_context()),
@@ -324,9 +324,13 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             if not all(map(read_text, constants.POD_MANIFESTS)):
                 kubeadm.run([*phases.CONTROL_PLANE, *own_arguments], config=config, secrets=secrets)
             speed_up_bootstrap(options["node_name"], module)
-            run(phases.skipped_after_etcd(kubeadm_version))
+            run(phases.skipped_in_second_part(kubeadm_version))
         elif action == FINISH:
             kubeadm.run([*phases.MARK], config=config, secrets=secrets)
+        elif options["control_plane"]:
+            run(phases.skipped_in_first_part(kubeadm_version, own_member=False))
+            speed_up_bootstrap(options["node_name"], module)
+            run(phases.skipped_in_second_part(kubeadm_version))
         else:
             run(())
     diff = [*(change.diff() for change in files), shown("kubeadm join", documents)]

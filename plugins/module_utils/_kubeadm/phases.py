@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The steps that make a host a member of the cluster, and kubeadm's phases for them. Pure.
 
-The phases of kubeadm join are split in two, because etcd accepts one new member at a time.
+A control plane runs the phases of kubeadm join in two parts. Between them, its etcd member joins, and its API server
+starts.
 
 kubeadm does not accept unknown phases in its list of skipped phases, so each list depends on the version. check-etcd is
 skipped because it fails if any member is down. Sources: cmd/join.go and cmd/phases/join of kubeadm 1.20 and 1.34 to
@@ -70,15 +71,16 @@ def join_step(
     return NOTHING, "a control plane of the cluster"
 
 
-def skipped_before_etcd(kubeadm: Version) -> list[str]:
-    """The phases that need the API server of this host. It starts after its etcd member has become a voter."""
+def skipped_in_first_part(kubeadm: Version, *, own_member: bool) -> list[str]:
+    """The phases that need the API server of this host. With an own etcd member, it starts after this one votes."""
     waits = [
         name for name, since in (("kubelet-wait-bootstrap", 31), ("wait-control-plane", 30)) if kubeadm.minor >= since
     ]
-    return ["check-etcd", "control-plane-prepare/control-plane", "control-plane-join", *_etcd_join(kubeadm), *waits]
+    manifests = ["control-plane-prepare/control-plane"] if own_member else []
+    return ["check-etcd", *manifests, "control-plane-join", *_etcd_join(kubeadm), *waits]
 
 
-def skipped_after_etcd(kubeadm: Version) -> list[str]:
+def skipped_in_second_part(kubeadm: Version) -> list[str]:
     """The phases that have finished when the API server's manifest exists."""
     in_control_plane_join = ["control-plane-join/etcd"] if kubeadm.minor <= 35 else []
     done = ["preflight", "control-plane-prepare", "check-etcd", "kubelet-start"]

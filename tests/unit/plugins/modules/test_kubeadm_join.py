@@ -282,7 +282,7 @@ def host(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     return folder
 
 
-def joined(monkeypatch: pytest.MonkeyPatch, version: str, action: str) -> list[str]:
+def joined(monkeypatch: pytest.MonkeyPatch, version: str, action: str, **other: object) -> list[str]:
     """The changes of the module for this action."""
     steps = Steps(version)
     monkeypatch.setattr(kubeadm_join, "Kubeadm", lambda _module, _lock: steps)
@@ -290,7 +290,7 @@ def joined(monkeypatch: pytest.MonkeyPatch, version: str, action: str) -> list[s
     monkeypatch.setattr(kubeadm_join, "speed_up_bootstrap", lambda _host, _module: steps.done.append("kubelet"))
     monkeypatch.setattr(kubeadm_join.stopped_pods, "restart_kubelet", lambda _host, _run: steps.done.append("restart"))
     monkeypatch.setattr(kubeadm_join.etcd_join, "join", lambda _cluster, **_more: steps.done.append("etcd"))
-    options = {**OPTIONS, "version": version, "patches": {}, "ignore_preflight_errors": []}
+    options = {**OPTIONS, "version": version, "patches": {}, "ignore_preflight_errors": [], **other}
     module = SimpleNamespace(params=options, check_mode=False, no_log_values=set(), run_command=None)
     assert kubeadm_join.join(module, None)["changed"]  # type: ignore[arg-type]
     return steps.done
@@ -304,6 +304,11 @@ MANIFESTS = "kubeadm join phase control-plane-prepare control-plane"
 def test_etcd_joins_before_the_api_server_starts(monkeypatch: pytest.MonkeyPatch, version: str) -> None:
     done = joined(monkeypatch, version, phases.JOIN)
     assert done == ["kubeadm join", "etcd", MANIFESTS, "kubelet", "kubeadm join"]
+
+
+@pytest.mark.usefixtures("host")
+def test_kubelet_also_restarts_with_external_etcd(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert joined(monkeypatch, "1.36.2", phases.JOIN, external_etcd=True) == ["kubeadm join", "kubelet", "kubeadm join"]
 
 
 @pytest.mark.parametrize(("scheduler", "written"), [("spec", False), ("", True), (None, True)])

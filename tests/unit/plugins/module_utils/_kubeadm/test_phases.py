@@ -33,8 +33,15 @@ def run_phases(phases: list[str], skipped: list[str]) -> list[str]:
 @pytest.mark.parametrize("version", PHASES)
 def test_each_phase_runs_before_or_after_etcd(version: str) -> None:
     phases, kubeadm = PHASES[version], versions.parse(version)
-    before = run_phases(phases, join_phases.skipped_before_etcd(kubeadm))
-    after = run_phases(phases, join_phases.skipped_after_etcd(kubeadm))
+    before = run_phases(phases, join_phases.skipped_in_first_part(kubeadm, own_member=True))
+    after = run_phases(phases, join_phases.skipped_in_second_part(kubeadm))
     assert before == ["preflight", *PREPARE[:3], "kubelet-start"]
     done_by_the_module = {"check-etcd", "etcd-join", ETCD, "control-plane-prepare/control-plane"}
     assert after == [name for name in phases if name not in {*before, *done_by_the_module}]
+
+
+@pytest.mark.parametrize("version", PHASES)
+def test_without_an_etcd_member_the_manifests_come_before_the_kubelet(version: str) -> None:
+    """So a node never exists without them, wherever the join is interrupted."""
+    first = run_phases(PHASES[version], join_phases.skipped_in_first_part(versions.parse(version), own_member=False))
+    assert first == ["preflight", *PREPARE, "kubelet-start"]
