@@ -35,7 +35,7 @@ options:
     choices: [drained, schedulable]
     default: drained
   timeout_seconds:
-    description: How long to wait until the pods have left the node.
+    description: How long to wait until the pods have left the node. At least 1.
     type: int
     default: 300
 seealso:
@@ -161,6 +161,9 @@ def drain(cluster: Cluster, name: str, seconds: int, *, check_mode: bool) -> Obj
     Raises:
         Refusal: the drain failed. The node is cordoned only if it was cordoned before.
     """
+    if seconds < 1:  # kubectl would wait without a limit
+        problem = Problem(CLUSTER, "drain timeout", f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")
+        raise Refusal([problem])
     node = cluster.node(name)
     if node is None:
         return {"changed": False, "evicted": [], "unmanaged": [], "left": []}

@@ -104,6 +104,11 @@ def test_drain_evicts_all_but_static_pods_and_daemon_sets() -> None:
     assert not drain(cluster)["changed"]
 
 
+def test_drain_needs_a_time_limit() -> None:
+    with pytest.raises(Refusal, match="InvalidVariable"):
+        node_drain.drain(real(Cluster()), "w1", 0, check_mode=True)
+
+
 def test_drain_of_a_missing_node_changes_nothing() -> None:
     cluster = Cluster()
     cluster.node = None
