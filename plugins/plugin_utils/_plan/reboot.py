@@ -60,7 +60,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         return made
     for host in sorted(scope & looks.keys()):
         updates = ask.updates.get(host, ())
-        why = [*ask.reasons.get(host, ()), *([f"{len(updates)} updates ({some(updates)})"] if updates else [])]
+        why = [*ask.reasons.get(host, ()), *([f"updates of {some(updates)}"] if updates else [])]
         if why or ask.force:
             made.hosts[host] = "; ".join(why) or "forced"
     members = rolling.find_members(made, looks)
