@@ -3,9 +3,11 @@ SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-VENV := .venv
+# Both are optional: the Python for the tests, and a minor version of ansible-core, such as 2.18.
+PYTHON ?= python3
+VENV := .venv$(if $(ANSIBLE_CORE),/ansible-$(ANSIBLE_CORE))
 BIN := $(VENV)/bin
-TOOLS := $(VENV)/release
+TOOLS := .venv/release
 LAB := tests/lab/lab
 TOPOLOGY ?= stacked
 INVENTORY := .lab/inventory
@@ -23,10 +25,10 @@ help: ## list all commands
 	@sed -nE 's/^([a-z0-9-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
 $(VENV)/installed: tests/requirements.txt
-	python3 -c 'import ensurepip, venv' 2>/dev/null || { apt-get update -qq; apt-get install -qq -y python3-venv; }
+	$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { apt-get update -qq; apt-get install -qq -y python3-venv; }
 	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; } # tests use it
-	python3 -m venv $(VENV)
-	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt
+	$(PYTHON) -m venv $(VENV)
+	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt $(if $(ANSIBLE_CORE),'ansible-core==$(ANSIBLE_CORE).*')
 	touch $@
 
 # The checks of Galaxy need other versions than the tests.
@@ -158,4 +160,4 @@ lab-down: ## remove all lab hosts and keep the caches
 .PHONY: clean
 clean: lab-down ## remove the lab, its caches and the Python environment
 	$(LAB) clean
-	rm -rf $(VENV) .lab $${SANITY_CACHE:-/var/cache/kubeadm-ha-sanity}
+	rm -rf .venv .lab $${SANITY_CACHE:-/var/cache/kubeadm-ha-sanity}
