@@ -8,7 +8,7 @@ DOCUMENTATION = r"""
 name: compact
 type: stdout
 short_description: Show plays with hosts, changes, failures and messages
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Prints the same as P(ansible.builtin.default#callback), without plays that have no hosts and without results that
     change nothing. Unreachable hosts and messages take one line each, and the message of a failed task appears once.

@@ -8,7 +8,7 @@ DOCUMENTATION = r"""
 name: phases
 type: aggregate
 short_description: Print the time of each play
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - At the end of a run, prints the time of each play that had hosts. A play with several batches has one line.
 requirements:

@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: proxy_environment
 short_description: Environment variables for a proxy
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Returns the environment variables with which programs use a proxy. Without a proxy, there are none.
 positional: _input

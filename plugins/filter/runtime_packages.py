@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: runtime_packages
 short_description: Packages of a container runtime
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Returns the packages that install a container runtime.
 positional: _input, format

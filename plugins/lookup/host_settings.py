@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: host_settings
 short_description: All settings for the preparation of a host
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Returns the variables of the current host that the roles for its preparation read. All templates are resolved.
 author:

@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: network_objects
 short_description: The objects of a pod network
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Reads the manifests of a pod network on the controller, and returns their objects. In those of Calico and Flannel,
     it sets the pod subnet. The first object is a record of the network for later runs.

@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: snapshots
 short_description: The stored snapshots of a cluster
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Returns the paths of a cluster's snapshots in a folder on the controller, the newest first. Their names contain the
     cluster's ID and the time. Other files are left out.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: before_shutdown
 short_description: Prepare a host of a cluster for its shutdown
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Run this module directly before you stop or reboot a control plane or an etcd host.
   - Waits until the other etcd members have a quorum, and another API server is ready. Then it locks etcd for one

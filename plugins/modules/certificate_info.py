@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: certificate_info
 short_description: List the certificates of a host with their expiry dates
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Reads the certificate files of kubeadm, the kubelet and etcd. Also reads the certificates that the servers of this
     host present.

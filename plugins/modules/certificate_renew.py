@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: certificate_renew
 short_description: Renew certificates with kubeadm
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Runs C(kubeadm certs renew) for each certificate and kubeconfig on this host that expires soon or has expired. It
     needs the key of the CA on this host, and no API server.

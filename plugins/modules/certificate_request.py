@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: certificate_request
 short_description: Request and install certificates for etcd
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - With O(state=requested), returns a request for each certificate that this host needs. These are missing, damaged and
     expired certificates, and those of another CA or without a required name. Missing keys are created.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: certificates_plan
 short_description: Plan the renewal of certificates
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Prints the certificates that M(kubeadm.ha.certificate_info) found on all hosts, soonest expiry first, and how those
     that expire soon are renewed.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_ca
 short_description: Replace the cluster's CA on a node
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - With O(state=next), creates another CA on a control plane, in C(/etc/kubernetes/pki/next). The cluster does not use
     it yet.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_ca_published
 short_description: Publish the CAs that a control plane trusts
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Run it on a control plane after M(kubeadm.ha.cluster_ca) and a restart of all control planes. It updates the CAs in
     C(cluster-info), for joining nodes, and in C(extension-apiserver-authentication), for additional API servers.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_dns
 short_description: Distribute the pods of cluster DNS over several nodes
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Moves pods of cluster DNS to other nodes, until no node has more than half of them. C(kubeadm init) puts all of them
     on the first control plane, and Kubernetes leaves them there.

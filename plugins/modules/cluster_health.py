@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_health
 short_description: Wait until a cluster is healthy
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Checks nodes, API servers, etcd's members, cluster DNS and the endpoint from a control plane. Waits until all of
     them are healthy. Changes nothing.

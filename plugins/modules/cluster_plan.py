@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_plan
 short_description: Plan the actions for each host
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Compares the results of M(kubeadm.ha.node_info) with the inventory, prints a plan, and returns it.
   - If there are errors, it reports all of them at once, and the run changes nothing. The order of the inventory has no

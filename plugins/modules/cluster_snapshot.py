@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_snapshot
 short_description: Take an encrypted snapshot of a cluster
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Run it on a control plane. The snapshot contains the data of etcd, and the certificates and keys that the control
     planes share. It also contains the file of the API server's flag C(--encryption-provider-config), if this is set.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_snapshot_open
 short_description: Decrypt a snapshot of a cluster on a host
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Copies a snapshot of M(kubeadm.ha.cluster_snapshot) from the controller to this host, and decrypts it there. It
     restores nothing.

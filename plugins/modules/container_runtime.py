@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: container_runtime
 short_description: Configure a container runtime for Kubernetes
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Writes the configuration of an installed container runtime for its version, and restarts the service if needed.
   - If the runtime does not work with the new files, restores the old ones and fails.

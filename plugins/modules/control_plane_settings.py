@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: control_plane_settings
 short_description: Apply a changed ClusterConfiguration to the control plane pods of this host
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Lets kubeadm write the manifests of the API server, the controller manager and the scheduler again, one after the
     other. Applies the patches in C(/etc/kubernetes/patches).

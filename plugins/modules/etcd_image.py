@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_image
 short_description: Restart this host's etcd member with another image
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Pulls the image if the container runtime does not have it.
   - Changes the image in the manifest of etcd's static pod, and waits until the member is healthy with the new version.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_maintenance
 short_description: Defragment the members of etcd, and end a lack of space
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Defragments one member after the other, the leader last. A member does not answer during its defragmentation. So the
     module starts it only if the other members have a quorum.

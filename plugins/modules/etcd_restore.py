@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_restore
 short_description: Restore etcd on this host after its quorum is lost
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Restores etcd as a cluster with this host's member only, from the member's own data or from a snapshot. Afterwards,
     the other hosts have to join again.

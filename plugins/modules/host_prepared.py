@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: host_prepared
 short_description: Record that a host is prepared
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Records the settings of the run and the state of the host's files, programs and services, in
     C(/var/lib/kubeadm.ha/prepared.json).

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kube_proxy_settings
 short_description: Restart kube-proxy with another configuration
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Updates the configuration in kube-proxy's ConfigMap, and lets Kubernetes replace the pods, one node after the other.
     The rules of kube-proxy stay meanwhile.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeadm_init
 short_description: Create a cluster on this host, or complete an interrupted kubeadm init
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Runs C(kubeadm init), unless this host already has a complete cluster. The configuration is only in memory, because
     it contains secrets.

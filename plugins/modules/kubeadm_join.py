@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeadm_join
 short_description: Make this host a node of a cluster
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Runs C(kubeadm join), unless this host is already a node. The configuration is only in memory, because it contains
     secrets.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeadm_upgrade
 short_description: Upgrade the control plane pods of this host with kubeadm
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Runs C(kubeadm upgrade apply) on the first control plane, and C(kubeadm upgrade node) on the others. Which one is
     right follows from the version that kubeadm recorded in the cluster.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeconfigs
 short_description: Write kubeconfigs of the administrator and of users on the controller
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Creates private keys on the controller, lets the cluster sign certificates for them, and writes kubeconfigs with
     mode 0600. The keys do not leave the controller, and C(admin.conf) stays on the control planes.

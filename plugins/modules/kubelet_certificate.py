@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubelet_certificate
 short_description: Renew certificates that the kubelet does not renew itself
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - A kubelet replaces its client certificate while this is valid. This module renews it if it has expired, or if less
     than a tenth of its life is left. A host with the key of the cluster's CA signs it itself. On other hosts, the

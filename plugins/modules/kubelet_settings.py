@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubelet_settings
 short_description: Restart the kubelet with another configuration
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Writes C(/var/lib/kubelet/config.yaml), restarts the kubelet, and waits until it serves and its node is Ready.
     Otherwise, restores the old file, restarts the kubelet again, and fails.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubelet_upgrade
 short_description: Restart the kubelet with the version that is installed
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Writes the kubelet's configuration with C(kubeadm upgrade node phase kubelet-config), and restarts the kubelet.
     Before the restart, it removes flags that the new version lacks from C(/var/lib/kubelet/kubeadm-flags.env).

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_drain
 short_description: Drain a node, or make it schedulable again
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Runs C(kubectl drain) on a control plane. PodDisruptionBudgets are respected.
   - If the drain fails, the module uncordons the node, unless it was cordoned before.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_info
 short_description: Collect information about a host for the plan
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Collects information about the machine and its part of a cluster. This includes kubeadm's files, the CA, the control
     plane endpoint, and the installed programs of Kubernetes. It also includes the host's API server and etcd member.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_ready
 short_description: Wait until the node of a rebooted host is Ready
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Waits until the kubelet of this host has registered the present boot, and the node is Ready.
   - After a reboot, a node can be C(Ready) for up to a minute although its kubelet does not run. This module does not

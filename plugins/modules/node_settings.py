@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_settings
 short_description: Configure the kernel and swap of a host for Kubernetes
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Turns swap off, loads kernel modules, sets sysctls and selects the iptables variant. Makes SELinux permissive, and
     adds the cluster's hosts to C(/etc/hosts). All settings also apply after a reboot.

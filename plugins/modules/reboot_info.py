@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: reboot_info
 short_description: Find out whether a host needs a reboot
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Looks for C(/run/reboot-required), asks C(needs-restarting -r) on Red Hat, and compares the running kernel and
     systemd with the installed ones. A kernel counts if it was installed since the boot.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: reboot_plan
 short_description: Decide which hosts of a cluster to reboot
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Chooses the hosts that need a reboot, and prints the plan. Fails with all reasons at once if the cluster cannot
     spare them one by one.

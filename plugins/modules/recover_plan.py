@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: recover_plan
 short_description: Diagnose a broken cluster, and plan its recovery
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Compares the results of M(kubeadm.ha.node_info) for all hosts with the inventory. Prints and returns a diagnosis,
     the actions in their order, and what C(site.yml) does afterwards.

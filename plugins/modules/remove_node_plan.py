@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: remove_node_plan
 short_description: Plan the removal of a host
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Finds the host and its node, with the information of a control plane that stays. Prints a plan, and returns it. If
     there are errors, it reports all of them at once.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: restore_rehearsal
 short_description: Rehearse the restore of a snapshot beside the running cluster
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Run it on a control plane with etcd on the same host. It decrypts a snapshot like
     M(kubeadm.ha.cluster_snapshot_open), and restores it with the command of M(kubeadm.ha.etcd_restore). Then it starts

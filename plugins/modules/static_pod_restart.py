@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: static_pod_restart
 short_description: Restart static pods that run with former certificates
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Finds static pods that started before the last change of a certificate, key or kubeconfig that they read. Restarts
     them one by one, etcd first, and waits until each is healthy.

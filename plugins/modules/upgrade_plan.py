@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: upgrade_plan
 short_description: Decide how a cluster gets to another version of Kubernetes
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Finds the versions that control planes have to go through, and the nodes with an older kubelet. Prints the plan.
     Fails with all reasons at once if nothing must be changed.

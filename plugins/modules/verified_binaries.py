@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: verified_binaries
 short_description: Download programs and verify their checksums
-version_added: 0.1.0
+version_added: 1.0.0
 description:
   - Downloads programs or archives, verifies their SHA-256 checksums, and installs them.
   - Contacts no server if the installed program has the wanted version, and the checksum if one is set.

@@ -6,7 +6,7 @@ argument_specs:
       - Prints every certificate on the hosts of the play, soonest expiry first, and how those that expire soon are
         renewed.
       - Changes nothing. The result is in C(certificates_made).
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: &options
@@ -58,7 +58,7 @@ argument_specs:
   kubeconfigs:
     short_description: Renew the kubeconfigs on the controller
     description: Run this on a control plane. Does nothing if there is no kubeconfig at O(certificates_kubeconfig).
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: *options

@@ -6,7 +6,7 @@ argument_specs:
       - Runs on one control plane. Waits until nodes, etcd members and the endpoint are healthy. Then writes an
         administrator's kubeconfig on the controller, and prints a summary. If something is not healthy in time, it
         lists all problems.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

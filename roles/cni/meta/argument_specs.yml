@@ -5,7 +5,7 @@ argument_specs:
     description:
       - For V(bridge), installs a service that writes the CNI configuration, and adds routes to the pods of other nodes.
         The other networks run in pods, and need nothing on the node.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -55,7 +55,7 @@ argument_specs:
     description:
       - Run it on one control plane of a running cluster. For V(bridge), it applies a ClusterRole with which kubelets
         can read all nodes. For the other networks, it applies their manifests.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

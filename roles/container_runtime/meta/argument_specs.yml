@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Installs containerd, CRI-O or Docker from packages, writes its configuration and C(/etc/crictl.yaml), and
         enables and starts the service. After a change, it restarts the service.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -6,7 +6,7 @@ argument_specs:
       - Runs C(kubeadm join), unless this host is already a control plane of the cluster. kubeadm reads its
         configuration from memory. After an interrupted join, the role resets the host, removes its etcd member, and
         joins again.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -108,7 +108,7 @@ argument_specs:
         control plane. They are encrypted for this host, so the machine that runs Ansible cannot read them.
       - Installs the distribution's package C(python3-cryptography) on both hosts. Use this entry point before the main
         one if the credentials have no certificate key.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

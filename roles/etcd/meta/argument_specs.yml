@@ -6,7 +6,7 @@ argument_specs:
       - Configures the kubelet to run static pods without a cluster, creates the member's certificates, and starts the
         member. New members start a new cluster together, or join the existing one. Waits until all members of the run
         are healthy.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -141,7 +141,7 @@ argument_specs:
       - Each host creates its private keys, which do not leave it. The authority signs the certificates.
       - The authority creates etcd's CA and its own certificates with kubeadm, or uses an existing CA.
       - Installs the distribution's package C(python3-cryptography).
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

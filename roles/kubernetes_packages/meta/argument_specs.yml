@@ -4,7 +4,7 @@ argument_specs:
     short_description: Install kubeadm, kubelet, kubectl, crictl and CNI plugins
     description:
       - Downloads the programs, installs packages, or uses the installed programs. Enables the kubelet.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

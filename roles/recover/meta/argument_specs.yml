@@ -7,7 +7,7 @@ argument_specs:
       - Sets the variable C(recover_made). Adds hosts to groups such as C(recover_members), which the plays of
         C(recover.yml) select, and to C(cluster_dead), which C(site.yml) leaves out.
       - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -77,7 +77,7 @@ argument_specs:
     short_description: Remove lost etcd members
     description:
       - Runs on the host in the group C(recover_members). Takes a snapshot first. Checks the quorum before each removal.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: {}
@@ -85,7 +85,7 @@ argument_specs:
     short_description: Delete lost nodes
     description:
       - Runs on the control plane in the group C(recover_nodes).
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: {}
@@ -93,7 +93,7 @@ argument_specs:
     short_description: Rename the data of a lost etcd member
     description:
       - Runs on the hosts in the group C(recover_wipe). They stay nodes, and join etcd again.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: {}

@@ -4,7 +4,7 @@ argument_specs:
     short_description: Rehearse the restore of a snapshot on this control plane
     description:
       - Changes nothing in the cluster, and removes everything that it started.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

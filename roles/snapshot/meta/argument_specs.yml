@@ -4,7 +4,7 @@ argument_specs:
     short_description: Take an encrypted snapshot of the cluster, and store it on the controller
     description:
       - Runs on one control plane. The snapshot is removed from there as soon as it is on the controller.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -35,7 +35,7 @@ argument_specs:
     short_description: Find a control plane that can take a snapshot
     description:
       - Run it on all control planes. It adds one of them to the group C(snapshot_source). The others may be down.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -4,7 +4,7 @@ argument_specs:
     short_description: Decrypt a snapshot of a cluster on this host
     description:
       - The private key stays on the controller. The role restores nothing.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

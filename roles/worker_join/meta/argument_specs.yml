@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Runs C(kubeadm join), unless this host is already a node of the cluster. kubeadm reads its configuration from
         memory. After an interrupted join, the role resets the host, and joins again.
-    version_added: 0.1.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
