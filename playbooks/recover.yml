@@ -144,11 +144,11 @@
         name: kubeadm.ha.recover
         tasks_from: nodes
 
-# Without recover_apply, all hosts are in the group cluster_dead, so that this playbook contacts none. The condition also
-# skips its check of the groups, which would find no control plane.
+# Without recover_apply or with --check, all hosts are in the group cluster_dead, so that this playbook contacts none. The
+# condition also skips its check of the groups, which would find no control plane.
 - name: Join the hosts that answer, and verify the cluster
   ansible.builtin.import_playbook: site.yml
-  when: recover_apply | default(false) | bool
+  when: recover_apply | default(false) | bool and not ansible_check_mode
 
 - name: Return the result
   hosts: localhost

@@ -60,6 +60,12 @@ def test_reports_no_problems_in_a_healthy_cluster() -> None:
     assert "No problems." in diagnose()
 
 
+def test_check_mode_only_diagnoses() -> None:
+    run = repair("--check")
+    assert "No problems." in run.output
+    assert run.changes == set()
+
+
 def delete_data(name: str) -> None:
     """Delete the data of a running member. If the member leads, another member becomes the leader first.
 
