@@ -115,6 +115,7 @@ renew_after:
 import contextlib
 import datetime
 import json
+from http import HTTPStatus
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -123,6 +124,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm
@@ -220,7 +222,14 @@ def upload(module: AnsibleModule, api: kube_api.KubeApi, configuration: str, key
     before = owners_of(api.find(join_tokens.UPLOADED))
     upload_certificates(Kubeadm(module), configuration, key)
     uploaded = api.get(join_tokens.UPLOADED)
-    api.replace(join_tokens.UPLOADED, join_tokens.upload_for(uploaded, token_id))
+    try:
+        api.replace(join_tokens.UPLOADED, join_tokens.upload_for(uploaded, token_id))
+    except RequestFailed as error:
+        if error.status != HTTPStatus.CONFLICT:
+            raise
+        subject, action = "uploaded certificates", "Wait until the other run ends, and run again."
+        problem = Problem(CLUSTER, subject, "those of another run", "those of this run", action, "UploadedCertificates")
+        raise Refusal([problem]) from error
     for owner in set(before) - set(owners_of(uploaded)):
         api.delete(owner)
 
