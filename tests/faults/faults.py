@@ -121,7 +121,8 @@ def shift_clock(name: str, seconds: int) -> dict[str, str]:
 
 
 def install_faketime(*names: str) -> None:
-    command = "apt-get update -qq && apt-get install -y -qq libfaketime"
+    # The lab's package lists contain only the packages that clusters need.
+    command = "rm -r /var/lib/apt/lists/* && apt-get update -qq && apt-get install -y -qq libfaketime"
     with ThreadPoolExecutor(len(names)) as pool:
         list(pool.map(lambda name: host(name).check_output(command), names))
 

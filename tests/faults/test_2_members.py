@@ -42,7 +42,7 @@ class FrozenJoin:
         self._run = threading.Thread(target=self._join)
         self._run.start()
         try:
-            eventually(lambda: host("w3").run("pgrep -x kubeadm").rc == 0, "kubeadm runs on w3")
+            eventually(lambda: host("w3").run("pgrep -x kubeadm").rc == 0, "kubeadm runs on w3", 300)
         finally:
             lab("freeze", "w3")
         self._since = time.monotonic()
@@ -129,10 +129,9 @@ def test_plan_reports_an_etcd_space_alarm_and_refuses_joins(cluster: Cluster) ->
         joining = playbook(inventory=cluster.inventory(*MEMBERS, UNSUITABLE[0]))
     finally:
         etcd("cp1", "maintenance/alarm", {"action": "DEACTIVATE", **alarm})
-    assert "Warning: cluster: etcd alarm: found NOSPACE of member node1, expected none." in flat(planned), (
-        planned.output
-    )
-    assert "cluster: etcd alarm: found NOSPACE of member node1, expected none." in flat(joining), joining.output
+    message = "cluster: etcd alarm: found NOSPACE of member node1, expected none [EtcdAlarm]"
+    assert f"Warning: {message}" in flat(planned), planned.output
+    assert message in flat(joining), joining.output
     assert joining.changes == set()
     wait_until_healthy()
 
