@@ -343,6 +343,28 @@ def test_worker_and_etcd_with_the_data_of_another_cluster_are_refused(
         take(control_plane, key)
 
 
+def test_etcd_without_the_data_of_the_cluster_is_refused(control_plane: ControlPlane, key: Path) -> None:
+    etcd.call(
+        control_plane.url, control_plane.etcd.context, "/kv/deleterange", 10.0, {"key": "AA==", "range_end": "AA=="}
+    )
+    with pytest.raises(Refusal, match="EtcdDataLost"):
+        take(control_plane, key)
+
+
+def test_snapshot_with_encrypted_config_maps_can_be_restored(control_plane: ControlPlane, key: Path) -> None:
+    for name in ("extension-apiserver-authentication", "kubeadm-config"):
+        control_plane.put(f"/registry/configmaps/kube-system/{name}", b"k8s:enc:aescbc:v1:key1:" + os.urandom(2000))
+    revision = etcd.call(control_plane.url, control_plane.etcd.context, "/kv/range", 10.0, {"key": "AA=="})["header"]
+    compaction = {"revision": revision["revision"], "physical": True}
+    etcd.call(control_plane.url, control_plane.etcd.context, "/kv/compaction", 10.0, compaction)
+    for one in control_plane.etcd.processes.values():
+        etcd.call(one.client_url, control_plane.etcd.context, "/maintenance/defragment", 30.0)
+    opened(control_plane, take(control_plane, key)["path"], key)
+    path = control_plane.folder / "opened.db"
+    assert database.cluster_ids(path.read_bytes()) == set()
+    assert database.verify(str(path), control_plane.cluster_id) == []
+
+
 def test_snapshot_has_the_client_files_of_external_etcd_and_the_encryption_configuration(
     control_plane: ControlPlane, key: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

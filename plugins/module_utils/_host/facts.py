@@ -275,6 +275,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``nodes``: by name; see ``client.describe_node``.
         - ``labels``: see ``node_labels.describe``.
         - ``finished_phases``: see ``finished_phases``; empty without a version.
+        - ``emptied``: etcd has no object of kubeadm init, although other nodes have joined. It has lost its data.
         - ``subnets``, ``etcd``, ``network``: see ``cluster_subnets``, ``cluster_etcd`` and ``cluster_network``.
         - ``dns``: see ``dns.describe``.
         - ``versions``: see ``components.describe``; empty without a version.
@@ -300,6 +301,8 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "nodes": {node["metadata"]["name"]: kube_api.describe_node(node) for node in nodes},
         "labels": node_labels.describe(nodes),
         "finished_phases": found,
+        # The list of nodes comes from the API server's cache, or the kubelets have registered again.
+        "emptied": bool(version) and not found and len(nodes) > 1,
         "subnets": cluster_subnets(configuration),
         "etcd": cluster_etcd(configuration),
         "network": network,

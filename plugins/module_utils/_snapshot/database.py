@@ -32,6 +32,8 @@ PIECE_BYTES = 1 << 20
 # In the ConfigMap extension-apiserver-authentication, in which API servers publish the CA of their clients.
 _PEM = rb"-----BEGIN CERTIFICATE-----.{1,16384}?-----END CERTIFICATE-----"
 _CLIENT_CA = re.compile(rb"client-ca-file.{1,8}?(%b(?:(?:\\n|\s)*%b)*)" % (_PEM, _PEM), re.DOTALL)
+# The value follows its key and three numbers. Encrypted values have this prefix (encryptionconfig/config.go).
+_ENCRYPTED = re.compile(rb"/extension-apiserver-authentication.{1,40}?k8s:enc:", re.DOTALL)
 _MEMBER = re.compile(rb'\{"id":\d+,"peerURLs":\["[^{}]*\}')
 
 
@@ -76,7 +78,7 @@ def cluster_ids(data: bytes | mmap.mmap) -> set[str]:
 
 
 def verify(path: str, cluster_id: str) -> list[Problem]:
-    """Check a snapshot before a restore.
+    """Check a snapshot before a restore. With encrypted ConfigMaps, its cluster is unknown, and it is accepted.
 
     Args:
         path: of the snapshot, not encrypted.
@@ -88,12 +90,12 @@ def verify(path: str, cluster_id: str) -> list[Problem]:
             for _piece in checked(pieces_of(file), path):
                 pass
             with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-                found = cluster_ids(data)
+                found, encrypted = cluster_ids(data), bool(_ENCRYPTED.search(data))
     except Refusal as error:
         return error.problems
     except OSError as error:
         return [Problem(host, path, str(error.strerror), "a snapshot", "Correct the path.", "SnapshotMissing")]
-    if cluster_id in found:
+    if cluster_id in found or (encrypted and not found):
         return []
     action = "Use a snapshot of this cluster."
     return [

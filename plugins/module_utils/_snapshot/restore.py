@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import datetime
 import errno
@@ -256,14 +257,23 @@ class Restorer:
         """The voting members that have a quorum now. This host's etcd may be stopped."""
         if step in (TAKE, START, FINISH) or self._member is None:
             return ()
-        if step == STOP:
+        if step == STOP and not (self._wanted.source == SNAPSHOT and self._is_empty()):
             endpoints = {*self._wanted.endpoints, *self._listed_endpoints(), self._local}
         else:
-            # An interrupted restore may answer here, and has a quorum with itself.
+            # An interrupted restore or an empty etcd may answer here, and has a quorum with itself.
             own = set(self._member.flags.get("advertise-client-urls", "").split(","))
             endpoints = {*self._wanted.endpoints, *self._stored_endpoints()} - own
         elections = 10 * int(self._member.flags.get("election-timeout", "1000")) / 1000
         return voters_that_agree(sorted(endpoints), self._context, elections)
+
+    def _is_empty(self) -> bool:
+        """Whether this host's etcd is the only member, and has started again without the cluster's data."""
+        try:
+            listed = self._call("/kv/range", {"key": "AA==", "range_end": "AA==", "keys_only": True, "limit": 5000})
+            keys = (base64.b64decode(entry["key"]) for entry in listed.get("kvs", ()))
+            return self._is_alone() and not listed.get("more") and not any(b"/kubeadm-config" in key for key in keys)
+        except RequestFailed:
+            return False
 
     def _listed_endpoints(self) -> set[str]:
         """Client URLs of the members. If this host's etcd does not answer, they come from its data."""

@@ -167,7 +167,8 @@ def make(wanted: Wanted, seen: Mapping[str, Observation | None], looked_for_seco
     plan.refusals += conflicts.wrong_addresses(wanted, nodes)
     plan.refusals += conflicts.renamed(nodes)
     plan.refusals += conflicts.other_runtimes(wanted, nodes)
-    plan.refusals += [] if wanted.external_etcd else conflicts.split_etcd(nodes, wanted.control_plane)
+    split = [] if wanted.external_etcd else conflicts.split_etcd(nodes, wanted.control_plane)
+    plan.refusals += split or conflicts.empty_etcd(nodes)
     authorities = conflicts.authorities(nodes, seen)
     plan.refusals += conflicts.several_clusters(authorities, nodes) or conflicts.different_keys(
         nodes, wanted.control_plane

@@ -270,6 +270,16 @@ def split_etcd(nodes: Mapping[str, Observation], control_plane: frozenset[str]) 
     ]
 
 
+def empty_etcd(nodes: Mapping[str, Observation]) -> list[Problem]:
+    """Control planes whose etcd has started again without its data. A single member then forms an empty cluster."""
+    action = "Run recover.yml. If no other etcd member has the data, it needs a snapshot."
+    return [
+        Problem(host, "etcd", "no objects of kubeadm", "the cluster's data", action, "EtcdDataLost")
+        for host in sorted(nodes)
+        if nodes[host].api_emptied
+    ]
+
+
 def different_keys(nodes: Mapping[str, Observation], control_plane: frozenset[str]) -> list[Problem]:
     """Certificates and keys that must be the same on all control planes, but are not."""
     problems = []

@@ -298,6 +298,9 @@ def diagnose(
         elif not _resume_restore(diagnosis):
             made.refusals.append(_no_api_server(diagnosis))
         return made
+    if nodes[made.api_host].api_emptied:
+        _restore_empty_etcd(diagnosis)
+        return made
     diagnosis.nodes = nodes[made.api_host].nodes
     diagnosis.members = looks[made.etcd_host].members if made.etcd_host else ()
     for host in sorted(wanted.control_plane | wanted.workers | wanted.etcd):
@@ -705,6 +708,25 @@ def _restore(diagnosis: _Diagnosis) -> None:
     # These nodes may not exist. That is known only after the restore.
     made.actions += [Action(DELETE_NODE, name, name, by) for name in sorted(map(diagnosis.name, dead)) if by]
     made.actions.append(Action(BUILD, "", "", ""))
+
+
+def _restore_empty_etcd(diagnosis: _Diagnosis) -> None:
+    """A member runs without the cluster's data. If it is the only one, plan the restore of a snapshot."""
+    made, ask, hosts = diagnosis.made, diagnosis.ask, member_hosts(diagnosis.wanted)
+    evidence = f"it runs, but the API server of {made.api_host} finds no objects of kubeadm"
+    if hosts == {made.etcd_host}:
+        confirm = f"-e recover_apply=true -e recover_confirm={made.cluster_id}"
+        remedy = f"Restore a snapshot: {confirm} -e recover_snapshot=FILE -e recover_private_key=FILE."
+    else:
+        remedy = "Switch off the hosts whose etcd member has lost its data, and run again."
+    confirmed = hosts == {made.etcd_host} and ask.snapshot and ask.confirm == made.cluster_id
+    diagnosis.report(DATA_LOST, "etcd", evidence, remedy, repaired=confirmed)
+    if not confirmed:
+        made.refusals.append(Problem(CLUSTER, "etcd", "no objects of kubeadm", "the data", remedy, "EtcdDataLost"))
+        return
+    (made.restores,) = hosts
+    made.skipped_hosts |= {host for host, look in diagnosis.seen.items() if look is None}
+    made.actions += [Action(RESTORE, made.restores, "the snapshot", made.restores), Action(BUILD, "", "", "")]
 
 
 def _survivor(wanted: Wanted, host: str, look: Observation) -> Survivor:

@@ -101,6 +101,7 @@ class Observation:
         api_answers: the host's own API server answers.
         api_error: why it does not answer; empty if it answers, or if there is none.
         api_forbids: it is ready, but the user of admin.conf has no permissions.
+        api_emptied: its etcd has lost the cluster's data; see ``facts.api_state``.
         nodes: the cluster's nodes from this API server; see ``client.describe_node``.
         labels: their labels and taints; see ``node_labels.describe``.
         init_phases: completed phases of kubeadm init, by the objects in this API server.
@@ -147,6 +148,7 @@ class Observation:
     api_answers: bool = False
     api_error: str = ""
     api_forbids: bool = False
+    api_emptied: bool = False
     nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     labels: str = "{}"
     init_phases: frozenset[str] = frozenset()
@@ -184,6 +186,7 @@ class Observation:
             "api_answers": api.get("answers", False),
             "api_error": api.get("error", ""),
             "api_forbids": api.get("forbids", False),
+            "api_emptied": api.get("emptied", False),
             "init_phases": frozenset(api.get("finished_phases", ())),
             "etcd_record": api.get("etcd", {}),
             "members": tuple(map(Member.from_dict, etcd.get("members", ()))),

@@ -36,7 +36,12 @@ def test_cluster_is_identified_by_its_published_ca(form: str, tmp_path: Path) ->
     content = snapshot(bytes(5000) + FORMS[form] + bytes(5000))
     assert codes(tmp_path / "etcd.db", content) == []
     assert codes(tmp_path / "etcd.db", content, "0123456789ab") == [("ForeignCluster", CLUSTER)]
-    assert codes(tmp_path / "etcd.db", snapshot(b"encrypted")) == [("ForeignCluster", "none")]
+    assert codes(tmp_path / "etcd.db", snapshot(b"empty")) == [("ForeignCluster", "none")]
+
+
+def test_snapshot_with_encrypted_config_maps_is_accepted(tmp_path: Path) -> None:
+    entry = b"/registry/configmaps/kube-system/extension-apiserver-authentication\x10\x19\x18\x19 \x01*\xa3\x13"
+    assert codes(tmp_path / "etcd.db", snapshot(entry + b"k8s:enc:aescbc:v1:key1:")) == []
 
 
 @pytest.mark.parametrize("convert", [protobuf.config_map, lambda data: json.dumps(data).encode()])

@@ -496,6 +496,30 @@ def test_lost_quorum_needs_confirmation() -> None:
     assert made.skipped_hosts == {"cp1", "cp2"}
 
 
+def with_empty_etcd(cluster: Damaged) -> dict[str, build.Observation | None]:
+    return {
+        name: look and dataclasses.replace(look, api_emptied=look.api_answers) for name, look in cluster.looks().items()
+    }
+
+
+def test_single_member_without_data_needs_a_snapshot() -> None:
+    cluster = built(1)
+    wanted, seen = cluster.wanted(), with_empty_etcd(cluster)
+    assert {problem.code for problem in build.make(wanted, seen).refusals} == {"EtcdDataLost"}
+    for ask in (recover.Ask(), recover.Ask(confirm=ID), recover.Ask(snapshot=True, confirm="0" * 11)):
+        made = recover.diagnose(wanted, seen, ask)
+        assert (kinds(made), codes(made), made.actions) == ({"etcd": recover.DATA_LOST}, {"EtcdDataLost"}, [])
+    made = recover.diagnose(wanted, seen, recover.Ask(snapshot=True, confirm=ID))
+    assert (made.refusals, made.restores, steps(made)) == ([], "cp1", [recover.RESTORE, recover.BUILD])
+
+
+def test_empty_etcd_with_other_members_is_not_restored() -> None:
+    """The others may have the data."""
+    cluster = built()
+    made = recover.diagnose(cluster.wanted(), with_empty_etcd(cluster), recover.Ask(snapshot=True, confirm=ID))
+    assert (codes(made), made.actions) == ({"EtcdDataLost"}, [])
+
+
 def replacing_the_ca(cluster: Damaged, *signed_by_new: str) -> dict[str, build.Observation | None]:
     """What the hosts show after an interrupted second stage of the replacement of the cluster's CA."""
     return {
