@@ -83,8 +83,8 @@ kubeadm: $(VENV)/installed ## compare configurations and checks with the real ku
 	pytest tests/kubeadm
 
 .PHONY: molecule
-molecule: $(VENV)/installed ## test a single role, and a single control plane, on the lab
-	molecule test --all
+molecule: $(VENV)/installed ## run the Molecule scenarios on the lab
+	pytest tests/scenarios
 
 .PHONY: kernel
 kernel: $(VENV)/installed ## test preflight in a virtual machine: swap, modules, sysctls, reboots

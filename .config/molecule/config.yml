@@ -8,7 +8,7 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/hosts.yml
-        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/tests/shared/lab_variables.py
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/inventory
   playbooks:
     create: ${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/create.yml
     destroy: ${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/destroy.yml
@@ -16,6 +16,7 @@ scenario:
   test_sequence:
     - destroy
     - create
+    - prepare
     - check
     - converge
     - idempotence

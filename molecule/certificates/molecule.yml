@@ -1,0 +1,2 @@
+---
+# Everything is in .config/molecule/config.yml.

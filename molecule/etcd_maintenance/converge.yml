@@ -1,0 +1,3 @@
+---
+- name: Maintain etcd
+  ansible.builtin.import_playbook: kubeadm.ha.etcd_maintenance

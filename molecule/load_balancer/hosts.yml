@@ -1,0 +1,5 @@
+---
+load_balancers:
+  hosts:
+    lb1:
+    lb2:

@@ -1,0 +1,7 @@
+---
+control_plane:
+  hosts:
+    cp1:
+workers:
+  hosts:
+    w1:

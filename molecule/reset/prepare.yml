@@ -1,0 +1,3 @@
+---
+- name: Build a cluster
+  ansible.builtin.import_playbook: ../shared/build.yml

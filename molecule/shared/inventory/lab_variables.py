@@ -1,0 +1,1 @@
+../../../tests/shared/lab_variables.py
