@@ -16,7 +16,6 @@ from typing import Any
 Table = Mapping[str, Any]
 
 _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")
-_INTEGERS = range(-(2**63), 2**63)
 # A basic string, or the content of a literal one.
 _STRING = re.compile(r"""("(?:[^"\\]|\\.)*")|'([^']*)'""")
 _PART = re.compile(f"{_STRING.pattern}|{_BARE_KEY.pattern}")
@@ -104,7 +103,7 @@ def _key(name: Any) -> str:
 def _value(path: tuple[str, ...], value: Any) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
-    if isinstance(value, int) and value in _INTEGERS:
+    if isinstance(value, int) and -(2**63) <= value < 2**63:
         return str(value)
     if isinstance(value, float):
         return repr(value)

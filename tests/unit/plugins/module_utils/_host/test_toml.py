@@ -93,3 +93,12 @@ def test_configurations_of_containerd_1_and_2_are_read() -> None:
 def test_unsupported_line_is_an_error_that_shows_it() -> None:
     with pytest.raises(ValueError, match="found 'a = 2020-01-01'"):
         toml.load("a = 2020-01-01\n")
+
+
+def test_writes_numbers_of_ansible() -> None:
+    """From 2.19 on, they are of a subclass of int. Python looks for these in a range one number at a time."""
+
+    class Tagged(int):
+        pass
+
+    assert tomllib.loads(toml.dump({"downloads": Tagged(7)})) == {"downloads": 7}
