@@ -57,6 +57,16 @@ def test_new_worker_joins_with_limit_and_contacts_only_one_control_plane(
 
 
 @pytest.mark.on_demand
+def test_new_workers_leave(cluster: None, tmp_path: Path) -> None:
+    """Later tests expect only the hosts of the lab's inventory."""
+    inventory = extended(tmp_path, workers=[*NEW])
+    for name in NEW:
+        succeed(playbook("-e", f"remove_node_name={name}", inventory=inventory, book="playbooks/remove_node.yml"))
+    assert {node["metadata"]["name"] for node in api().get("/api/v1/nodes")["items"]} == set(NODES)
+    lab("reinstall", *NEW)
+
+
+@pytest.mark.on_demand
 def test_two_more_control_planes_join_in_parallel_and_leave(cluster: None, tmp_path: Path) -> None:
     """etcd adds only one member at a time, so each control plane has to wait for the others."""
     more = ["w8", "w9"]
