@@ -53,6 +53,7 @@ _PART = re.compile(r"(\d+\.?\d*|\.\d+)(h|ms|m|s|us|\u00b5s|\u03bcs|ns)")
 _NANOSECONDS = {"h": 3600e9, "m": 60e9, "s": 1e9, "ms": 1e6, "us": 1e3, "\u00b5s": 1e3, "\u03bcs": 1e3, "ns": 1.0}
 # Without this flag, an API server cannot read encrypted Secrets.
 _ENCRYPTION = "--encryption-provider-config"
+_SUBNETS = ("--cluster-cidr", "--service-cluster-ip-range")
 
 
 @dataclass
@@ -163,7 +164,7 @@ def _control_planes(
             made.control_planes.append(host)
             removed = added_by_hand(after, look.control_plane)
             made.add(host, removed)
-            made.refusals += _lost_encryption(host, removed)
+            made.refusals += lost_encryption(host, removed) + _other_subnets(differences(named, look.control_plane))
     made.cluster = after if made.control_planes else {}
 
 
@@ -201,7 +202,17 @@ def _other_version(version: versions.Version, cluster: Mapping[str, Any]) -> lis
     return [Problem(CLUSTER, "cluster_kubernetes_version", f"v{version}", expected, action, "FixedSetting")]
 
 
-def _lost_encryption(host: str, removed: Iterable[Difference]) -> list[Problem]:
+def _other_subnets(found: Iterable[Difference]) -> list[Problem]:
+    """Refuse flags that change the subnet of pods or of services."""
+    action = "Remove it from extraArgs. Pods and services have addresses from the present subnet."
+    return [
+        Problem(CLUSTER, one.setting, one.wanted, f"{one.found}, as in the running cluster", action, "FixedSetting")
+        for one in found
+        if one.setting.endswith(_SUBNETS) and one.found != NONE
+    ]
+
+
+def lost_encryption(host: str, removed: Iterable[Difference]) -> list[Problem]:
     """Refuse to remove the flag for encrypted Secrets."""
     return [
         Problem(

@@ -22,9 +22,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import added_by_hand
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from . import conflicts, etcd_hosts, installation, machine_checks, removed_settings, rolling
+from . import conflicts, etcd_hosts, installation, machine_checks, removed_settings, rolling, settings
 from .state import Observation, Wanted
 
 MOST_ROUNDS = 3
@@ -107,6 +108,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         errors, warnings = rolling.blocked_drains(cluster, {made.names[host] for host in made.kubelets}, wanted.needs)
         made.refusals += errors + removed_settings.check(cluster.settings, wanted.version)
         made.warnings += warnings
+    _check_manifests(made, wanted, looks, cluster)
     if made.path or made.etcd:
         made.refusals += _check_etcd(made, wanted, looks, members)
         _plan_old_members(made, wanted, everyone, members, ask.etcd_image)
@@ -218,6 +220,26 @@ def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
     for host in made.kubelets:
         if host in wanted.workers and looks[host].node_name not in ready:
             made.warnings.append(rolling.not_ready(looks[host].node_name, "NodeNotReady"))
+
+
+def _check_manifests(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
+    """Find flags that only the manifests of control planes have. kubeadm writes these files again, without them."""
+    recorded = settings.load(cluster.settings.get("cluster", ""))
+    hosts = {host for hosts in made.rounds for host in hosts if host in looks and looks[host].control_plane}
+    action = "The upgrade would remove it. Add it to extraArgs in cluster_configuration, and run site.yml first."
+    for host in sorted(hosts):
+        flags = added_by_hand(recorded, looks[host].control_plane)
+        found, expected = "a flag that only the manifest has", "the same flag in kubeadm-config"
+        findings = [
+            machine_checks.Finding(
+                Problem(host, one.setting, found, expected, action, "ChangedByHand"),
+                ignorable=not settings.lost_encryption(host, [one]),
+            )
+            for one in flags
+        ]
+        errors, warnings = machine_checks.sort_out(findings, hosts, wanted.needs)
+        made.refusals += errors
+        made.warnings += warnings
 
 
 def _check_etcd(

@@ -163,6 +163,13 @@ def test_plan_shows_flags_that_only_the_manifest_has() -> None:
     assert decide({"cp1": look}).differences == {}
 
 
+@pytest.mark.parametrize(("subnet", "codes"), [("10.50.0.0/16", ["FixedSetting"]), ("10.96.0.0/12", [])])
+def test_flags_cannot_change_a_subnet(subnet: str, codes: list[str]) -> None:
+    look = control_plane("service-cluster-ip-range=10.96.0.0/12")
+    made = decide({"cp1": look}, cluster={"apiServer": {"extraArgs": {"service-cluster-ip-range": subnet}}})
+    assert [problem.code for problem in made.refusals] == codes
+
+
 @pytest.mark.parametrize(("flag", "codes"), [("v", ["ChangedByHand"]), ("encryption-provider-config", [])])
 def test_flag_for_encrypted_secrets_is_not_lost(flag: str, codes: list[str]) -> None:
     look = control_plane("encryption-provider-config=/etc/enc.yaml")
