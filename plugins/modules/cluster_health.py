@@ -150,7 +150,7 @@ def external_problems(external: dict[str, Any]) -> list[Problem]:
 
 
 def silent_api_servers(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[str]) -> list[Problem]:
-    """Control planes without a working API server.
+    """Control planes without a ready API server.
 
     kubeadm join ends before the API server is ready, so this check reports a failed start. If a firewall blocks the
     connection, the status of the pod counts.
@@ -160,7 +160,7 @@ def silent_api_servers(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[s
 
     def ask(address: str) -> str:
         try:
-            kube_api.cluster_info(url(address, API_PORT), 2.0)
+            kube_api.local_admin(2.0, url(address, API_PORT)).request("GET", "/readyz")
         except RequestFailed as error:
             return str(error)
         return ""
@@ -170,7 +170,7 @@ def silent_api_servers(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[s
     ready = ready_api_servers() if errors else set()
     action = "See the kubelet's journal and the log of kube-apiserver on that host."
     return [
-        Problem(name, "API server", error, "an answer", action, "NoAPIServer")
+        Problem(name, "API server", error, "a ready one", action, "NoAPIServer")
         for name, error in errors.items()
         if name not in ready
     ]

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -53,18 +54,21 @@ def test_dns_must_work_if_nodes_must_be_ready(monkeypatch: pytest.MonkeyPatch, r
     assert found["dns"] == dns
 
 
-@pytest.mark.parametrize(("ready", "silent"), [(set(), [("cp3", "Connection refused")]), ({"cp3"}, [])])
-def test_api_servers_of_expected_control_planes_must_answer(
+@pytest.mark.parametrize(("ready", "silent"), [(set(), [("cp3", "500 informer-sync failed")]), ({"cp3"}, [])])
+def test_api_servers_of_expected_control_planes_must_be_ready(
     monkeypatch: pytest.MonkeyPatch, ready: set[str], silent: list[tuple[str, str]]
 ) -> None:
     asked = []
 
-    def refuse(server: str, _timeout: float) -> None:
-        asked.append(server)
-        if "10.0.0.1" not in server:
-            raise RequestFailed("Connection refused")
+    def client(_timeout: float, server: str) -> SimpleNamespace:
+        def request(_method: str, path: str) -> None:
+            asked.append(server)
+            if "10.0.0.1" not in server and path == "/readyz":
+                raise RequestFailed("500 informer-sync failed")
 
-    monkeypatch.setattr(cluster_health.kube_api, "cluster_info", refuse)
+        return SimpleNamespace(request=request)
+
+    monkeypatch.setattr(cluster_health.kube_api, "local_admin", client)
     monkeypatch.setattr(cluster_health, "ready_api_servers", lambda: ready)
     nodes = {
         "cp1": {"control_plane": True, "address": "10.0.0.1"},
