@@ -14,6 +14,7 @@ description:
     The rules of kube-proxy stay meanwhile.
   - Waits until the new pods are Ready on all Ready nodes. If one of them is not, restores the old configuration, and
     fails. Then no other node gets the new one.
+  - Sets C(minReadySeconds) of the DaemonSet to 5, so that a pod that exits at once does not count as Ready.
   - Uses the API server of this control plane.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -63,6 +64,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.components 
 
 CONFIG_MAP = f"{constants.CONFIG_MAPS}/kube-proxy"
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-proxy"
+# kube-proxy has no readiness probe. With settings that it rejects, its pod is Ready until the kubelet sees it exit.
+STEADY_SECONDS = 5
 
 
 def objects(configuration: str, digest: str) -> list[Document]:
@@ -84,7 +87,7 @@ def objects(configuration: str, digest: str) -> list[Document]:
             "apiVersion": "apps/v1",
             "kind": "DaemonSet",
             "metadata": names,
-            "spec": {"template": {"metadata": digests}},
+            "spec": {"minReadySeconds": STEADY_SECONDS, "template": {"metadata": digests}},
         },
     ]
 
@@ -110,14 +113,15 @@ def waiting(nodes: list[Document], pods: list[Document], digest: str) -> list[st
 def left_after(api: kube_api.KubeApi, digest: str, seconds: float) -> list[str]:
     """Wait until all nodes have their new pod; return those that have none while nothing changed for this time."""
     left: list[str] = []
-    deadline = time.monotonic() + seconds
+    deadline, steady = time.monotonic() + seconds, 0
     while time.monotonic() < deadline:
         try:
             found = waiting(api.get("/api/v1/nodes")["items"], api.get(PODS)["items"], digest)
         except RequestFailed:
             found = left
         else:
-            if not found:
+            steady = 0 if found else steady + 1
+            if steady > STEADY_SECONDS:
                 return []
         if found != left:
             left, deadline = found, time.monotonic() + seconds
