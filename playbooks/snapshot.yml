@@ -10,12 +10,7 @@
       tags: always
 
     - name: Refuse a run without a control plane
-      ansible.builtin.fail:
-        msg: >-
-          cluster: group control_plane: found no host of this run, expected at least one [MissingHosts].
-          Add hosts to this group, or correct --limit.
-      when: not groups.control_plane | default([]) | intersect(ansible_play_hosts_all if ansible_limit is defined else groups.all)
-      run_once: true
+      ansible.builtin.import_tasks: tasks/need_control_plane.yml
 
 - name: Choose a control plane
   hosts: control_plane

@@ -78,7 +78,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import JsonClient, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
@@ -210,6 +210,10 @@ def main() -> None:
     force, timeout = module.params["force"], float(module.params["timeout_seconds"])
     result: dict[str, Any] = {}
     try:
+        if timeout < 1:
+            raise Refusal(
+                [Problem(CLUSTER, "timeout", f"{timeout:g} s", "at least 1 s", "Correct it.", "InvalidVariable")]
+            )
         server = archive.own_api_server(socket.gethostname())
         context = etcd.client_context(*server.client)
         work = Maintenance([*server.endpoints], context, force=force, timeout=timeout)
