@@ -33,10 +33,15 @@
         path: /var/lib/etcd/member
         state: absent
 
-    - name: Kill etcd, which still has its files open
-      ansible.builtin.command: pkill --signal KILL --exact etcd
+    - name: Kill etcd and the API server, as a reboot would
+      ansible.builtin.command: pkill --signal KILL --exact etcd|kube-apiserver
       changed_when: true
 
-    - name: Wait until it runs again, as an empty cluster
-      kubeadm.ha.etcd_member_info:
-        wait_for: [cp1]
+    - name: Wait until the API server runs again, with an empty cluster
+      ansible.builtin.uri:
+        url: https://{{ cluster_control_plane_endpoint }}/readyz
+        ca_path: /etc/kubernetes/pki/ca.crt
+      register: ready
+      until: ready is succeeded
+      retries: 60
+      delay: 2

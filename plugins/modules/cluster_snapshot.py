@@ -118,7 +118,6 @@ TIME = "%Y%m%dT%H%M%SZ"
 # ConfigMaps in etcd. The text of the second one is YAML.
 CLIENT_CA = "/configmaps/kube-system/extension-apiserver-authentication"
 KUBEADM_CONFIG = "/configmaps/kube-system/kubeadm-config"
-BOOTSTRAP_BINDING = "/clusterrolebindings/kubeadm:kubelet-bootstrap"
 
 
 @dataclass(frozen=True)
@@ -200,8 +199,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     if ids and own.cluster_id not in ids:
         found, action = ", ".join(ids), f"Compare {pki.CLUSTER_CA.public} with the other control planes."
         problems.append(Problem(host, "cluster ID in etcd", found, own.cluster_id, action, "ForeignCluster"))
-    config = stored(KUBEADM_CONFIG)
-    if not config and not stored(BOOTSTRAP_BINDING):
+    if not etcd.has_kubeadm_objects(source.endpoint, context, own.server.prefix, timeout):
         # Snapshots of an empty etcd would replace the good ones, with each scheduled run.
         action = "Run recover.yml, and keep the earlier snapshots."
         problems.append(Problem(host, "etcd", "no objects of kubeadm", "the cluster's data", action, "EtcdDataLost"))
@@ -214,6 +212,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     }
     if check_mode:
         return result, own.warnings
+    config = stored(KUBEADM_CONFIG)
     manifest = {
         "cluster_id": own.cluster_id,
         "cluster_name": setting(config, b"clusterName") or "kubernetes",

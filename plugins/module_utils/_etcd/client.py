@@ -248,6 +248,17 @@ def count_below(prefix: str) -> Document:
     return {"key": encoded(start), "range_end": encoded(start[:-1] + "0"), "count_only": True}
 
 
+def has_kubeadm_objects(endpoint: str, context: ssl.SSLContext, prefix: str, timeout: float) -> bool:
+    """Whether etcd has one of two objects that ``kubeadm init`` creates. Otherwise, it has lost the cluster's data.
+
+    Raises:
+        RequestFailed: the member does not answer.
+    """
+    keys = ("configmaps/kube-system/kubeadm-config", "clusterrolebindings/kubeadm:kubelet-bootstrap")
+    requests = ({"key": encoded(f"{prefix.rstrip('/')}/{key}"), "count_only": True} for key in keys)
+    return any(call(endpoint, context, "/kv/range", timeout, request).get("count") for request in requests)
+
+
 def release(version: str) -> tuple[int, ...]:
     """Major and minor of an etcd version. Without a version the tuple is empty, which is less than any other."""
     return tuple(int(part) for part in version.split(".")[:2] if part.isdigit())

@@ -268,14 +268,13 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
 
     Returns:
         Without an answer: ``answers`` (False), ``error``, and ``forbids``: the server is ready, but the user of
-        admin.conf has no permissions.
+        admin.conf has no permissions. In both cases ``emptied``: see ``has_lost_data``.
 
         Otherwise ``answers`` (True), and:
 
         - ``nodes``: by name; see ``client.describe_node``.
         - ``labels``: see ``node_labels.describe``.
         - ``finished_phases``: see ``finished_phases``; empty without a version.
-        - ``emptied``: etcd has no object of kubeadm init, although other nodes have joined. It has lost its data.
         - ``subnets``, ``etcd``, ``network``: see ``cluster_subnets``, ``cluster_etcd`` and ``cluster_network``.
         - ``dns``: see ``dns.describe``.
         - ``versions``: see ``components.describe``; empty without a version.
@@ -295,14 +294,18 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
     except RequestFailed as error:
         # A new server forbids all requests until it is ready. The request for its readiness needs no permissions.
         forbids = error.status == 403 and kube_api.local_is_ready(timeout)
-        return {"answers": False, "forbids": forbids, "error": str(error)}
+        return {
+            "answers": False,
+            "forbids": forbids,
+            "emptied": forbids and has_lost_data(timeout),
+            "error": str(error),
+        }
     return {
         "answers": True,
         "nodes": {node["metadata"]["name"]: kube_api.describe_node(node) for node in nodes},
         "labels": node_labels.describe(nodes),
         "finished_phases": found,
-        # The list of nodes comes from the API server's cache, or the kubelets have registered again.
-        "emptied": bool(version) and not found and len(nodes) > 1,
+        "emptied": bool(version) and not found and has_lost_data(timeout),
         "subnets": cluster_subnets(configuration),
         "etcd": cluster_etcd(configuration),
         "network": network,
@@ -311,6 +314,23 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "settings": {"cluster": configuration, **settings} if version else {},
         "budgets": blocked,
     }
+
+
+def has_lost_data(timeout: float) -> bool:
+    """Whether the etcd of this control plane runs without the objects of kubeadm, although kubeadm has finished here.
+
+    The API server does not show it: it lists objects from its cache. After a restart, it denies all requests.
+    """
+    # kubeadm init writes this path after it has created the objects (phase kubelet-finalize).
+    if constants.KUBELET_CERTIFICATE not in (read_text(constants.KUBELET_CONF) or ""):
+        return False
+    flags = static_pods.flags_of(read_text(constants.POD_MANIFESTS[0]) or "")
+    try:
+        context = etcd.client_context(flags["etcd-cafile"], flags["etcd-certfile"], flags["etcd-keyfile"])
+        endpoint, prefix = flags["etcd-servers"].split(",")[0], flags.get("etcd-prefix", "/registry")
+        return not etcd.has_kubeadm_objects(endpoint, context, prefix, timeout)
+    except (KeyError, OSError, RequestFailed):
+        return False
 
 
 def cluster_settings(

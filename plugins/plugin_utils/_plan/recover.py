@@ -34,6 +34,7 @@ UNREACHABLE = "unreachable"
 UNHEALTHY = "unhealthy"
 LOAD_BALANCER = "load balancer"
 QUORUM_LOST = "quorum lost"
+UNUSED_SNAPSHOT = "no restore needed"
 INTERRUPTED_RESTORE = "interrupted restore"
 
 # Kinds of actions.
@@ -292,14 +293,15 @@ def diagnose(
     if lost_quorum:
         _restore(diagnosis)
         return made
+    emptied = sorted(host for host, look in nodes.items() if look.api_emptied and host not in lone_members)
+    if emptied:
+        _restore_empty_etcd(diagnosis, emptied)
+        return made
     if not made.api_host:
         if any(look.api_forbids for look in nodes.values()):
             made.refusals.append(build.without_permissions(wanted, nodes))
         elif not _resume_restore(diagnosis):
             made.refusals.append(_no_api_server(diagnosis))
-        return made
-    if nodes[made.api_host].api_emptied:
-        _restore_empty_etcd(diagnosis)
         return made
     diagnosis.nodes = nodes[made.api_host].nodes
     diagnosis.members = looks[made.etcd_host].members if made.etcd_host else ()
@@ -314,6 +316,9 @@ def diagnose(
     _check_load_balancers(diagnosis)
     _check_unlisted(diagnosis)
     made.refusals += expired
+    if ask.snapshot:
+        evidence, remedy = "etcd has a quorum and its data", "The run does not restore the snapshot."
+        diagnosis.report(UNUSED_SNAPSHOT, "etcd", evidence, remedy, repaired=False)
     _plan_actions(diagnosis)
     _plan_build(diagnosis, looked_for_seconds)
     return made
@@ -710,10 +715,10 @@ def _restore(diagnosis: _Diagnosis) -> None:
     made.actions.append(Action(BUILD, "", "", ""))
 
 
-def _restore_empty_etcd(diagnosis: _Diagnosis) -> None:
+def _restore_empty_etcd(diagnosis: _Diagnosis, control_planes: Sequence[str]) -> None:
     """A member runs without the cluster's data. If it is the only one, plan the restore of a snapshot."""
     made, ask, hosts = diagnosis.made, diagnosis.ask, member_hosts(diagnosis.wanted)
-    evidence = f"it runs, but the API server of {made.api_host} finds no objects of kubeadm"
+    evidence = f"it runs, but has no objects of kubeadm (seen from {', '.join(control_planes)})"
     if hosts == {made.etcd_host}:
         confirm = f"-e recover_apply=true -e recover_confirm={made.cluster_id}"
         remedy = f"Restore a snapshot: {confirm} -e recover_snapshot=FILE -e recover_private_key=FILE."
@@ -803,7 +808,7 @@ def text(wanted: Wanted, made: Recovery, *, apply: bool = True) -> str:
     """The printed diagnosis: problems, actions, the plan of site.yml, and errors."""
     cluster = f"cluster {made.cluster_id}" if made.ca else "a cluster"
     lines = [f"Diagnosis of {cluster}, endpoint {wanted.endpoint}"]
-    lines += [f"  {case}" for case in sorted(made.cases)] or ["  No problems."]
+    lines += [f"  {case}" for case in sorted(made.cases)] or ([] if made.refusals else ["  No problems."])
     if len(made.actions) > 1:
         lines.append("Actions")
         lines += [f"  {number}. {action}" for number, action in enumerate(made.actions, start=1)]

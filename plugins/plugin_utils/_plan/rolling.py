@@ -57,15 +57,16 @@ def begin(made: Rolling, wanted: Wanted, looks: Mapping[str, Observation]) -> Ob
         looks: the state of the control planes and workers that answer.
 
     Returns:
-        The control plane that shows the cluster, or None, with a refusal, if no API server answers.
+        The control plane that shows the cluster, or None, with a refusal, if no API server can show it.
     """
     able = [
         host
         for host, look in looks.items()
         if host in wanted.control_plane and look.api_answers and look.node_name in look.nodes
     ]
-    if not able:
-        made.refusals.append(conflicts.no_api_server(wanted.control_plane))
+    emptied = conflicts.empty_etcd(looks)
+    if emptied or not able:
+        made.refusals += emptied or [conflicts.no_api_server(wanted.control_plane)]
         return None
     made.api_host = min(able)
     cluster = looks[made.api_host]

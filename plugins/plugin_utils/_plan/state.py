@@ -101,7 +101,7 @@ class Observation:
         api_answers: the host's own API server answers.
         api_error: why it does not answer; empty if it answers, or if there is none.
         api_forbids: it is ready, but the user of admin.conf has no permissions.
-        api_emptied: its etcd has lost the cluster's data; see ``facts.api_state``.
+        api_emptied: its etcd has lost the cluster's data; see ``facts.has_lost_data``.
         nodes: the cluster's nodes from this API server; see ``client.describe_node``.
         labels: their labels and taints; see ``node_labels.describe``.
         init_phases: completed phases of kubeadm init, by the objects in this API server.

@@ -377,3 +377,28 @@ def test_a_budget_stops_only_the_nodes_with_its_pods() -> None:
     cluster = replace(Cluster.of("1.35.6"), more={"budgets": {"shop/cart": ["w1"]}})
     assert cluster.decide("1.36.2", {"cp1", "cp2", "cp3"}).refusals == []
     assert cluster.decide("1.36.2", needs=Needs(ignored=frozenset({"poddisruptionbudget"}))).refusals == []
+
+
+@pytest.mark.parametrize(
+    ("flag", "ignored", "refused"),
+    [("oidc-client-id", False, True), ("oidc-client-id", True, False), ("encryption-provider-config", True, True)],
+)
+def test_flags_that_kubeadm_would_remove_are_refused(flag: str, ignored: bool, refused: bool) -> None:
+    cluster = Cluster.of("1.35.1")
+    cluster.more = {
+        "control_plane": {"arguments": {"kube-apiserver": [f"{flag}=x", "secure-port=6443"]}, "patched": {}}
+    }
+    wanted = cluster.wanted(NEWEST[36], needs=Needs(ignored=frozenset({"changedbyhand"} if ignored else ())))
+    made = upgrade.decide(wanted, cluster.looks(), upgrade.Ask())
+    found = {(problem.code, problem.subject) for problem in (made.refusals if refused else made.warnings)}
+    assert found == {("ChangedByHand", f"kube-apiserver --{flag}")}
+    assert bool(made.refusals) == refused
+    cluster.more["settings"] = {"cluster": f"apiServer: {{extraArgs: [{{name: {flag}, value: x}}]}}"}
+    assert upgrade.decide(wanted, cluster.looks(), upgrade.Ask()).refusals == []
+
+
+def test_etcd_without_the_data_of_the_cluster_is_refused() -> None:
+    cluster = Cluster.of("1.35.1")
+    cluster.more = {"api_emptied": True}
+    made = upgrade.decide(cluster.wanted(NEWEST[36]), cluster.looks(), upgrade.Ask())
+    assert {problem.code for problem in made.refusals} == {"EtcdDataLost"}
