@@ -14,12 +14,16 @@ from .._common.files import read_text
 
 
 def last_message(pod: str, folder: str = constants.POD_LOGS) -> str:
-    """The last line in the newest log of a pod; empty without one."""
+    """The last line in the newest log of a pod; empty without one.
+
+    A container that has just started again has an empty log. Then the log of its last attempt counts.
+    """
     try:
-        newest = max(glob.glob(f"{folder}/kube-system_{pod}-*/{pod}/*.log"), key=os.path.getmtime)
-    except (ValueError, FileNotFoundError):  # the kubelet removes old logs
+        logs = sorted(glob.glob(f"{folder}/kube-system_{pod}-*/{pod}/*.log"), key=os.path.getmtime, reverse=True)
+    except FileNotFoundError:  # the kubelet removes old logs
         return ""
-    return words(read_text(newest) or "", 1)[:500]
+    attempts = (read_text(path) for path in logs if os.path.dirname(path) == os.path.dirname(logs[0]))
+    return words(next(filter(None, attempts), ""), 1)[:500]
 
 
 def words(log: str, lines: int = 8) -> str:

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, pod_logs
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -416,6 +416,15 @@ def test_lost_log_entries_are_recognized_by_the_last_message_of_etcd(tmp_path: P
     assert facts.log_is_cut(str(tmp_path))
     (folder / "2.log").write_text("one more start\n", encoding="utf-8")
     assert not facts.log_is_cut(str(tmp_path))
+
+
+def test_message_of_a_pod_that_has_just_restarted_is_from_its_last_attempt(tmp_path: Path) -> None:
+    folder = tmp_path / "kube-system_etcd-cp3_7044" / "etcd"
+    folder.mkdir(parents=True)
+    for number, text in enumerate(("unknown flag\n", "")):
+        (folder / f"{number}.log").write_text(text, encoding="utf-8")
+        os.utime(folder / f"{number}.log", (number, number))
+    assert pod_logs.last_message("etcd", str(tmp_path)) == "unknown flag"
 
 
 def test_addresses_of_servers_are_read_from_haproxys_configuration() -> None:
