@@ -355,7 +355,7 @@
   tasks:
     - name: Record the settings and the state of each host
       kubeadm.ha.host_prepared:
-        settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) }}"
+        settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
         plan: "{{ cluster_plan_made.given }}"
       vars:
         ansible_pipelining: true # the settings have passwords

@@ -10,6 +10,7 @@ short_description: All settings for the preparation of a host
 version_added: 1.0.0
 description:
   - Returns the variables of the current host that the roles for its preparation read. All templates are resolved.
+  - Pass the result through the filter C(string). Otherwise, ansible-core 2.18 converts it to a mapping.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 options:
@@ -20,7 +21,7 @@ options:
 EXAMPLES = r"""
 - name: Record that the host is prepared
   kubeadm.ha.host_prepared:
-    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) }}"
+    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
 """
 
 RETURN = r"""

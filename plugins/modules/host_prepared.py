@@ -36,7 +36,7 @@ options:
 EXAMPLES = r"""
 - name: Record that the host is prepared
   kubeadm.ha.host_prepared:
-    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) }}"
+    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
 """
 
 RETURN = r"""

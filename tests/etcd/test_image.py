@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible.module_utils.testing import patch_module_args
 from conftest import LocalEtcd, Member
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -17,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_image
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
 OLD, BROKEN = "registry.k8s.io/etcd:3.5.24-0", "quay.io/coreos/etcd:v3.5.99"
 MANIFEST = """\

@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible.module_utils.testing import patch_module_args
 from conftest import EtcdKind, LocalEtcd
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -22,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenanc
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_maintenance
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
 QUOTA = 8 << 20
 VALUE = b64encode(os.urandom(1 << 18)).decode()

@@ -8,10 +8,10 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from ansible.module_utils.testing import patch_module_args
 from conftest import LocalEtcd
 
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_member, etcd_member_info
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
 Run = Callable[..., dict[str, Any]]
 

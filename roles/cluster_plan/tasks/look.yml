@@ -25,7 +25,7 @@
     virtual_router_id: "{{ cluster_plan_check.virtual_ip_hosts[inventory_hostname].router_id | default(omit) }}"
     virtual_ip_interface: "{{ cluster_virtual_ip_interface | default(omit, true) }}"
     rolling: "{{ __cluster_plan_rolling | default(true) }}"
-    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) }}"
+    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
     packages: "{{ cluster_plan_check.downloads[inventory_hostname].packages }}"
     programs: "{{ cluster_plan_check.downloads[inventory_hostname].programs }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for servers of packages

@@ -12,6 +12,8 @@ The test then kills it.
 
 KUBEADM_HA_TESTED is a list in JSON, with pairs of a host and ``play > task``. The run halts after the first change that
 is not in the list.
+
+It needs ansible-core 2.19 or later.
 """
 
 from __future__ import annotations
@@ -20,10 +22,12 @@ import json
 import os
 import signal
 from collections import Counter
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from ansible.executor.task_result import CallbackTaskResult
 from ansible.plugins.callback import CallbackBase
+
+if TYPE_CHECKING:
+    from ansible.executor.task_result import CallbackTaskResult
 
 DOCUMENTATION = """
 name: boundaries

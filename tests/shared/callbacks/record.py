@@ -10,7 +10,6 @@ import json
 import os
 from typing import Any
 
-from ansible.executor.task_result import CallbackTaskResult
 from ansible.plugins.callback import CallbackBase
 
 DOCUMENTATION = """
@@ -29,12 +28,14 @@ class CallbackModule(CallbackBase):
     CALLBACK_NAME = "record"
     CALLBACK_NEEDS_ENABLED = True
 
-    def _keep(self, outcome: str, result: CallbackTaskResult) -> None:
-        returned = result.result
+    def _keep(self, outcome: str, result: Any) -> None:
+        # ansible-core 2.19 removed the underscore from these names.
+        prefix = "" if hasattr(result, "result") else "_"
+        host, task, returned = (getattr(result, prefix + name) for name in ("host", "task", "result"))
         line = {
-            "host": result.host.get_name(),
-            "task": result.task.get_name(),
-            "on": str(result.task.delegate_to or result.host.get_name()),
+            "host": host.get_name(),
+            "task": task.get_name(),
+            "on": str(task.delegate_to or host.get_name()),
             "outcome": outcome,
             "changed": bool(returned.get("changed")),
             "subjects": sorted(_subjects(returned)),
@@ -43,13 +44,13 @@ class CallbackModule(CallbackBase):
         with open(os.environ["KUBEADM_HA_RECORD"], "a", encoding="utf-8") as stream:
             stream.write(json.dumps(line, default=str) + "\n")
 
-    def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
+    def v2_runner_on_ok(self, result: Any) -> None:
         self._keep("ok", result)
 
-    def v2_runner_on_failed(self, result: CallbackTaskResult, ignore_errors: bool = False) -> None:
+    def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         self._keep("failed", result)
 
-    def v2_runner_on_unreachable(self, result: CallbackTaskResult) -> None:
+    def v2_runner_on_unreachable(self, result: Any) -> None:
         self._keep("unreachable", result)
 
 

@@ -155,7 +155,7 @@ def inventory(scope: list[str], hostvars: dict[str, Any] | None = None, **variab
     names = [name for hosts in groups.values() for name in hosts]
     variables = {"cluster_virtual_ip": "192.0.2.10", **variables}
     known = {name: {**variables, **(hostvars or {}).get(name, {})} for name in names}
-    return Inventory({**groups, "scope": scope}, task_vars(known), Templar())
+    return Inventory({**groups, "scope": scope}, task_vars(known), Templar(None))
 
 
 def test_a_node_can_have_an_address_of_the_pod_subnet() -> None:

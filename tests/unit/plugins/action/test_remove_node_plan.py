@@ -28,7 +28,7 @@ def test_hosts_of_the_inventory() -> None:
     variables = variables_of(
         w1={"cluster_node_name": "rack-7", "ansible_host": "192.0.2.31"}, cp2={"ansible_host": "cp2.example"}
     )
-    inventory = remove_node_plan.inventory_of(variables, Templar())
+    inventory = remove_node_plan.inventory_of(variables, Templar(None))
     assert input_problems(inventory, first=False) == []
     request = remove_node_plan.request_of(inventory, variables["groups"]["all"], OPTIONS)
     worker = request.hosts["w1"]
@@ -39,7 +39,7 @@ def test_hosts_of_the_inventory() -> None:
 
 def test_missing_endpoint_is_an_error() -> None:
     variables = variables_of(**dict.fromkeys(("cp1", "cp2", "w1", "lb1"), {"cluster_control_plane_endpoint": None}))
-    inventory = remove_node_plan.inventory_of(variables, Templar())
+    inventory = remove_node_plan.inventory_of(variables, Templar(None))
     (problem,) = input_problems(inventory, first=False)
     assert (problem.subject, problem.found) == ("cluster_control_plane_endpoint", "nothing")
 
@@ -47,7 +47,7 @@ def test_missing_endpoint_is_an_error() -> None:
 def test_options_for_node_info() -> None:
     external = {"cluster_etcd_topology": "external", "cluster_etcd_data_dir": "/srv/etcd"}
     variables = variables_of(cp1=external, cp2={**external, "cluster_node_name": "b"})
-    inventory = remove_node_plan.inventory_of(variables, Templar())
+    inventory = remove_node_plan.inventory_of(variables, Templar(None))
     assert remove_node_plan.look(inventory, "cp2") == {
         "host": "cp2",
         "endpoint": "192.0.2.10:6443",

@@ -22,7 +22,7 @@ def shown(monkeypatch: pytest.MonkeyPatch) -> tuple[CallbackModule, list[str]]:
 
 def result(delegate_to: str | None = None, **values: Any) -> Any:
     host, task = SimpleNamespace(get_name=lambda: "cp1"), SimpleNamespace(delegate_to=delegate_to)
-    return SimpleNamespace(host=host, task=task, result=values)
+    return SimpleNamespace(host=host, task=task, result=values, _host=host, _task=task, _result=values)
 
 
 def test_unreachable_host_is_one_line(shown: tuple[CallbackModule, list[str]]) -> None:

@@ -9,8 +9,10 @@ from typing import Any
 
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import init_plugin_loader
-from ansible.template import Templar, trust_as_template
+from ansible.template import Templar
 from ansible.utils.collection_loader._collection_finder import _AnsibleCollectionFinder
+
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import IS_OLD, trust_as_template
 
 ROLES = Path(__file__).resolve().parents[4] / "roles"
 
@@ -22,10 +24,10 @@ def evaluator(role: str, **variables: Any) -> Callable[[str], Any]:
         role: the template may use its defaults and vars.
         variables: they override those of the role.
     """
-    loader = DataLoader()
+    loader, trust = DataLoader(), {} if IS_OLD else {"trusted_as_template": True}
     known: dict[str, Any] = {"ansible_search_path": [str(ROLES / role)]}
     for folder in ("defaults", "vars"):
-        known |= loader.load_from_file(str(ROLES / role / folder / "main.yml"), trusted_as_template=True)
+        known |= loader.load_from_file(str(ROLES / role / folder / "main.yml"), **trust)
     templar = Templar(loader, variables=known | variables)
 
     def value(template: str) -> Any:

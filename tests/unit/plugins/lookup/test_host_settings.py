@@ -26,6 +26,7 @@ def settings_of(groups: list[str]) -> set[str]:
     """The names of the settings for a host in these groups."""
     variables = {**VARIABLES, "group_names": groups}
     lookup = LookupModule(loader=DataLoader(), templar=Templar(DataLoader(), variables=variables))
+    lookup._load_name = "host_settings"  # Ansible's loader sets it
     [settings] = lookup.run(["digest"], variables)
     return {*json.loads(settings)} - {"version of kubeadm.ha"}
 

@@ -7,10 +7,10 @@ import json
 from pathlib import Path
 
 import pytest
-from ansible.module_utils.testing import patch_module_args
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_image
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
 CRICTL = "#!/bin/sh\necho 'registry.example.com: no such host' >&2\nexit 1\n"
 

@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.testing import patch_module_args
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.modules.verified_binaries import Installer
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
 PLUGINS = ["loopback", "bridge"]
 

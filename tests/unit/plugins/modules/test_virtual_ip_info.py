@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from ansible.module_utils.testing import patch_module_args
 
 from ansible_collections.kubeadm.ha.plugins.modules import virtual_ip_info
 from ansible_collections.kubeadm.ha.plugins.modules.virtual_ip_info import Seen
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
 OTHER, THIRD = "02:00:00:00:00:02", "02:00:00:00:00:03"
 NOBODY, HERE, THERE = Seen(False, ()), Seen(True, ()), Seen(False, (OTHER,))

@@ -81,5 +81,5 @@ def test_phases_of_disabled_addons_are_skipped() -> None:
     }
     groups = {"control_plane": ["cp1"], "workers": [], "load_balancers": [], "etcd": []}
     options = {**groups, "network_objects": [], "scope": ["cp1"]}
-    inventory = Inventory(options, task_vars({"cp1": variables}), Templar())
+    inventory = Inventory(options, task_vars({"cp1": variables}), Templar(None))
     assert action.wanted_of(options, inventory).skip_phases == {"addon/coredns", "addon/kube-proxy"}

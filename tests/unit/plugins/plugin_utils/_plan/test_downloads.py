@@ -17,7 +17,7 @@ def needed(kind: str = "packages", **variables: object) -> dict[str, dict[str, s
     of_all = {"cluster_kubernetes_version": "1.31.2", "cluster_control_plane_endpoint": "192.0.2.10:6443", **variables}
     groups = {"control_plane": ["cp1"], "workers": [], "load_balancers": ["lb1"], "etcd": ["etcd1"]}
     hosts = ["cp1", "lb1", "etcd1"]
-    inventory = Inventory({**groups, "scope": hosts}, task_vars(dict.fromkeys(hosts, of_all)), Templar())
+    inventory = Inventory({**groups, "scope": hosts}, task_vars(dict.fromkeys(hosts, of_all)), Templar(None))
     return {host: downloads.needed(inventory, host)[kind] for host in hosts}
 
 

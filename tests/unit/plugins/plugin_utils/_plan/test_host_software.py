@@ -8,10 +8,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible.template import Templar, trust_as_template
+from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import host_software
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, VirtualIp
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 SITE = Path(__file__).resolve().parents[5] / "playbooks/site.yml"
@@ -42,7 +43,7 @@ def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool) -
         "container_runtime_repository": "",
         "container_runtime_packages": ["containerd"],
     }
-    found = Templar(variables=variables).template(trust_as_template(packages))
+    found = Templar(None, variables=variables).template(trust_as_template(packages))
     assert found == ["keepalived", *([] if installed else ["containerd"])]
 
 

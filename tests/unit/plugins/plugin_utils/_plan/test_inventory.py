@@ -7,15 +7,16 @@ from collections.abc import Mapping
 from typing import Any
 
 import pytest
-from ansible.template import Templar, trust_as_template
+from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import inventory
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 
 def load(of_play: Mapping[str, Any] | None = None, **hosts: dict[str, Any]) -> inventory.Inventory:
     groups: dict[str, list[str]] = {**dict.fromkeys(inventory.GROUPS, []), "workers": sorted(hosts)}
-    return inventory.Inventory({**groups, "scope": sorted(hosts)}, task_vars(hosts, **(of_play or {})), Templar())
+    return inventory.Inventory({**groups, "scope": sorted(hosts)}, task_vars(hosts, **(of_play or {})), Templar(None))
 
 
 def test_wrong_variable_counts_as_not_set_and_is_reported() -> None:
@@ -70,7 +71,7 @@ def test_variable_of_the_cluster_that_a_host_outside_this_run_has_is_reported() 
     options: dict[str, list[str]] = {group: [] for group in inventory.GROUPS}
     options |= {"control_plane": ["cp1"], "workers": ["w1"], "scope": ["w1"]}
     hosts = {"cp1": {"cluster_users": [{"name": "kim"}]}, "w1": {}}
-    (problem,) = inventory.Inventory(options, task_vars(hosts), Templar()).problems
+    (problem,) = inventory.Inventory(options, task_vars(hosts), Templar(None)).problems
     assert (problem.subject, problem.code) == ("cluster_users", "ConflictingVariables")
 
 
@@ -129,7 +130,7 @@ def test_every_run_applies_the_configurations_of_the_same_control_plane() -> Non
     groups: dict[str, list[str]] = {**dict.fromkeys(inventory.GROUPS, []), "control_plane": ["cp2", "cp1"]}
     for scope in (["cp2"], ["etcd1", "cp2", "cp1"]):
         options = {**groups, "etcd": ["etcd1"], "scope": scope}
-        found = inventory.Inventory(options, task_vars(hosts), Templar())
+        found = inventory.Inventory(options, task_vars(hosts), Templar(None))
         assert found.applied["cluster_configuration"] == {"apiServer": {"certSANs": ["192.0.2.11"]}}
         assert found.applied["cluster_kubelet_configuration"] == {}
         assert "cp1" in found.configurations()
@@ -141,6 +142,6 @@ def test_variable_without_an_effect_in_its_group_is_reported() -> None:
     hosts = {"cp1": everywhere, "w1": {**everywhere, **kubelet}, "w2": everywhere}
     groups: dict[str, list[str]] = {**dict.fromkeys(inventory.GROUPS, []), "control_plane": ["cp1"]}
     options = {**groups, "workers": ["w1", "w2"], "scope": sorted(hosts)}
-    (problem,) = inventory.Inventory(options, task_vars(hosts), Templar()).problems
+    (problem,) = inventory.Inventory(options, task_vars(hosts), Templar(None)).problems
     assert (problem.host, problem.subject) == ("w1", "cluster_kubelet_configuration")
     assert problem.code == "UnusedVariable"
