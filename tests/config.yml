@@ -1,4 +1,4 @@
 ---
-# For ansible-test: the Pythons that modules may meet on a node.
+# For ansible-test: the Python versions that can run modules on a node.
 modules:
   python_requires: ">=3.9"

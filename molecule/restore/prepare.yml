@@ -7,7 +7,7 @@
   gather_facts: false
   tasks:
     - name: Run age-keygen
-      ansible.builtin.command: # as the page on snapshots says
+      ansible.builtin.command: # as described in the snapshot documentation
         argv: [age-keygen, --output, "{{ molecule_ephemeral_directory }}/key.txt"]
         creates: "{{ molecule_ephemeral_directory }}/key.txt"
 

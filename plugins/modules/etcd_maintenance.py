@@ -137,7 +137,7 @@ class Maintenance:
             time.sleep(1)
 
     def run(self) -> list[str]:
-        """Do what the plan says under the lock, and return the names of the defragmented members.
+        """Run the planned steps under the lock, and return the names of the defragmented members.
 
         Raises:
             Refusal: the cluster is not well enough, another run holds the lock, or the data do not fit into the quota.

@@ -267,7 +267,7 @@ class Packages:
     # The packages.
 
     def _installed(self) -> dict[str, apt.Installed]:
-        # dpkg-query returns 1 if it does not know one of them.
+        # dpkg-query returns 1 if one of the packages is not in its database.
         query = ["dpkg-query", "--show", f"--showformat={apt.STATUS_FORMAT}", *self._packages]
         _code, output, _error = self._module.run_command(query, environ_update=apt.ENVIRONMENT)
         return apt.parse_status(output)

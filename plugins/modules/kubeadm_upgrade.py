@@ -186,7 +186,7 @@ def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configurati
 
 
 def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
-    """Bring this host's control plane pods to the version, and return what to report.
+    """Upgrade this host's control plane pods to the version, and return the module's result.
 
     Raises:
         Refusal: it would risk the cluster.

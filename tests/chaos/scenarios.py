@@ -63,7 +63,7 @@ class Scenario:
     balancers: tuple[str, ...] = ("lb1",)
 
     def begin(self) -> None:
-        """Bring the hosts into the state before the run."""
+        """Put the hosts into the initial state for the run."""
         raise NotImplementedError
 
     def discard(self) -> None:

@@ -644,7 +644,7 @@ def test_error_message_describes_the_problem(results: Results, call: Call) -> No
 
 
 def result_checksum(message: str) -> str:
-    """The checksum of a download in a message. It looks like a secret, but is none."""
+    """The checksum of a download in a message. It looks like a secret, but it is not one."""
     found = re.search(r"found SHA-256 ([0-9a-f]{64})", message)
     return found[1] if found else "-"
 

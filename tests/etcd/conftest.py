@@ -235,7 +235,7 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Program:
 
 
 def of_release(suite: str) -> Artifact:
-    """The etcd of another Debian release with its libraries. This machine's apt does not know its version."""
+    """The etcd of another Debian release with its libraries. This machine's apt cannot look up its version."""
 
     def build(target: Path, log: Path) -> None:
         chroot.make(target / "root", log, "extract", ["etcd-server"], suite=suite)

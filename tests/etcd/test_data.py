@@ -95,7 +95,7 @@ def test_first_member_that_restarts_without_its_data_is_recognized_by_its_log(
             start=one.start,
         )
     before = look(local_etcd, first.name)
-    # The current leader knows the progress of the others. A new leader does not.
+    # The current leader has a record of the progress of the others. A new leader does not.
     leader = {"targetID": look(local_etcd, others[0].name)["member_id"]}
     etcd.call(first.client_url, local_etcd.context, "/maintenance/transfer-leadership", 3.0, leader)
     first.wipe()

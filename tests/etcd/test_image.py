@@ -84,7 +84,7 @@ def run(member: Member, capsys: pytest.CaptureFixture[str]) -> Run:
 
 
 def image(local_etcd: LocalEtcd) -> str:
-    """An image with the version of the etcd at hand."""
+    """An image with the version of the local etcd."""
     return f"quay.io/coreos/etcd:v{local_etcd.cluster().members()[0].version}"
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan accepts the example inventories, and finds in each what docs/site.md says about it."""
+"""The plan accepts the example inventories, and each result matches the description in docs/site.md."""
 
 from __future__ import annotations
 

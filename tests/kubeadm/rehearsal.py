@@ -104,7 +104,7 @@ def rehearsal_result() -> dict[str, Any]:
 
 
 def remains() -> list[str]:
-    """What remains of a rehearsal: its folder, and its programs."""
+    """The leftovers of a rehearsal: its folder and its processes."""
     programs = [name for name in (rehearsal.ETCD, rehearsal.API_SERVER) for _pid in stopped_pods.pids(name)[1:]]
     return [*programs, *([rehearsal.FOLDER] if os.path.exists(rehearsal.FOLDER) else [])]
 

@@ -49,7 +49,7 @@ PHASES = {
     "apiserver-etcd-client": "apiserver-etcd-client",
 }
 PAIRS = [f"{name}.{kind}" for name in PHASES.values() for kind in ("crt", "key")]
-# Replaces /etc for one host by a layer over this machine's folder.
+# Replaces /etc for one host with an overlay on this machine's /etc.
 INTERPRETER = """#!/bin/sh
 exec unshare --mount sh -c '
 mount -t overlay overlay -o lowerdir=/etc,upperdir={folder}/etc,workdir={folder}/work /etc && exec {python} "$@"
@@ -267,7 +267,7 @@ def test_kubeadm_accepts_the_certificates_beside_the_key_of_the_ca(hosts: Hosts,
 
 def test_kubeadm_lists_the_certificates_with_their_expiry_and_ca(hosts: Hosts, program: Path) -> None:
     said = kubeadm(program, "certs", "check-expiration", f"--cert-dir={hosts.pki('etcd2')}")
-    # The last column is whether the CA's key is elsewhere. kubeadm 1.20 shows the wrong value.
+    # The last column shows whether the CA's key is elsewhere. kubeadm 1.20 shows the wrong value.
     found = dict(re.findall(r"^(\S+) +\w{3} \d\d, .* UTC +364d +(\S+) +(?:yes|no)", said, re.MULTILINE))
     assert found == dict.fromkeys(
         ("apiserver-etcd-client", "etcd-healthcheck-client", "etcd-peer", "etcd-server"), "etcd-ca"
@@ -299,7 +299,7 @@ def test_check_mode_shows_the_changes_and_the_second_run_makes_none(hosts: Hosts
     assert (check["changed"], run["changed"]) == (True, True)
     assert check["reasons"] == run["reasons"]
     shown = [json.dumps(result["diff"]) for result in (check, run)]
-    # Check mode does not know the expiry date and the fingerprint yet.
+    # In check mode, the expiry date and the fingerprint are not available yet.
     shown[1] = re.sub(r", until [^\\]*", "", shown[1])
     assert shown[0] == shown[1]
     # Without a request, no certificate is installed.

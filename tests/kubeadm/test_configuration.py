@@ -26,7 +26,7 @@ KINDS = {"init": ("InitConfiguration", "ClusterConfiguration"), "join": ("JoinCo
 
 @pytest.fixture
 def config_migrate(program: Path, tmp_path: Path) -> Any:
-    """Let kubeadm convert documents. Return the converted documents by kind, its messages and its exit code."""
+    """Convert documents with kubeadm. Return the converted documents by kind, its messages and its exit code."""
 
     def run(documents: list[dict[str, Any]]) -> tuple[dict[str, dict[str, Any]], str, int]:
         path = tmp_path / "kubeadm.yaml"
@@ -68,8 +68,8 @@ def test_kubeadm_reads_every_field(config_migrate: Any, command: str) -> None:
         assert [place for place in lost if not place.startswith(NOT_SHOWN)] == []
 
 
-# Values that ``kubeadm config migrate`` rejects. The collection also rejects others, with which kubeadm or a cluster
-# component fails later.
+# Values that ``kubeadm config migrate`` rejects. The collection also rejects values that make kubeadm or a cluster
+# component fail later.
 REJECTED: list[tuple[str, str, dict[str, Any]]] = [
     ("init", "cluster", {"etcd": {"local": {}, "external": {"endpoints": ["https://192.0.2.1:2379"]}}}),
     ("init", "cluster", {"etcd": {"external": {"endpoints": ["http://192.0.2.1:2379"], "caFile": "/ca.crt"}}}),

@@ -29,7 +29,7 @@ def test_kubeadm_accepts_the_etcd_that_the_plan_accepts(program: Path, tmp_path:
         external = {"endpoints": [server.url], **{name: str(path) for name, path in files.items()}}
         description = Description(
             cluster={"kubernetesVersion": f"v{VERSION}", "etcd": {"external": external}},
-            # A runtime that does not exist, so that kubeadm stops after these checks.
+            # The runtime does not exist, so kubeadm stops after these checks.
             node={"nodeRegistration": {"criSocket": str(tmp_path / "no.sock")}},
         )
         config = tmp_path / "kubeadm.yaml"

@@ -28,7 +28,7 @@ def complete(program: Path, version: versions.Version, tmp_path_factory: pytest.
 
 
 def contents(folder: Path) -> dict[str, str | OSError]:
-    """The content of the files, as if the folder were the one of kubeadm."""
+    """The content of the files, as if they were in kubeadm's folder."""
     there = read_each(path.replace(pki.FOLDER, str(folder)) for path in pki.paths(pki.ALL))
     return {path.replace(str(folder), pki.FOLDER): content for path, content in there.items()}
 

@@ -171,7 +171,7 @@ def pods(api: KubeApi) -> set[str]:
 
 @pytest.fixture
 def cluster(program: Path, admin_conf: Path, api: KubeApi, monkeypatch: pytest.MonkeyPatch) -> node_drain.Cluster:
-    """The cluster as the module sees it, with the real kubectl."""
+    """The cluster object that the module uses, with the real kubectl."""
 
     def run_command(argv: list[str], **_options: Any) -> tuple[int, str, str]:
         done = subprocess.run(argv, capture_output=True, text=True, check=False)

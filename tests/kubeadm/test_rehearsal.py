@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A rehearsal restores a snapshot beside a real etcd and API server. Nothing remains of it, also if it is killed."""
+"""A rehearsal restores a snapshot next to a real etcd and API server. It leaves nothing behind, even if killed."""
 
 from __future__ import annotations
 

@@ -69,7 +69,7 @@ def test_check_mode_only_diagnoses() -> None:
 def delete_data(name: str) -> None:
     """Delete the data of a running member. If the member leads, another member becomes the leader first.
 
-    Otherwise, the new leader may not know the state of the member and send it all data again.
+    Otherwise, the new leader may have no record of the member's state and send it all data again.
     """
     listed = {member["name"]: member["ID"] for member in etcd("member/list", by=name)["members"] if "name" in member}
     if etcd("status", by=name, path="maintenance")["leader"] == listed[name]:

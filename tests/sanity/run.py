@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run ansible-test sanity on the clone's files: all of its tests, none ignored.
 
-It wants to run inside a folder ansible_collections/kubeadm/ha, so it is given a copy. It keeps a virtual environment
-for each test in the home directory, so it is given another home, which lasts beside the lab's caches. Modules are
-compiled and imported by the Python that runs this, and by every other one at hand.
+ansible-test must run in a folder ansible_collections/kubeadm/ha, so this script copies the clone to such a folder.
+ansible-test keeps a virtual environment for each test in the home directory. This script therefore sets a separate,
+persistent home directory next to the lab's caches. ansible-test compiles and imports modules with the Python that runs
+this script, and with every other available Python.
 """
 
 from __future__ import annotations
@@ -27,12 +28,12 @@ from ansible_test._internal.python_requirements import get_venv_packages
 CLONE = Path(__file__).resolve().parents[2]
 HOME = Path(os.environ.get("SANITY_CACHE") or "/var/cache/kubeadm-ha-sanity").absolute()
 PYTHON = ".".join(platform.python_version_tuple()[:2])
-# The clone's name as a collection leads back to the clone; inside the copy it would lead nowhere.
+# The collection's symbolic link points to the clone. In the copy, the link would be broken.
 LEFT_OUT = (".collections/",)
-# What ansible-test says of a test that found no file of its kind. Any other reason to skip one is a failure here.
+# ansible-test prints this message if a test has no matching files. Any other reason to skip a test is a failure here.
 NOTHING_TO_TEST = "No tests applicable."
 
-# In the place of the get-pip.py that ansible-test fetches from a server of its own: the pip at hand does the same.
+# Replaces the get-pip.py that ansible-test downloads from its own server. The installed pip does the same work.
 BOOTSTRAP = """\
 import subprocess
 import sys
@@ -43,7 +44,7 @@ sys.exit(subprocess.call([{python!r}, "-m", "pip", "--python", sys.executable, "
 
 
 def copy_clone(collection: Path) -> None:
-    """Copy what git knows or would add, as it stands now."""
+    """Copy the current content of the files that git tracks or would add."""
     listed = subprocess.run(
         ["git", "-C", CLONE, "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
         check=True,
@@ -59,7 +60,7 @@ def copy_clone(collection: Path) -> None:
 
 
 def furnish_home() -> None:
-    """What ansible-test looks for in the home directory: how pip is configured here, and how to get pip itself."""
+    """Write this machine's pip configuration and get-pip.py to the home directory, where ansible-test reads them."""
     settings: dict[str, dict[str, str]] = defaultdict(dict)
     configured = subprocess.run(
         [sys.executable, "-m", "pip", "config", "list"], check=True, capture_output=True, text=True
@@ -67,7 +68,7 @@ def furnish_home() -> None:
     for line in configured.stdout.splitlines():
         key, value = line.split("=", 1)
         section, name = key.rsplit(".", 1)
-        # The environment comes first here, as it does for pip, and reaches nothing that ansible-test starts.
+        # Environment variables take precedence, as in pip. ansible-test does not pass them to its child processes.
         section = "global" if section == ":env:" else section
         settings[section].setdefault(name, "\n    ".join(str(ast.literal_eval(value)).split()))
     sections = (
@@ -85,13 +86,13 @@ def write(path: Path, content: str) -> None:
 
 
 def interpreters() -> list[str]:
-    """The Pythons that modules may meet on a node, as far as they can be run here."""
+    """The Python versions that can run modules on a node and that are available on this machine."""
     found = [f"--target-python={PYTHON}"]
     for version in SUPPORTED_PYTHON_VERSIONS:
         path = shutil.which(f"python{version}")
         if not path or version == PYTHON:
             continue
-        # A name in the PATH may be a placeholder for a Python that nobody chose.
+        # A command in the PATH can be a shim for a Python version that is not selected.
         probe = [path, "-c", "import sys, venv; print(sys.executable)"]
         done = subprocess.run(probe, capture_output=True, text=True, check=False)
         if done.returncode == 0:
@@ -100,7 +101,7 @@ def interpreters() -> list[str]:
 
 
 def gather(folder: Path) -> tuple[tree.Element, list[str]]:
-    """All reports as one, and what ansible-test skipped though there was something to test."""
+    """Merge all reports. Also return the tests that ansible-test skipped although they had files to test."""
     suites = tree.Element("testsuites")
     skipped = []
     for path in sorted(folder.glob("*.xml")):

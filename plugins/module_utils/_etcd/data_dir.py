@@ -113,7 +113,7 @@ def began_alone(folder: str) -> bool:
 
     The first member of a kubeadm cluster has flags for a new cluster. If it starts after a loss of its data, it creates
     a new cluster with its old ids. It may then serve data that the other members do not have. It stops when a leader
-    that knows its last log entry contacts it.
+    that has a record of its last log entry contacts it.
     """
     try:
         segments = _segments(folder)

@@ -4,7 +4,7 @@
 """What the host's firewall blocks for all other hosts.
 
 firewalld and nftables.service have their rules in nftables, and ufw has them in iptables. A rule can have conditions
-that this module does not know, such as the address of the sender. Then it assumes the answer that lets the packet in.
+that this module cannot evaluate, such as the source address. The module then assumes that the packet is accepted.
 So all that it returns is blocked, but more can be blocked for some hosts.
 
 Connections from other hosts would show less: without a server on the port, a firewall that rejects packets looks like
@@ -40,7 +40,7 @@ _SERVICE_MARK = "0x4000/0x4000"
 
 # Tables that block nothing for the host, and that grow with the cluster.
 _UNREAD_TABLES = ("nat", "kube-proxy")
-# On Debian, firewalld brings this library without the program nft.
+# On Debian, firewalld installs this library without the program nft.
 _NFT_LIBRARY = "/usr/lib/python3/dist-packages/nftables"
 _NFT_PROGRAM = """
 import sys, nftables

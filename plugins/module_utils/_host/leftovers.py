@@ -50,8 +50,11 @@ def links(names: Iterable[str]) -> list[str]:
 def cni_configurations(contents: Mapping[str, str]) -> list[str]:
     """The CNI configuration files of a cluster's network.
 
-    Podman, CRI-O and others have their own files in the same folder. A file belongs to a cluster if this collection
-    wrote it, if it has the name of a known network, or if its plugin connects to an API server.
+    Podman, CRI-O and others have their own files in the same folder. A file belongs to a cluster in these cases:
+
+    - This collection wrote it.
+    - It has the name of a known network.
+    - Its plugin connects to an API server.
 
     Args:
         contents: by file name.

@@ -34,11 +34,12 @@ def collect() -> dict[str, Any]:
     """The installed programs.
 
     Returns:
-        - ``programs``: by name, the ``path``, the ``version`` (None if it is not a release), the version as the program
-          has ``said`` it, and whether the user has put its package on hold (``held``).
-        - ``kubelet_unit``: the ``path`` of the unit's file (None if it does not exist), the unit's files that this
-          collection has written (``own``), and whether it reads the flags of kubeadm (``reads_flags``). ``flags``:
-          the names of flags that the user has added to the files that the collection would replace.
+        - ``programs``: by name, the ``path``, the ``version`` (None if it is not a release), ``said`` and ``held``.
+          ``said`` is the version that the program prints. ``held`` is whether the user has put its package on hold.
+        - ``kubelet_unit``: the ``path`` of the unit's file (None if it does not exist).
+          ``own`` lists the unit's files that this collection has written.
+          ``reads_flags`` is whether the unit reads the flags of kubeadm.
+          ``flags`` names the flags that the user has added to the files that the collection would replace.
     """
     paths = {name: path for name in _ASK if (path := find(name))}
     commands = {name: [path, *_ASK[name]] for name, path in paths.items()}

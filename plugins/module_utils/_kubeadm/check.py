@@ -40,7 +40,7 @@ _MOVED = {
     ("Discovery", "timeout"): "timeouts.discovery",
 }
 # kubeadm's own feature gates that do not exist in all versions, with their first and last minor (kubeadm's features.go
-# and the release notes). kubeadm fails if it does not know a gate.
+# and the release notes). kubeadm fails on an unknown feature gate.
 _FEATURE_GATES = {
     "ControlPlaneKubeletLocalMode": (31, 35),
     "EtcdLearnerMode": (27, 32),

@@ -372,7 +372,7 @@ def check_cluster(host: str, ca: str | None, confirmed: str) -> list[Problem]:
 
 
 def warnings(source: str, etcd_release: Release) -> list[str]:
-    """What the user has to know about a restore with this release of etcd."""
+    """Warnings for the user about a restore with this release of etcd."""
     found = []
     if method(source, etcd_release) != FORCE and not bumps(etcd_release):
         found.append(

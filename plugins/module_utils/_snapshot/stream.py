@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Take a snapshot of etcd from one of its members.
 
-A snapshot contains what this member knows. A member without contact to the others may miss changes. Therefore the
+A snapshot contains the data of this member. A member without contact to the others may miss changes. Therefore the
 member first has to answer a read that needs the quorum. After that, it has all changes up to the revision of the read.
 Source: Snapshot in etcd's server/etcdserver/api/v3rpc/maintenance.go.
 """

@@ -708,7 +708,7 @@ def _extend(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], source
     _check_endpoint(plan, wanted, nodes, cluster)
     plan.refusals += _broken_api_host(plan, wanted, source)
     outside = sorted(cluster.keys() - {look.node_name for look in nodes.values()})
-    # A limited run has not seen every host, and cannot tell which nodes are missing in the inventory.
+    # A limited run does not check every host, so it cannot determine which nodes are missing from the inventory.
     if outside and wanted.scope >= wanted.control_plane | wanted.workers:
         plan.warnings.append(
             Problem(

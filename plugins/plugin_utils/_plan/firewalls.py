@@ -77,7 +77,7 @@ def _commands(
         rules = [f"allow {port}" for port in ports]
         if POD_TRAFFIC in blocked:
             rules += [f"route allow {side} {subnet}" for subnet in pods for side in ("from", "to")]
-        if VRRP in blocked:  # ufw 0.36.1 and older do not know this protocol
+        if VRRP in blocked:  # ufw 0.36.1 and older do not support this protocol
             rules += [f"allow from {address}" for address in peers]
         return [f"ufw {rule}" for rule in rules]
     if firewall == "Docker":

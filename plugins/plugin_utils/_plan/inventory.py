@@ -32,7 +32,7 @@ GROUPS = ("control_plane", "workers", "load_balancers", "etcd")
 
 
 class Inventory:
-    """What the inventory says, by group and by host.
+    """The settings in the inventory, by group and by host.
 
     A variable that is wrong counts as not set, and is in ``problems``.
 

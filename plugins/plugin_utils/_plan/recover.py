@@ -132,7 +132,7 @@ class Survivor:
     """A host with data of an etcd cluster that has lost its quorum.
 
     Attributes:
-        index: the last committed entry of the raft log that its member knows; 0 if the member does not run.
+        index: the last committed entry in the raft log of its member; 0 if the member does not run.
         answers: the member runs, without a leader.
     """
 
@@ -649,7 +649,7 @@ def _plan_build(diagnosis: _Diagnosis, looked_for_seconds: float) -> None:
 
 
 def _has_old_address(diagnosis: _Diagnosis, host: str) -> bool:
-    """Whether a host has the address of its old node or member, which the other hosts already know."""
+    """Whether a host has the address of its old node or member, which the other hosts already use."""
     look, node, member = diagnosis.seen.get(host), diagnosis.node(host), diagnosis.member(host)
     if look is None:
         return False

@@ -228,8 +228,11 @@ def _source(api_host: str, looks: Mapping[str, Observation | None]) -> Observati
 def locate(request: Request, looks: Mapping[str, Observation | None], api_host: str) -> Target | Problem:
     """Find the host and the node with the requested name.
 
-    A part of a name never matches. A host and a node belong together if the host has this ``cluster_node_name``, if
-    their names differ only in case, or if the host has the node's address.
+    A part of a name never matches. A host and a node belong together in these cases:
+
+    - The host has this ``cluster_node_name``.
+    - Their names differ only in case.
+    - The host has the node's address.
 
     Args:
         request: the user's request.

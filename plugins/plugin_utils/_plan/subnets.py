@@ -40,7 +40,7 @@ def parse(text: Any) -> tuple[Network, ...]:
     """Read networks that are separated by commas.
 
     Raises:
-        ValueError: a part is not a network. The message says which part, and why.
+        ValueError: a part is not a network. The message names the part and the reason.
     """
     networks = []
     for part in str(text).split(","):

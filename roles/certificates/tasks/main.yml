@@ -21,4 +21,4 @@
   ansible.builtin.group_by:
     key: "{{ item }}"
   loop: "{{ certificates_made.hosts[inventory_hostname].groups if certificates_renew | bool or certificates_rotate_ca else [] }}"
-  changed_when: false # of the inventory in memory, not of the host
+  changed_when: false # changes only the in-memory inventory, not the host

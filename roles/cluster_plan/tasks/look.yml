@@ -28,11 +28,11 @@
     settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
     packages: "{{ cluster_plan_check.downloads[inventory_hostname].packages }}"
     programs: "{{ cluster_plan_check.downloads[inventory_hostname].programs }}"
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for servers of packages
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for package repositories
   vars:
     ansible_pipelining: true # otherwise Ansible writes the settings, with passwords, to a temporary file on the host
   register: __cluster_plan_observation
-  ignore_unreachable: true # the plan names every host that does not answer, all of them at once
+  ignore_unreachable: true # the plan reports all unreachable hosts at once
 
 - name: Look at the hosts outside this run that matter to it
   kubeadm.ha.node_info:

@@ -22,4 +22,4 @@
   ansible.builtin.group_by:
     key: "{{ item }}"
   loop: "{{ cluster_plan_made.hosts[inventory_hostname].groups }}"
-  changed_when: false # of the inventory in memory, not of the host
+  changed_when: false # changes only the in-memory inventory, not the host

@@ -38,7 +38,7 @@
     hosts: "{{ etcd_hosts }}"
     local: "{{ __etcd_locals }}"
     requests: "{{ __etcd_requests }}"
-  delegate_to: "{{ etcd_authority or inventory_hostname }}" # without requests, the authority can be off
+  delegate_to: "{{ etcd_authority or inventory_hostname }}" # without requests, the CA host can be down
   run_once: true
   when: __etcd_reasons | length > 0
   register: __etcd_issued

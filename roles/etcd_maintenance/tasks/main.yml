@@ -3,7 +3,7 @@
   kubeadm.ha.etcd_maintenance:
     force: "{{ etcd_maintenance_force }}"
   check_mode: true
-  changed_when: false # it only looks
+  changed_when: false # the task only reads the state
   loop: "{{ ansible_play_hosts_all }}"
   loop_control:
     break_when: __etcd_maintenance_look.plan is defined

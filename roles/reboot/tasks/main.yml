@@ -4,7 +4,7 @@
     updates: "{{ reboot_update }}"
   register: __reboot_info
   ignore_unreachable: true # the plan names every host that does not answer
-  # It also reports failed checks.
+  # The plan also reports failed checks.
   ignore_errors: true # noqa: ignore-errors
 
 - name: Plan the reboots
@@ -37,7 +37,7 @@
     name: "{{ reboot_made.names[inventory_hostname] }}"
     timeout_seconds: "{{ reboot_drain_timeout_seconds | default(omit) }}" # so that a wrong value stops the run here
   delegate_to: "{{ reboot_made.api_host }}"
-  throttle: 5 # all of them run kubectl on one control plane
+  throttle: 5 # all hosts run kubectl on one control plane
   check_mode: true
   changed_when: false
   when: inventory_hostname in reboot_made.hosts and inventory_hostname in reboot_made.names
@@ -46,4 +46,4 @@
   ansible.builtin.group_by:
     key: "{{ item }}"
   loop: "{{ reboot_made.groups[inventory_hostname] }}"
-  changed_when: false # of the inventory in memory, not of the host
+  changed_when: false # changes only the in-memory inventory, not the host

@@ -22,4 +22,4 @@
   ansible.builtin.group_by:
     key: "{{ item }}"
   loop: "{{ recover_made.groups[inventory_hostname] }}"
-  changed_when: false # of the inventory in memory, not of the host
+  changed_when: false # changes only the in-memory inventory, not the host

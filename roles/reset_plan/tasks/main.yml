@@ -25,8 +25,8 @@
   check_mode: true
   changed_when: false
   register: __reset_plan_preview
-  ignore_unreachable: true # the same
-  failed_when: false # the same
+  ignore_unreachable: true # the plan reports all hosts that do not answer
+  failed_when: false # the plan reports the errors of all hosts
 
 - name: Check hosts outside of this run on which the cluster may keep running
   kubeadm.ha.node_info:

@@ -27,4 +27,4 @@
 - name: look | Choose the first one
   ansible.builtin.group_by:
     key: "snapshot_{{ 'source' if inventory_hostname == __snapshot_able | first else 'other' }}"
-  changed_when: false # only the inventory in memory
+  changed_when: false # changes only the in-memory inventory

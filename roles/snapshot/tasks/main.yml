@@ -6,7 +6,7 @@
   module_defaults:
     ansible.builtin.apt:
       cache_valid_time: 86400
-      fail_on_autoremove: true # packages of others stay
+      fail_on_autoremove: true # never remove other packages
 
 - name: Take an encrypted snapshot
   kubeadm.ha.cluster_snapshot:

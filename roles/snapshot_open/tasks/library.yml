@@ -6,4 +6,4 @@
   module_defaults:
     ansible.builtin.apt:
       cache_valid_time: 86400
-      fail_on_autoremove: true # packages of others stay
+      fail_on_autoremove: true # never remove other packages

@@ -47,7 +47,7 @@
     name: "{{ upgrade_made.names[inventory_hostname] }}"
     timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}" # so that a wrong value stops the run here
   delegate_to: "{{ upgrade_made.api_host }}"
-  throttle: 5 # all of them run kubectl on one control plane
+  throttle: 5 # all hosts run kubectl on one control plane
   check_mode: true
   changed_when: false
   when: inventory_hostname in upgrade_made.kubelets
@@ -56,4 +56,4 @@
   ansible.builtin.group_by:
     key: "{{ item }}"
   loop: "{{ upgrade_made.groups[inventory_hostname] }}"
-  changed_when: false # of the inventory in memory, not of the host
+  changed_when: false # changes only the in-memory inventory, not the host

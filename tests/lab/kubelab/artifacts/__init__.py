@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the lab builds once and keeps in its cache."""
+"""The artifacts that the lab builds once and keeps in its cache."""

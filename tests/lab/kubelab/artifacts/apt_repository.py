@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An apt repository of upstream's layout: a flat one for each minor version of Kubernetes, signed by its own key."""
+"""Apt repositories with the upstream layout.
+
+Each minor version of Kubernetes has a flat repository, which is signed with its own key.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ REVISION = "1.1"
 ARCHITECTURE = "amd64"
 MAINTAINER = "The lab <root@localhost>"
 
-# The unit knows nothing of kubeadm: what kubeadm writes is read by the drop-in that comes with it.
+# The unit does not refer to kubeadm. The drop-in from the kubeadm package reads the files that kubeadm writes.
 _UNIT = """\
 [Unit]
 Description=kubelet: The Kubernetes Node Agent
@@ -53,8 +56,8 @@ class Package:
     """One binary package.
 
     Attributes:
-        files: place on a host to what lies there: a file of this machine, or a text.
-        conffiles: those of them that are the administrator's to change.
+        files: maps each path on a host to its content, which is a file on this machine or a text.
+        conffiles: the files that the administrator can change.
     """
 
     name: str
@@ -72,7 +75,7 @@ class Package:
         )
 
     def build(self, folder: Path, log: Path) -> Path:
-        """Write the package into the folder; not compressed, for it only ever crosses a bridge of this machine."""
+        """Write the package into the folder. It is not compressed, because it only crosses a bridge on this machine."""
         file = folder / f"{self.name}_{self.version}_{ARCHITECTURE}.deb"
         with tempfile.TemporaryDirectory(dir=folder) as scratch:
             root = Path(scratch) / "root"
@@ -94,14 +97,14 @@ class Package:
 def catalogue(
     version: str, programs: Path, crictl: tuple[Path, str], plugins: Path, plugins_version: str
 ) -> list[Package]:
-    """Upstream's packages of one version, with their names, dependencies, the kubelet's unit and its drop-in.
+    """The upstream packages of one version, with their names, their dependencies, the kubelet's unit and its drop-in.
 
     Args:
-        version: of Kubernetes.
+        version: the version of Kubernetes.
         programs: folder of Kubernetes' programs.
         crictl: the program and its version.
         plugins: folder of the CNI plugins.
-        plugins_version: of the CNI plugins.
+        plugins_version: the version of the CNI plugins.
     """
     network = {f"opt/cni/bin/{plugin.name}": plugin.resolve() for plugin in sorted(plugins.iterdir())}
     needed = "kubelet (>= 1.19.0), kubectl (>= 1.19.0), kubernetes-cni (>= 1.1.1), cri-tools (>= 1.19.0)"
@@ -133,7 +136,7 @@ def catalogue(
 
 
 def write(tree: Path, minor: str, packages: list[Package], log: Path) -> None:
-    """Write the repository of one minor version (such as 1.20), with all that it holds, signed."""
+    """Write and sign the repository of one minor version (such as 1.20), with all its packages."""
     folder = tree / ROOT / f"v{minor}" / "deb"
     (folder / ARCHITECTURE).mkdir(parents=True)
     entries = [_entry(package, package.build(folder / ARCHITECTURE, log)) for package in packages]
@@ -164,9 +167,9 @@ def _sha256(file: Path) -> str:
 
 
 def _sign(folder: Path, log: Path) -> None:
-    """Release.gpg, InRelease and Release.key, by a key that nobody has afterwards."""
+    """Write Release.gpg, InRelease and Release.key with a temporary key, and then delete the private key."""
     with tempfile.TemporaryDirectory(prefix="lab-gpg-") as home:
-        # The agent that holds the key dies with the command's processes.
+        # The agent that holds the key ends together with the command's processes.
         gpg = [*shell.CONTAINED, "gpg", "--batch", "--quiet", "--homedir", home, "--pinentry-mode", "loopback"]
         gpg += ["--passphrase", ""]
         shell.run([*gpg, "--quick-generate-key", f"The lab, {folder.parent.name}", "ed25519", "sign", "never"], log)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The root file system that every host starts from: Debian with a container runtime, as a cloud image would be."""
+"""The root file system that every host starts from. It is Debian with a container runtime, like a cloud image."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..cache import Artifact
 from ..settings import LAB_SOURCES, SUITE
 
 ROOTFS = LAB_SOURCES / "rootfs"
-"""Files laid over Debian's own."""
+"""Files that the build copies over the Debian files."""
 
 PACKAGES = (
     "systemd-sysv",
@@ -38,13 +38,13 @@ PACKAGES = (
     "containerd",
     "runc",
 )
-"""Nothing that the collection installs by itself (haproxy, keepalived, python3-cryptography, Kubernetes)."""
+"""The list omits packages that the collection installs (haproxy, keepalived, python3-cryptography, Kubernetes)."""
 
 TO_COME = ("haproxy", "keepalived", "python3-cryptography", "docker.io", "docker-cli")
-"""What hosts may be asked to install. Of anything else apt knows on them only after an update."""
+"""Packages that hosts may install later. apt on a host finds other packages only after an update of its lists."""
 
 PINNED = {"forky": {"systemd": "trixie"}}
-"""Release to source packages that it takes from another one: systemd 258 and later need control groups version 2."""
+"""For each release, the source packages that come from another release. systemd 258 and later need cgroup v2."""
 
 TRIM_LISTS = Path(__file__).with_name("trim_lists")
 
@@ -71,11 +71,11 @@ IDLE_UNITS = (
     "systemd-pcrphase.service",
     "systemd-pcrphase-sysinit.service",
 )
-"""Units of no use on a host without console, disks or firmware; each would cost memory or boot time on every host."""
+"""Units that a host without a console, disks or firmware does not need. Each costs every host memory or boot time."""
 
 
 def base(log: Path, suite: str = SUITE) -> Artifact:
-    """Debian with PACKAGES, in root/. What another release has of them, this machine's apt cannot tell."""
+    """Debian with PACKAGES, in root/. This machine's apt cannot look up their versions in another release."""
     certificates = {path.name: path.read_text() for path in sorted(chroot.MACHINE_CERTIFICATES.glob("**/*.crt"))}
     files = sorted(path for path in ROOTFS.rglob("*") if path.is_file())
     ingredients = {
@@ -99,7 +99,7 @@ def _build(target: Path, log: Path, *, suite: str) -> None:
         'chroot "$1" update-ca-certificates',
         f'chroot "$1" systemctl mask {" ".join(IDLE_UNITS)}',
         'chroot "$1" systemctl enable lab-mounts.service lab-network.service',
-        # Each host brings its own.
+        # Each host has its own version of these files.
         'rm -f "$1"/etc/ssh/ssh_host_* "$1/etc/hostname" "$1/etc/resolv.conf"',
         'rm -f "$1"/etc/machine-id "$1"/var/lib/dbus/machine-id && touch "$1/etc/machine-id"',
         f'{shlex.quote(str(TRIM_LISTS))} "$1" {" ".join(TO_COME)}',

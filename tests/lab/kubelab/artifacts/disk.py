@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The disk that the virtual machine starts from: Debian with a kernel of its own, and the keys to log in."""
+"""The boot disk of the virtual machine. It contains Debian with its own kernel, and the login keys."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ..ssh import make_key
 from .base import IDLE_UNITS as IDLE_IN_CONTAINERS
 
 FILES = LAB_SOURCES / "vmfs"
-"""Files laid over Debian's own."""
+"""Files that the build copies over the Debian files."""
 
 PACKAGES = (
     "linux-image-cloud-amd64",
@@ -34,10 +34,10 @@ PACKAGES = (
     "kmod",
     "procps",
 )
-"""What preflight would install is there already: the machine has no way to a package mirror."""
+"""The list includes the packages that preflight would install, because the machine cannot reach a package mirror."""
 
 SIZE = "2G"
-"""Of the file system; what is never written takes no room."""
+"""The size of the file system. Blocks that are never written use no disk space."""
 
 _NEEDED = ("systemd-networkd", "systemd-udev", "getty.target")
 _IDLE = (
@@ -52,11 +52,11 @@ _IDLE = (
     "serial-getty@ttyS0.service",
     "systemd-binfmt.service",
 )
-"""Each takes seconds where the processor is emulated."""
+"""Each of these units takes seconds on an emulated processor."""
 
 
 def disk(log: Path) -> Artifact:
-    """disk.raw and vmlinuz to boot from; id_ed25519 and known_hosts to log in as root."""
+    """The boot files (disk.raw and vmlinuz), and the files to log in as root (id_ed25519 and known_hosts)."""
     files = sorted(path for path in FILES.rglob("*") if path.is_file())
     ingredients = {**packages.candidates(PACKAGES, log), "sources": "\n".join(packages.debian_sources())}
     return Artifact("disk", "Debian for the virtual machine", _build, ingredients, (Path(__file__), *files))
@@ -87,7 +87,7 @@ def _build(target: Path, log: Path) -> None:
 
 
 def _lay_keys(target: Path, root: Path) -> None:
-    """A key to log in with, which only root of this machine can read, and one that the machine proves itself by."""
+    """Create a login key and the virtual machine's host key. Only root on this machine can read the login key."""
     make_key(target / "id_ed25519", "kubeadm-ha-lab")
     host_key = root / "etc/ssh/ssh_host_ed25519_key"
     make_key(host_key, VIRTUAL_MACHINE)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Docker store that holds the images unpacked, for hosts that get Docker later."""
+"""A Docker store with the unpacked images, for hosts that get Docker later."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ wait %1
 
 
 def store(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
-    """A Docker's folder with the images of these releases loaded, in docker/."""
+    """A Docker data directory with the loaded images of these releases, in docker/."""
     archives = images.archives(cache, log, releases)
 
     def build(target: Path, log: Path) -> None:

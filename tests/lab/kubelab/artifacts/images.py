@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Container images with the names that kubeadm wants, and a containerd store that holds them unpacked."""
+"""Container images with the names that kubeadm uses, and a containerd store with the unpacked images."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 LIBRARIES = "usr/lib/x86_64-linux-gnu"
 IPTABLES = [f"{family}{verb}" for family in ("iptables", "ip6tables") for verb in ("", "-save", "-restore")]
 APPLETS = ("cat", "date", "echo", "env", "hostname", "httpd", "ip", "ls", "nc", "nslookup", "sh", "sleep", "wget")
-"""Busybox's commands that go by their own names in the pause image, which serves test workloads, too."""
+"""The BusyBox commands that have their own links in the pause image. Test workloads also use this image."""
 
 PAUSE = '[ "$1" = -v ] || { trap exit TERM; sleep infinity & wait; }'
 """``kubeadm upgrade apply`` runs the image with ``-v`` to see whether a Job ends.
@@ -34,14 +34,14 @@ Without the trap, a process with ID 1 ignores SIGTERM, and a reboot waits 90 s f
 
 @dataclass
 class Image:
-    """One layer, and what runs by default."""
+    """An image with one layer and a default command."""
 
     reference: str
-    """Such as ``registry.k8s.io/pause:3.10.2``."""
+    """The image name, such as ``registry.k8s.io/pause:3.10.2``."""
     files: dict[str, Path] = field(default_factory=dict)
-    """Place in the image to file of this machine."""
+    """Maps each path in the image to a file on this machine."""
     links: dict[str, str] = field(default_factory=dict)
-    """Place in the image to what the link there points at."""
+    """Maps the path of each link in the image to its target."""
     entrypoint: Sequence[str] = ()
 
     def write(self, archive: Path) -> None:
@@ -87,12 +87,15 @@ def _entry(name: str, kind: bytes, mode: int) -> tarfile.TarInfo:
 
 
 def _parents(places: Sequence[str]) -> list[str]:
-    """Every folder above the places, outer ones first."""
+    """All parent folders of the paths, with the outer folders first."""
     return sorted({str(parent) for place in places for parent in Path(place).parents} - {"."})
 
 
 def _with_libraries(root: Path, programs: dict[str, str]) -> dict[str, Path]:
-    """Files for programs and plugins (place in the image to place in root) with the libraries that they load."""
+    """The files of programs and plugins, and the libraries that they load.
+
+    ``programs`` maps each path in the image to a path in ``root``.
+    """
     loader = "/lib64/ld-linux-x86-64.so.2"
     files = {place: root / source for place, source in programs.items()}
     for source in programs.values():
@@ -103,12 +106,12 @@ def _with_libraries(root: Path, programs: dict[str, str]) -> dict[str, Path]:
 
 
 def _image(reference: str, programs: Path, root: Path) -> Image | None:
-    """What the image of that name holds, None for CoreDNS without its program.
+    """The image with this name. Return None for CoreDNS if its program is missing.
 
     Args:
-        reference: as kubeadm lists it.
+        reference: the image name, as kubeadm lists it.
         programs: folder of the release's programs.
-        root: Debian's parts.
+        root: folder of the unpacked Debian packages.
     """
     name = reference.rpartition("/")[2].partition(":")[0]
     if name == "pause":
@@ -133,7 +136,7 @@ def _image(reference: str, programs: Path, root: Path) -> Image | None:
 
 
 def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
-    """One docker-archive an image, as NAME:TAG.tar."""
+    """One docker-archive for each image, named NAME:TAG.tar."""
     debian = parts(log)
 
     def build(target: Path, log: Path) -> None:
@@ -166,7 +169,7 @@ wait %1
 
 
 def store(cache: Cache, log: Path, base: Artifact, releases: Sequence[Release]) -> Artifact:
-    """A containerd's folder with the images of these releases imported and unpacked, in containerd/."""
+    """A containerd data directory with the imported and unpacked images of these releases, in containerd/."""
     images = archives(cache, log, releases)
 
     def build(target: Path, log: Path) -> None:

@@ -11,7 +11,7 @@ from ..cache import Artifact, Cache
 from ..settings import LAB_SOURCES
 
 DEBIAN_VERSION = "1.20.2"
-"""The one version of Kubernetes whose source Debian has."""
+"""The only version of Kubernetes whose source is in Debian."""
 
 CRICTL_VERSION = "1.20.0"
 """The version that the lab's own CRI client prints: the release of cri-tools for Kubernetes 1.20."""
@@ -19,7 +19,7 @@ CRICTL_VERSION = "1.20.0"
 COMPILER = ("golang-go", "golang-github-modern-go-reflect2-dev", "make", "rsync", "jq", "dpkg-dev", "ca-certificates")
 SOURCE_PACKAGE = "kubernetes"
 BINARY_PACKAGE = "kubernetes-client"
-"""Built by Debian from the same source, so its version is the source's; apt knows it without source lists."""
+"""Debian builds this package from the same source, so the versions match. apt finds it without deb-src lists."""
 
 PROGRAMS = (
     "kubeadm",
@@ -33,7 +33,7 @@ PROGRAMS = (
 CRICTL = LAB_SOURCES / "crictl"
 
 TREE = "/build/go/src/k8s.io/kubernetes"
-"""Where the source lies in the chroot: in a GOPATH, as the tree's own makefile wants it."""
+"""The path of the source in the chroot. The Kubernetes makefile requires a path in a GOPATH."""
 
 _FETCH = f"""
 sed 's/^deb /deb-src /' /etc/apt/sources.list > /etc/apt/sources.list.d/source.list
@@ -99,9 +99,9 @@ def source(log: Path) -> Artifact:
 
 
 def binaries(cache: Cache, log: Path, version: str = DEBIAN_VERSION) -> Artifact:
-    """Kubernetes' programs and the lab's own CRI client, static, in bin/.
+    """The statically linked Kubernetes programs and the lab's own CRI client, in bin/.
 
-    They report the given version, whatever the source is.
+    They report the given version, regardless of the version of the source.
     """
     title = f"compile Kubernetes {version}, about 5 minutes on two cores"
     return _compiled(cache, log, "kubernetes", title, _COMPILE, version)

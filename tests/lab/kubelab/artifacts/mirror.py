@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A tree of downloads with upstream's own paths, for hosts to fetch programs from as they would from the internet."""
+"""A tree of downloads with the upstream paths. Hosts download programs from it as they would from the internet."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ PLATFORM = "linux-amd64"
 
 
 def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
-    """release/, cri-tools/ and cni-plugins/, each file with its .sha256, and packages in core:/stable:/."""
+    """Downloads in release/, cri-tools/ and cni-plugins/, each with a .sha256 file. Packages are in core:/stable:/."""
     debian = parts(log)
 
     def build(target: Path, log: Path) -> None:
@@ -67,7 +67,7 @@ def _pack(archive: Path, files: list[Path], prefix: str) -> None:
 
 
 def _write_checksum(file: Path, *, with_name: bool = False) -> None:
-    """Beside the file: its SHA-256 alone, or as sha256sum prints it."""
+    """Write the SHA-256 checksum next to the file, either alone or in the format of sha256sum."""
     with file.open("rb") as content:
         digest = hashlib.file_digest(content, "sha256").hexdigest()
     file.with_name(f"{file.name}.sha256").write_text(f"{digest}  {file.name}\n" if with_name else digest)

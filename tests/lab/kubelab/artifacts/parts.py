@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Programs that images and the mirror take from Debian as they are."""
+"""Unmodified Debian programs for the images and the mirror."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PINNED = {"busybox": "trixie"}
 
 
 def parts(log: Path) -> Artifact:
-    """The packages' files and those of what they depend on, in root/: unpacked, not installed."""
+    """The files of the packages and their dependencies, in root/. The build unpacks them and does not install them."""
 
     def build(target: Path, log: Path) -> None:
         chroot.make(target / "root", log, "extract", PACKAGES, pinned=PINNED)

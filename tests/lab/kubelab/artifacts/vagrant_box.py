@@ -38,7 +38,7 @@ PACKAGES = (
 SIZE_GB = 10
 
 _IDLE = ("ifupdown-pre.service", "e2scrub_reap.service", "systemd-logind.service", "apt-daily.timer")
-"""Each takes seconds at the boot of an emulated processor."""
+"""Each of these units takes seconds during a boot on an emulated processor."""
 
 _ACCOUNT = """\
 chroot "$1" useradd --create-home --shell /bin/bash vagrant

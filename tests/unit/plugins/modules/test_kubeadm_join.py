@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module does on a host, from the state that it finds there."""
+"""The module's actions on a host, depending on the state of the host."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def test_node_with_another_name_is_an_error() -> None:
 
 
 def test_silent_etcd_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A member that is slow for five seconds votes all the same, and what follows here may reset its host."""
+    """A member that is slow for five seconds still votes. The next steps could reset its host."""
     cluster = SimulatedCluster(3, 1).converge()
     silent = {"answers": False, "error": "timed out", "members": []}
     monkeypatch.setattr(cluster, "etcd_of", lambda _host: silent)
@@ -120,7 +120,7 @@ class Recorder:
 
 
 def test_flags_and_patches_have_the_format_of_kubeadm_1_20() -> None:
-    """kubeadm 1.20 knows arguments as a mapping, and patches by an argument alone."""
+    """kubeadm 1.20 takes arguments as a mapping. It accepts patches only through a command-line flag."""
     told = Recorder()
     patches = {"directory": "/etc/kubernetes/patches"}
     options: dict[str, Any] = {
@@ -141,7 +141,7 @@ def test_flags_and_patches_have_the_format_of_kubeadm_1_20() -> None:
 
 
 def test_flags_have_the_format_of_the_cluster_configuration() -> None:
-    """v1beta4 knows arguments as a list, in which one may stand twice."""
+    """v1beta4 takes arguments as a list. An argument can occur twice in the list."""
     told = Recorder()
     said = [{"name": "v", "value": "1"}, {"name": "v", "value": "2"}, {"name": "initial-cluster", "value": "old"}]
     cluster = {"apiVersion": "kubeadm.k8s.io/v1beta4", "etcd": {"local": {"extraArgs": said}}}

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """No change of members puts the quorum at risk, whatever happens during a run.
 
-The simulated etcd accepts every change. Between two requests of a run, another run can change members, an answer can be
-lost or late, and the run can stop for longer than its lock is valid.
+The simulated etcd accepts every change. These events can occur between two requests of a run:
+
+- Another run changes members.
+- An answer is lost or late.
+- The run stops for longer than its lock is valid.
 """
 
 from __future__ import annotations

@@ -97,7 +97,7 @@ def test_path_of_a_sysctl_is_the_one_of_systemd(name: str, path: str) -> None:
         (("mine.swap", "enabled", "/etc/systemd/system/mine.swap"), "disable"),
         (("mine.swap", "enabled-runtime", "/etc/systemd/system/mine.swap"), "disable"),
         (("mine.swap", "disabled", "/etc/systemd/system/mine.swap"), None),
-        # systemd knows this one only from the kernel's list.
+        # systemd creates this unit only from the kernel's list.
         (("dev-sdb1.swap", "", ""), None),
     ],
 )

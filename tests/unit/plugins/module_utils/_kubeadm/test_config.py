@@ -58,13 +58,13 @@ def inside(document: Any, path: Path) -> Any:
 
 # Fixtures with all fields.
 
-# The version of kubeadm for each fixture. For v1beta4, the newest one, which has all fields.
+# The version of kubeadm for each fixture. v1beta4 uses the newest version, which has all fields.
 GOLDEN = {"v1beta2": "1.20.2", "v1beta3": "1.30.14", "v1beta4": "1.36.0"}
 EVERYTHING = configurations.golden("description")
 
 
 def everything(api: str) -> dict[str, dict[str, Any]]:
-    """A description with all fields that the newest kubeadm of an API supports, by its kind or by its special case."""
+    """A description with all fields that the newest kubeadm of an API supports. Its keys are kinds or special cases."""
     kubeadm = versions.parse(GOLDEN[api])
     kinds = {"local etcd": "ClusterConfiguration", "discovery from a file": "JoinConfiguration"}
     wanted = {case: supported_by(kinds.get(case, case), body, kubeadm.minor) for case, body in EVERYTHING.items()}
@@ -75,7 +75,7 @@ def everything(api: str) -> dict[str, dict[str, Any]]:
 
 
 def render_everything(api: str) -> dict[str, list[dict[str, Any]]]:
-    """Render the description, by the command that reads the result."""
+    """Render the description. The keys of the result are the commands that read the documents."""
     wanted, kubeadm = everything(api), versions.parse(GOLDEN[api])
     init = Description(cluster=wanted["ClusterConfiguration"], node=wanted["InitConfiguration"])
     return {
@@ -122,7 +122,7 @@ _BY_ARGUMENT = {"v1beta2": ("skipPhases", "patches")}
 
 
 def test_v1beta4_converted_to_v1beta3_keeps_all_fields_that_exist_there() -> None:
-    """What an older API can say of it, it says."""
+    """The converted configuration contains every field that the older API supports."""
     older = versions.parse(GOLDEN["v1beta3"])
     newer = read(render_everything("v1beta4")["init"])
     description = Description(
@@ -547,7 +547,7 @@ def test_documents_are_written_as_yaml_without_a_difference(documents: list[dict
 
 
 def test_characters_beyond_16_bits_are_written_as_yaml() -> None:
-    """JSON has two escapes for such a character, which Go's parser for YAML rejects."""
+    """JSON encodes such a character as a surrogate pair, which Go's YAML parser rejects."""
     documents = [{"description": "🛟"}]
     assert list(yaml.safe_load_all(kubeadm_config.dump(documents))) == documents
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What hosts have to download, from where, and what the plan says if they cannot."""
+"""The files that hosts must download, their sources, and the plan's messages if a download is not possible."""
 
 from __future__ import annotations
 
