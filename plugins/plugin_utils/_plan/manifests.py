@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import io
 import os
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -25,6 +26,10 @@ _TEXT = "tag:yaml.org,2002:str"
 
 class ManifestLoader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
     """Reads YAML as kubectl does: dates and values such as ``10:30`` are text."""
+
+    def __init__(self, content: str | bytes) -> None:
+        # The parser in C accepts no subclass of str, and ansible-core 2.18 marks the results of modules with one.
+        super().__init__(io.StringIO(content) if isinstance(content, str) else content)
 
     def resolve(self, kind: type[yaml.Node], value: Any, implicit: Any) -> str:
         tag: str = super().resolve(kind, value, implicit)

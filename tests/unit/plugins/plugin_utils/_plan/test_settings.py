@@ -163,6 +163,13 @@ def test_plan_shows_flags_that_only_the_manifest_has() -> None:
     assert decide({"cp1": look}).differences == {}
 
 
+def test_reads_texts_that_ansible_has_marked() -> None:
+    class Unsafe(str):
+        __slots__ = ()
+
+    assert settings.load(Unsafe("maxPods: 7")) == {"maxPods": 7}
+
+
 @pytest.mark.parametrize(("subnet", "codes"), [("10.50.0.0/16", ["FixedSetting"]), ("10.96.0.0/12", [])])
 def test_flags_cannot_change_a_subnet(subnet: str, codes: list[str]) -> None:
     look = control_plane("service-cluster-ip-range=10.96.0.0/12")
