@@ -127,7 +127,8 @@ def stored(folder: str, cluster_id: str) -> list[str]:
 class Target(Protocol):
     """What a snapshot is written to."""
 
-    def write(self, data: bytes, /) -> object: ...
+    def write(self, data: bytes, /) -> object:
+        """Take the next piece."""
 
 
 def write(
