@@ -137,3 +137,5 @@ def test_lost_quorum_needs_a_confirmation() -> None:
     assert "cluster: recover_confirm: found nothing, expected" in refused.output
     for name in NODES:
         eventually(lambda name=name: node_is_ready(name), f"{name} is Ready again")
+    for name in CONTROL_PLANES:  # a node stays Ready for some time after its host has lost its power
+        eventually(lambda name=name: host(name).run("pgrep -x etcd").rc == 0, f"etcd runs on {name}")
