@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import importlib.metadata
 import json
 import os
 import re
@@ -174,8 +175,9 @@ def executions(names: Collection[str], run: Callable[[], object]) -> dict[str, i
     """How many modules a run of a playbook executes on each of these hosts."""
     before = {name: _sessions(name) for name in names}
     run()
-    # One session reads the journal. In another one, Ansible looks for Python.
-    return {name: _sessions(name) - count - 2 for name, count in before.items()}
+    # One session reads the journal. In another one, Ansible looks for Python; version 2.18 needs two for this.
+    others = 3 if importlib.metadata.version("ansible-core").startswith("2.18.") else 2
+    return {name: _sessions(name) - count - others for name, count in before.items()}
 
 
 def _sessions(name: str) -> int:
