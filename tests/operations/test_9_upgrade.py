@@ -18,7 +18,7 @@ from typing import Any
 import pytest
 from kubelab.releases import order
 from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
-from release import RELEASE
+from release import RELEASE, variables
 from support import Run, host, lab, playbook, rewritten, succeed
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
@@ -67,7 +67,15 @@ def run(hosts: None, downloads: str, tmp_path_factory: pytest.TempPathFactory) -
         everything["children"] = {group: {"hosts": {name: None}} for group, name in groups.items()}
 
     inventory: Path = rewritten(folder, reduce)
-    return lambda version, book: playbook("-e", f"cluster_kubernetes_version={version}", inventory=inventory, book=book)
+    ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
+    if "addon/coredns" in variables()["cluster_kubeadm_skip_phases"]:  # kubeadm 1.20 fails to check a missing CoreDNS
+        ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]
+
+    def play(version: str, book: str) -> Run:
+        given = {"cluster_kubernetes_version": version, "cluster_kubeadm_ignore_preflight_errors": ignored}
+        return playbook("-e", json.dumps(given), inventory=inventory, book=book)
+
+    return play
 
 
 def versions() -> dict[str, str]:
