@@ -108,15 +108,14 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, url
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, pod_routes, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, pod_routes, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, users
@@ -159,11 +158,7 @@ def silent_api_servers(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[s
     addresses = {name: node["address"] for name, node in known.items() if node["control_plane"] and node["address"]}
 
     def ask(address: str) -> str:
-        try:
-            kube_api.local_admin(2.0, url(address, API_PORT)).request("GET", "/readyz")
-        except RequestFailed as error:
-            return str(error)
-        return ""
+        return api_servers.why_not_ready(address, 2.0)
 
     with ThreadPoolExecutor(max(len(addresses), 1)) as threads:
         errors = {name: error for name, error in zip(addresses, threads.map(ask, addresses.values())) if error}

@@ -100,13 +100,18 @@ def other_api_servers(api: kube_api.KubeApi) -> dict[str, str]:
 
 def ready(address: str) -> bool:
     """Whether the API server at this address answers and is ready."""
+    return not why_not_ready(address)
+
+
+def why_not_ready(address: str, timeout: float = 5.0) -> str:
+    """The error of the API server at this address; empty if it is ready."""
     try:
         admin = kubeconfig.parse(read_text(constants.ADMIN_CONF) or "")
         context = verified_context(admin.ca)
         # Its certificate has the address that it advertises, which can differ from the node's address.
         context.check_hostname = False
         present_certificate(context, admin.certificate, admin.key)
-        JsonClient(url(address, PORT), context, 5.0).request("GET", "/readyz")
-    except (RequestFailed, ValueError, OSError):
-        return False
-    return True
+        JsonClient(url(address, PORT), context, timeout).request("GET", "/readyz")
+    except (RequestFailed, ValueError, OSError) as error:
+        return str(error) or type(error).__name__
+    return ""

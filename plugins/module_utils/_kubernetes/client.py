@@ -82,8 +82,8 @@ def has_admin() -> bool:
     return os.path.exists(constants.ADMIN_CONF)
 
 
-def local_admin(timeout: float = 10.0, server: str = "") -> KubeApi:
-    """The API server of this control plane, or the one at the URL ``server``, with the administrator's rights.
+def local_admin(timeout: float = 10.0) -> KubeApi:
+    """The API server of this control plane, with the administrator's rights.
 
     admin.conf contains the address of the load balancer, which may choose another API server. The address of the local
     one is in controller-manager.conf (kubeadm 1.20 and later).
@@ -98,7 +98,7 @@ def local_admin(timeout: float = 10.0, server: str = "") -> KubeApi:
         )
     try:
         config = kubeconfig.parse(admin)
-        server = server or (kubeconfig.parse(local).server if local else config.server)
+        server = kubeconfig.parse(local).server if local else config.server
         return KubeApi(kubeconfig.Kubeconfig(server, config.ca, config.certificate, config.key), timeout)
     except (ValueError, OSError) as error:
         raise RequestFailed(f"{constants.ADMIN_CONF}: {error}") from error

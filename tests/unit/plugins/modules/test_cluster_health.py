@@ -4,12 +4,11 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer
@@ -60,15 +59,11 @@ def test_api_servers_of_expected_control_planes_must_be_ready(
 ) -> None:
     asked = []
 
-    def client(_timeout: float, server: str) -> SimpleNamespace:
-        def request(_method: str, path: str) -> None:
-            asked.append(server)
-            if "10.0.0.1" not in server and path == "/readyz":
-                raise RequestFailed("500 informer-sync failed")
+    def why_not_ready(address: str, _timeout: float) -> str:
+        asked.append(url(address, 6443))
+        return "" if address == "10.0.0.1" else "500 informer-sync failed"
 
-        return SimpleNamespace(request=request)
-
-    monkeypatch.setattr(cluster_health.kube_api, "local_admin", client)
+    monkeypatch.setattr(cluster_health.api_servers, "why_not_ready", why_not_ready)
     monkeypatch.setattr(cluster_health, "ready_api_servers", lambda: ready)
     nodes = {
         "cp1": {"control_plane": True, "address": "10.0.0.1"},
