@@ -90,12 +90,13 @@ def verify(path: str, cluster_id: str) -> list[Problem]:
             for _piece in checked(pieces_of(file), path):
                 pass
             with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-                found, encrypted = cluster_ids(data), bool(_ENCRYPTED.search(data))
+                found = cluster_ids(data)
+                encrypted = not found and bool(_ENCRYPTED.search(data))
     except Refusal as error:
         return error.problems
     except OSError as error:
         return [Problem(host, path, str(error.strerror), "a snapshot", "Correct the path.", "SnapshotMissing")]
-    if cluster_id in found or (encrypted and not found):
+    if cluster_id in found or encrypted:
         return []
     action = "Use a snapshot of this cluster."
     return [

@@ -160,11 +160,12 @@ def _control_planes(
     if complete and made.add(KUBEADM_CONFIG, found + hidden):
         made.objects.append(_config_map(KUBEADM_CONFIG, {"ClusterConfiguration": dump(after)}))
     for host, look in sorted(nodes.items()):
-        if look.control_plane and (made.add(host, differences(named, look.control_plane) + hidden) or not is_recorded):
+        own = differences(named, look.control_plane) if look.control_plane else []
+        if look.control_plane and (made.add(host, own + hidden) or not is_recorded):
             made.control_planes.append(host)
             removed = added_by_hand(after, look.control_plane)
             made.add(host, removed)
-            made.refusals += lost_encryption(host, removed) + _other_subnets(differences(named, look.control_plane))
+            made.refusals += lost_encryption(host, removed) + _other_subnets(own)
     made.cluster = after if made.control_planes else {}
 
 
