@@ -105,7 +105,8 @@ def test_join_refuses_invalid_credentials_before_it_starts(cluster: Cluster) -> 
     for owner in api().get(f"{SECRETS}/kubeadm-certs")["metadata"]["ownerReferences"]:
         api().delete(f"{SECRETS}/{owner['name']}")
     api().delete(f"{SECRETS}/kubeadm-certs")
-    assert re.search(r"uploaded certificates: found none .*\[UploadedCertificates\]", refusal(second))
+    expected = "found none in the cluster, expected the certificates of this run [UploadedCertificates]"
+    assert f"uploaded certificates: {expected}" in refusal(second)
     for created in (first, second):
         module("join_credentials", "cp1", inventory, state="absent", token_id=created["token_id"])
     assert credentials() == set()
