@@ -14,6 +14,7 @@ description:
     the other hosts have to join again.
   - Checks everything before it stops anything. It fails if the cluster has a quorum, or if the snapshot is damaged or
     belongs to another cluster. It also fails if the host lacks a member's manifest or data, or space for a second copy.
+  - A snapshot can also replace the only member if it runs without the cluster's data.
   - Prepares the new data in a temporary static pod with etcd's own image. Only if etcd starts with the new data, it
     replaces the old data. Otherwise the old data and manifests stay, and the message has the end of etcd's log.
   - Never deletes the old data. It renames the folder, so that the name has the time.
