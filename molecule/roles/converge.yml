@@ -54,7 +54,7 @@
         token_id: "{{ credentials.token_id | default(omit) }}"
       delegate_to: cp1
       run_once: true
-      changed_when: false
+      changed_when: false # this run created them
 
 - name: Label the worker
   hosts: cp1
