@@ -1,6 +1,6 @@
 ---
 # Ansible skips a play without hosts silently.
-- name: See whether there is anything to plan
+- name: Check the groups and the command line
   hosts: "{{ (ansible_limit is defined) | ternary('all', 'localhost') }}"
   connection: local
   gather_facts: false

@@ -10,6 +10,8 @@
 #   plan_initialise                                the first control plane of a new cluster
 #   plan_join, plan_receive                        joining hosts, and those that get copies of the certificates
 #   plan_labels                                    existing nodes whose labels or taints change
+#   plan_network, plan_dns                         all nodes, if objects of the pod network change or DNS pods move
+#   plan_uncordon                                  joining nodes that an interrupted run left cordoned
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
 
@@ -201,7 +203,7 @@
       control_plane_init_external_etcd: "{{ cluster_plan_made.etcd.external }}"
 
 - name: Apply the objects of the pod network
-  hosts: control_plane:workers:!cluster_dead
+  hosts: plan_network
   gather_facts: false
   tasks:
     - name: Apply them from a control plane
@@ -211,7 +213,6 @@
         apply:
           delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
-      when: cluster_plan_made.applies_network
 
 - name: Copy the shared certificates to joining control planes, encrypted
   hosts: plan_receive
@@ -327,19 +328,17 @@
       run_once: true
 
 - name: Uncordon nodes that an interrupted run left cordoned
-  hosts: control_plane:workers:!cluster_dead
+  hosts: plan_uncordon
   gather_facts: false
   tasks:
     - name: Uncordon the node
       kubeadm.ha.node_drain:
-        name: "{{ item }}"
+        name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
         state: schedulable
-      loop: "{{ cluster_plan_made.cordoned }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
-      run_once: true
 
 - name: Spread cluster DNS over several nodes
-  hosts: control_plane:workers:!cluster_dead
+  hosts: plan_dns
   gather_facts: false
   tasks:
     - name: Move pods that share a node
@@ -347,7 +346,6 @@
         nodes: "{{ cluster_plan_made.nodes }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
-      when: cluster_plan_made.spreads_dns
 
 - name: Record which hosts are prepared
   hosts: plan_prepare:!cluster_dead:!cluster_kept

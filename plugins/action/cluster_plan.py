@@ -199,9 +199,6 @@ def _answer(
         "etcd": _etcd(wanted, made),
         "virtual_ip": virtual_ip.describe(wanted),
         "virtual_ip_hosts": made.virtual_ip_hosts,
-        "cordoned": made.cordoned,
-        "applies_network": made.applies_network,
-        "spreads_dns": made.spreads_dns,
         "given": made.given,
         "settings": {name: getattr(changed_settings, name) for name in ("cluster", "kube_proxy", "objects")},
         "changed_settings": changed_settings.lines(),
@@ -261,9 +258,14 @@ def _packages(wanted: build.Wanted, made: build.Plan, host: str) -> list[str]:
 def _groups_besides(
     wanted: build.Wanted, made: build.Plan, host: str, changed_labels: Collection[str] = ()
 ) -> list[str]:
-    """The groups of a host that do not depend on its step."""
+    """The groups of a host that do not depend on its action."""
     groups = ["plan_etcd_client"] if host in made.etcd.clients else []
     groups += ["plan_labels"] if host in changed_labels else []
+    step = made.steps.get(host)
+    if step and step.role in (build.CONTROL_PLANE, build.WORKER):
+        groups += ["plan_network"] if made.applies_network else []
+        groups += ["plan_uncordon"] if step.node_name in made.cordoned else []
+        groups += ["plan_dns"] if made.spreads_dns else []
     if wanted.virtual_ip and host in made.virtual_ip_hosts:
         groups.append("plan_kube_vip" if wanted.virtual_ip.in_pods else "plan_virtual_ip")
     return groups

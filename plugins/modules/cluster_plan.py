@@ -145,19 +145,6 @@ settings:
       planes, and C(kube_proxy) the new configuration of kube-proxy. C(objects) has the changed parts of ConfigMaps.
   returned: when a plan was made
   type: dict
-cordoned:
-  description: Names of nodes that an interrupted run left cordoned.
-  returned: when a plan was made
-  type: list
-  elements: str
-applies_network:
-  description: Whether the run applies the objects of the pod network.
-  returned: when a plan was made
-  type: bool
-spreads_dns:
-  description: Whether pods of cluster DNS share a node, and other nodes can run them now or after this run.
-  returned: when a plan was made
-  type: bool
 changed_settings:
   description: The settings that this run changes in the running cluster, as in the printed plan.
   returned: when a plan was made

@@ -113,6 +113,18 @@ def test_return_value_for_a_host() -> None:
     }
 
 
+def test_groups_for_changes_of_the_cluster_have_only_nodes() -> None:
+    roles = {"w1": build.WORKER, "w2": build.WORKER, "etcd1": build.ETCD_MEMBER}
+    steps = {host: SimpleNamespace(role=role, node_name=f"{host}.example.com") for host, role in roles.items()}
+    made = build.Plan(steps, spreads_dns=True, cordoned=["w2.example.com"])
+    assert {host: cluster_plan._groups_besides(WANTED, made, host) for host in steps} == {
+        "w1": ["plan_network", "plan_dns"],
+        "w2": ["plan_network", "plan_uncordon", "plan_dns"],
+        "etcd1": [],
+    }
+    assert cluster_plan._groups_besides(WANTED, build.Plan(steps, applies_network=False), "w1") == []
+
+
 def test_group_for_client_certificates_of_etcd() -> None:
     made = build.Plan()
     made.etcd.clients = ["cp1"]
