@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1alpha2"
 )
 
@@ -94,6 +96,7 @@ func dial(ctx context.Context, endpoint string) (*grpc.ClientConn, error) {
 	connection, err := grpc.DialContext(ctx, path,
 		grpc.WithInsecure(),
 		grpc.WithBlock(),
+		grpc.WithUnaryInterceptor(retryWithV1),
 		grpc.FailOnNonTempDialError(true),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(largestMessage)),
 		grpc.WithContextDialer(func(ctx context.Context, path string) (net.Conn, error) {
@@ -103,6 +106,16 @@ func dial(ctx context.Context, endpoint string) (*grpc.ClientConn, error) {
 		return nil, fmt.Errorf("runtime at %s: no connection: %v", endpoint, err)
 	}
 	return connection, nil
+}
+
+// retryWithV1 repeats a call for containerd 2, which serves only runtime.v1. Both versions have the same messages.
+func retryWithV1(ctx context.Context, method string, request, answer interface{},
+	connection *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	err := invoke(ctx, method, request, answer, connection, options...)
+	if status.Code(err) != codes.Unimplemented {
+		return err
+	}
+	return invoke(ctx, strings.Replace(method, ".v1alpha2.", ".v1.", 1), request, answer, connection, options...)
 }
 
 func (c *client) close() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// crictl is a client of the container runtime interface, with the commands of the well-known tool of that name which
-// kubeadm calls and which a person needs to look at a node. It speaks runtime.v1alpha2, as the kubelet of 1.20 does.
+// crictl is a client of the container runtime interface. It has those commands of the real crictl that kubeadm calls,
+// and some that help to examine a node.
 package main
 
 import (
