@@ -16,7 +16,6 @@ action_groups:
     - cluster_node
     - cluster_plan
     - cluster_snapshot
-    - cluster_snapshot_open
     - container_runtime
     - control_plane_pods
     - control_plane_settings
@@ -49,14 +48,15 @@ action_groups:
     - node_labels
     - node_ready
     - node_settings
+    - open_snapshot
     - pki_export
     - pki_import
     - reboot_info
     - reboot_plan
     - recover_plan
+    - rehearse_restore
     - remove_node_plan
     - reset_plan
-    - restore_rehearsal
     - service_config
     - static_pod_restart
     - upgrade_plan

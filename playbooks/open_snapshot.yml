@@ -14,12 +14,12 @@
       when: missing | length > 0
       vars:
         missing: >-
-          {{ ['snapshot_open_host', 'snapshot_open_file', 'snapshot_open_private_key'] | reject('in', vars)
+          {{ ['open_snapshot_host', 'open_snapshot_file', 'open_snapshot_private_key'] | reject('in', vars)
           | map('regex_replace', '(.+)', 'cluster: \\1: found none, expected a value [MissingVariable]. Set it with -e.') }}
 
 - name: Open a snapshot
-  hosts: "{{ snapshot_open_host | default([]) }}"
+  hosts: "{{ open_snapshot_host | default([]) }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   roles:
-    - role: kubeadm.ha.snapshot_open
+    - role: kubeadm.ha.open_snapshot

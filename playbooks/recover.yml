@@ -36,11 +36,11 @@
   gather_facts: false
   any_errors_fatal: true
   roles:
-    - role: kubeadm.ha.snapshot_open
-      snapshot_open_file: "{{ recover_snapshot }}"
-      snapshot_open_private_key: "{{ recover_private_key }}"
-      snapshot_open_cluster_id: "{{ recover_made.cluster_id }}"
-      snapshot_open_dest: /var/backups/kubeadm.ha/recover.db
+    - role: kubeadm.ha.open_snapshot
+      open_snapshot_file: "{{ recover_snapshot }}"
+      open_snapshot_private_key: "{{ recover_private_key }}"
+      open_snapshot_cluster_id: "{{ recover_made.cluster_id }}"
+      open_snapshot_dest: /var/backups/kubeadm.ha/recover.db
 
 - name: Check if etcd can be restored
   hosts: recover_restore

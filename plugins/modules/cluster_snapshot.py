@@ -42,7 +42,7 @@ options:
     type: int
     default: 30
 seealso:
-  - module: kubeadm.ha.cluster_snapshot_open
+  - module: kubeadm.ha.open_snapshot
   - module: kubeadm.ha.etcd_snapshot
 """
 

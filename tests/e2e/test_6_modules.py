@@ -456,10 +456,8 @@ CALLS = [
     ),
     Call("pki_export", CONTROL_PLANE, {"receivers": {"cp9": "x"}}, refused=NO_CRYPTOGRAPHY),
     Call("cluster_snapshot", CONTROL_PLANE, {"dest": "/root/none", "public_key": ""}, refused=NO_CRYPTOGRAPHY),
-    Call(
-        "cluster_snapshot_open", NODE, {"src": "/", "private_key": "/", "dest": "/root/none"}, refused=NO_CRYPTOGRAPHY
-    ),
-    Call("restore_rehearsal", CONTROL_PLANE, {"src": "/", "private_key": "/"}, refused=NO_CRYPTOGRAPHY),
+    Call("open_snapshot", NODE, {"src": "/", "private_key": "/", "dest": "/root/none"}, refused=NO_CRYPTOGRAPHY),
+    Call("rehearse_restore", CONTROL_PLANE, {"src": "/", "private_key": "/"}, refused=NO_CRYPTOGRAPHY),
     Call("pki_import", NODE, {"state": "requested", "host": NODE}, refused=NO_CRYPTOGRAPHY),
     Call("etcd_authority", NODE, ETCD_HOST, refused=NO_CRYPTOGRAPHY),
     Call("certificate_request", NODE, {**ETCD_HOST, "state": "requested"}, refused=NO_CRYPTOGRAPHY),
@@ -499,8 +497,8 @@ MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py
 ELSEWHERE = {
     **dict.fromkeys(("pki_export", "pki_import"), "tests/variants/test_certificates.py"),
     **dict.fromkeys(("certificate_request", "certificate_issue"), "tests/kubeadm/test_certificates.py"),
-    **dict.fromkeys(("cluster_snapshot", "cluster_snapshot_open"), "tests/etcd/test_cluster_snapshot.py"),
-    "restore_rehearsal": "tests/operations/test_3_snapshot.py",
+    **dict.fromkeys(("cluster_snapshot", "open_snapshot"), "tests/etcd/test_cluster_snapshot.py"),
+    "rehearse_restore": "tests/operations/test_3_snapshot.py",
     "etcd_authority": "tests/kubeadm/test_etcd_authority.py",
     **dict.fromkeys(
         ("etcd_restore", "etcd_wipe", "control_plane_pods", "kubelet_restart"), "tests/operations/test_5_quorum.py"

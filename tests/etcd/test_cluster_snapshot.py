@@ -17,7 +17,7 @@ import pytest
 from conftest import LocalEtcd, Program
 from cryptography.hazmat.primitives import serialization
 
-from ansible_collections.kubeadm.ha.plugins.action import cluster_snapshot_open as action
+from ansible_collections.kubeadm.ha.plugins.action import open_snapshot as action
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd

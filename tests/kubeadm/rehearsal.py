@@ -19,7 +19,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.kubeadm.ha.plugins.action import cluster_snapshot_open
+from ansible_collections.kubeadm.ha.plugins.action import open_snapshot
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
@@ -81,7 +81,7 @@ def create_secret(name: str) -> None:
 def rehearse() -> int:
     """Start a rehearsal in another process, because modules are processes too. It writes its result to a file."""
     public_key = sealing.request(decryption.KEY)
-    _manifest, file_key = cluster_snapshot_open.look(SNAPSHOT, KEY, "")
+    _manifest, file_key = open_snapshot.look(SNAPSHOT, KEY, "")
     header = age.encrypt_header(file_key, public_key).decode()
     process = os.fork()
     if process:

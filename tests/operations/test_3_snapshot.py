@@ -103,7 +103,7 @@ def test_only_the_owners_key_opens_the_snapshot_on_a_host(
     checked = succeed(owner.open(node, "-vvvv", "--diff", "--check"))
     assert f"{OPENED}/etcd.db" in checked.output
     assert not host(node).file(OPENED).exists
-    run = succeed(owner.open(node, "-e", f"snapshot_open_cluster_id={cluster_id}", "-vvvv", "--diff"))
+    run = succeed(owner.open(node, "-e", f"open_snapshot_cluster_id={cluster_id}", "-vvvv", "--diff"))
     try:
         assert host(node).run(f"grep -q {SECRET_VALUE} {OPENED}/etcd.db").rc == 0
         assert host(node).file(f"{OPENED}/etcd.db").mode == 0o600
@@ -124,7 +124,7 @@ def test_only_the_owners_key_opens_the_snapshot_on_a_host(
 
 
 def test_rehearses_a_restore_on_a_running_control_plane_and_leaves_nothing(taken: Run, owner: Owner) -> None:
-    """The playbook uses the module restore_rehearsal."""
+    """The playbook uses the module rehearse_restore."""
 
     def programs() -> str:
         return str(host("cp1").check_output("pgrep --exact 'etcd|kube-apiserver'"))

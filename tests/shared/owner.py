@@ -51,11 +51,11 @@ class Owner:
 
     def open(self, name: str, *more: str, key: Path | None = None) -> Run:
         given = {
-            "snapshot_open_host": name,
-            "snapshot_open_file": os.path.relpath(self.snapshots[0], ROOT),
-            "snapshot_open_private_key": str(key or self.private),
-            "snapshot_open_files_dest": OPENED,
-            "snapshot_open_dest": f"{OPENED}/etcd.db",
+            "open_snapshot_host": name,
+            "open_snapshot_file": os.path.relpath(self.snapshots[0], ROOT),
+            "open_snapshot_private_key": str(key or self.private),
+            "open_snapshot_files_dest": OPENED,
+            "open_snapshot_dest": f"{OPENED}/etcd.db",
         }
         return playbook("-e", json.dumps(given), *more, inventory=self.inventory, book="playbooks/open_snapshot.yml")
 

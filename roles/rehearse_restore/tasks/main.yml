@@ -1,11 +1,11 @@
 ---
 - name: Install the encryption library
   ansible.builtin.import_role:
-    name: kubeadm.ha.snapshot_open
+    name: kubeadm.ha.open_snapshot
     tasks_from: library
 
 - name: Restore the snapshot beside the running cluster, and compare them
-  kubeadm.ha.restore_rehearsal:
+  kubeadm.ha.rehearse_restore:
     src: "{{ rehearse_restore_snapshot }}"
     private_key: "{{ rehearse_restore_private_key }}"
     timeout_seconds: "{{ rehearse_restore_timeout_seconds }}"

@@ -1,19 +1,19 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decrypt a snapshot on a host as ``cluster_snapshot_open`` does, and rehearse its restore there."""
+"""Decrypt a snapshot on a host as ``open_snapshot`` does, and rehearse its restore there."""
 
 from __future__ import annotations
 
 import time
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.action import cluster_snapshot_open
+from ansible_collections.kubeadm.ha.plugins.action import open_snapshot
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import rehearsal
 
 
-class ActionModule(cluster_snapshot_open.ActionModule):
-    """See plugins/modules/restore_rehearsal.py for the options and results."""
+class ActionModule(open_snapshot.ActionModule):
+    """See plugins/modules/rehearse_restore.py for the options and results."""
 
     def _transfer_file(self, local_path: str, remote_path: str) -> str:
         began = time.monotonic()

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 DOCUMENTATION = r"""
-module: cluster_snapshot_open
+module: open_snapshot
 short_description: Decrypt a snapshot of a cluster on a host
 version_added: 1.0.0
 description:
@@ -59,7 +59,7 @@ seealso:
 
 EXAMPLES = r"""
 - name: Decrypt a snapshot
-  kubeadm.ha.cluster_snapshot_open:
+  kubeadm.ha.open_snapshot:
     src: /srv/snapshots/kubernetes-0123456789ab-20261120T200000Z.tar.age
     private_key: /root/key.txt
     dest: /var/backups/kubeadm.ha/etcd.db

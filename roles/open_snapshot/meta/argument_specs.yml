@@ -8,29 +8,29 @@ argument_specs:
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
-      snapshot_open_file:
+      open_snapshot_file:
         description: The path of the snapshot on the controller. It is required.
         type: path
         default: ""
-      snapshot_open_private_key:
+      open_snapshot_private_key:
         description: The path of the private key on the controller, as C(age-keygen) writes it. It is required.
         type: path
         default: ""
-      snapshot_open_dest:
+      open_snapshot_dest:
         description: Where to write etcd's data on this host.
         type: path
         default: /var/backups/kubeadm.ha/etcd.db
-      snapshot_open_files_dest:
+      open_snapshot_files_dest:
         description:
           - A folder on this host for the certificates, keys and other files, each with its full path. With V(/), they go
             to their original places. By default, they are not written.
         type: path
         default: ""
-      snapshot_open_cluster_id:
+      open_snapshot_cluster_id:
         description: The expected ID of the cluster. By default, any cluster is accepted.
         type: str
         default: ""
-      snapshot_open_package_manager:
+      open_snapshot_package_manager:
         description: The name of the Ansible module that installs packages on this host.
         type: str
         default: auto

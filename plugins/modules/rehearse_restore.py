@@ -6,12 +6,12 @@
 from __future__ import annotations
 
 DOCUMENTATION = r"""
-module: restore_rehearsal
+module: rehearse_restore
 short_description: Rehearse the restore of a snapshot beside the running cluster
 version_added: 1.0.0
 description:
   - Run it on a control plane with etcd on the same host. It decrypts a snapshot like
-    M(kubeadm.ha.cluster_snapshot_open), and restores it with the command of M(kubeadm.ha.etcd_restore). Then it starts
+    M(kubeadm.ha.open_snapshot), and restores it with the command of M(kubeadm.ha.etcd_restore). Then it starts
     etcd and an API server with the restored data.
   - Compares the numbers of objects with the running cluster, and the content of some objects of each type.
   - Both programs are copies of the running ones. They have a network of their own without any connection, so they reach
@@ -53,7 +53,7 @@ seealso:
 
 EXAMPLES = r"""
 - name: Rehearse the restore of the newest snapshot
-  kubeadm.ha.restore_rehearsal:
+  kubeadm.ha.rehearse_restore:
     src: /srv/snapshots
     private_key: /root/key.txt
 """

@@ -59,7 +59,7 @@ def look(src: str, private_key: str, cluster_id: str) -> tuple[dict[str, Any], b
 
 
 class ActionModule(ActionBase):
-    """See plugins/modules/cluster_snapshot_open.py for the options and results."""
+    """See plugins/modules/open_snapshot.py for the options and results."""
 
     TRANSFERS_FILES = True
     _supports_check_mode = True
