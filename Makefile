@@ -16,8 +16,6 @@ INVENTORY := .lab/inventory
 export KUBERNETES_PROGRAMS KUBERNETES_VERSION
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
-# ansible-core imports a deprecated part of cryptography.
-export PYTHONWARNINGS := ignore:DSA is deprecated
 BEGAN := $(shell date +%s)
 
 .PHONY: help
@@ -29,6 +27,8 @@ $(VENV)/installed: tests/requirements.txt
 	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; } # tests use it
 	$(PYTHON) -m venv $(VENV)
 	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt $(if $(ANSIBLE_CORE),'ansible-core==$(ANSIBLE_CORE).*')
+	# ansible-core imports a deprecated part of cryptography, before it reads ansible.cfg.
+	echo 'import warnings; warnings.filterwarnings("ignore", "DSA is deprecated")' >"$$(echo $(VENV)/lib/*/site-packages)/dsa.pth"
 	touch $@
 
 # The checks of Galaxy need other versions than the tests.

@@ -8,10 +8,14 @@
 #   plan_node_address                              nodes with a wrong address
 #   plan_control_plane_settings, plan_kubelet_settings, plan_cluster_settings   where settings change
 #   plan_initialise                                the first control plane of a new cluster
-#   plan_join, plan_receive                        joining hosts, and those that get copies of the certificates
+#   plan_join, plan_join_control_plane             joining hosts, and the control planes among them
+#   plan_receive                                   joining control planes that get copies of the certificates
 #   plan_labels                                    existing nodes whose labels or taints change
 #   plan_network, plan_dns                         all nodes, if objects of the pod network change or DNS pods move
 #   plan_uncordon                                  joining nodes that an interrupted run left cordoned
+# Other playbooks can add two groups before they import this one:
+#   cluster_dead                                   hosts that the run leaves out; the inventory can also have this group
+#   cluster_kept                                   healthy hosts that a repair does not prepare again
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
 

@@ -43,7 +43,7 @@ class ActionModule(PlanAction):
         )
         Display().display(plan.text())
         if plan.refusals():
-            raise AnsibleActionFail("\n".join(["Nothing was changed.", *plan.refusals()]))
+            raise AnsibleActionFail("\n  Error: ".join(["Nothing was changed.", *plan.refusals()]))
         hosts = {host: {"removed": list(look.removed), "left": list(look.left)} for host, look in plan.looks.items()}
         return {"cluster_id": plan.cluster, "hosts": hosts}
 

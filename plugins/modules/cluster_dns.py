@@ -166,7 +166,10 @@ def main() -> None:
     except (RequestFailed, Refusal, ValueError) as error:
         module.fail_json(msg=str(error), changed=bool(moved), moved=moved)
     if spread.refused:
-        module.warn(f"A pod of cluster DNS stays on its node: {spread.refused}")
+        module.warn(
+            f"cluster DNS: found a refused eviction ({spread.refused}), expected a moved pod [ClusterDNSOnOneNode]. "
+            "Run again later."
+        )
     module.exit_json(changed=changed, moved=moved, diff=DIFF if changed else {})
 
 

@@ -254,7 +254,7 @@ def main() -> None:
     for warning in warnings:
         module.warn(str(warning))
     for path in result["missing"]:
-        module.warn(f"{path}: found none on this host, expected it in the snapshot. Keep a copy of it elsewhere.")
+        module.warn(f"{path}: found none, expected it in the snapshot [MissingFiles]. Keep a copy of it elsewhere.")
     module.exit_json(changed=True, diff=difference(dest, before, "an encrypted snapshot, 0600"), **result)
 
 

@@ -213,7 +213,7 @@ def lacking(module: AnsibleModule, name: str, path: str, patience: float) -> str
 def stale(name: str, files: list[runtime_files.RuntimeFile]) -> list[str]:
     """Files of earlier runs for mirrors and credentials that are no longer needed."""
     wanted = {file.path for file in files}
-    found = {path for pattern in runtime_files.COMING_AND_GOING[name] for path in glob.glob(pattern)}
+    found = {path for pattern in container_runtimes.RUNTIMES[name].optional_files for path in glob.glob(pattern)}
     ours = (runtime_files.HEADER, '{\n  "auths"')  # JSON has no comments, but only the collection uses this path
     return sorted(path for path in found - wanted if (read_text(path) or "").startswith(ours))
 
@@ -249,8 +249,9 @@ def beside_others(
         replaced = containerd_imports.overridden(written, alone, in_effect_of(module, content))
         if replaced:
             module.warn(
-                f"{runtime_files.CONTAINERD_DROP_INS}: found {', '.join(replaced)}. Remove these settings there. Where "
-                "nvidia-ctk has copied them, run `nvidia-ctk runtime configure --runtime=containerd` again."
+                f"{runtime_files.CONTAINERD_DROP_INS}: found {', '.join(replaced)}, expected the collection's values "
+                "[OverriddenSetting]. Remove these settings there. If nvidia-ctk has copied them, run "
+                "`nvidia-ctk runtime configure --runtime=containerd` again."
             )
     return files
 

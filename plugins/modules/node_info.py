@@ -266,7 +266,7 @@ preparation:
 programs:
   description:
     - The installed programs of kubeadm, kubelet and kubectl. Each has its C(path), its C(version) (none for unreleased
-      versions) and its output (C(said)). C(held) is true if the user holds its package.
+      versions) and its C(output). C(held) is true if the user holds its package.
   returned: success
   type: dict
 kubelet_unit:

@@ -148,7 +148,7 @@ def receive(module: AnsibleModule) -> dict[str, object]:
     get = pki.Findings(fingerprints=options["fingerprints"])
     if not module.check_mode:
         if not (options["envelope"] and options["ca_hash"]):
-            raise ValueError("envelope and ca_hash: found none, expected the result of pki_export for this host.")
+            raise ValueError("envelope and ca_hash: found none, expected the result of pki_export [MissingVariable].")
         private = sealing.take(RECEIVER_KEY)
         texts = sealing.unseal(options["envelope"], private, pki.purpose(options["host"], options["ca_hash"], pairs))
         get = check_received(pairs, texts, options["ca_hash"])

@@ -114,7 +114,7 @@ def rehearse(module: AnsibleModule) -> dict[str, Any]:
     process = rehearsal.Rehearsal(own, module.run_command, float(options["timeout_seconds"]))
     found = process.work(options["src"], options["header"])
     for name in found.unread:
-        module.warn(f"{name}: found a conversion webhook, expected none. These objects were not compared.")
+        module.warn(f"{name}: found a conversion webhook, expected none [NotCompared]. Its objects were not compared.")
     return {"cluster_id": own.cluster_id, "seconds": process.seconds, **rehearsal.result(found)}
 
 

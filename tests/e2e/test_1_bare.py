@@ -32,7 +32,7 @@ def test_plan_reports_all_problems_of_all_hosts_at_once(hosts: None, keeps_lab: 
         "w1: port 10250: found in use by python3, process ",
         "w2: default route: found none, ",
     )
-    assert [line for line in errors if not line.startswith(starts)] == []
+    assert [line for line in errors if not line.startswith(tuple(f"  Error: {start}" for start in starts))] == []
     assert len(errors) == len(starts)
     for start in starts:
         assert f"  Warning: {start}" in ignored.output

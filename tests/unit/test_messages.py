@@ -6,6 +6,7 @@ from __future__ import annotations
 import ast
 import functools
 import re
+from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
@@ -30,7 +31,24 @@ def test_each_problem_has_a_code() -> None:
     assert [place for place, given in problems() if "code" not in given] == []
 
 
+def texts() -> Iterator[tuple[str, str]]:
+    """The place and the source of each error and warning that is not a ``Problem``, but has the same form."""
+    for path in sorted((ROOT / "plugins").rglob("*.py")):
+        for node in ast.walk(ast.parse(path.read_text())):
+            is_warning = isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "warn"
+            if (is_warning or isinstance(node, ast.Raise)) and ": found " in (text := ast.unparse(node)):
+                yield f"{path.relative_to(ROOT)}:{node.lineno}", text
+
+
+def test_other_errors_and_warnings_have_a_code() -> None:
+    # The callers of toml.py add the code. A wrong name for a filter is an error in a role.
+    internal = ("plugins/module_utils/_host/toml.py", "plugins/filter/")
+    lacking = [place for place, text in texts() if not re.search(r" \[([A-Z]\w+|{.+})]", text)]
+    assert [place for place in lacking if not place.startswith(internal)] == []
+
+
 def test_each_code_is_documented() -> None:
     documented = set(re.findall(r"^\| `([^`]+)`", (ROOT / "docs/messages.md").read_text(), re.MULTILINE))
     codes = {given["code"].value for _place, given in problems() if isinstance(given.get("code"), ast.Constant)}
+    codes |= {code for _place, text in texts() for code in re.findall(r" \[([A-Z]\w+)]\.", text)}
     assert codes - documented == set()

@@ -325,8 +325,14 @@ def test_playbook_begins_with_a_check_of_tags(playbook: Path) -> None:
     """With tags, Ansible would run no task, without a message."""
     first = load(playbook)[0]
     if "ansible.builtin.import_playbook" not in first:
-        check = (first.get("pre_tasks") or first["tasks"])[0]
-        assert (check["ansible.builtin.import_tasks"], check["tags"]) == ("tasks/refuse_tags.yml", "always")
+        check = (first.get("pre_tasks") or first.get("tasks") or [{}])[0]
+        assert (check.get("ansible.builtin.import_tasks"), check.get("tags")) == ("tasks/refuse_tags.yml", "always")
+
+
+@by_playbook
+def test_readme_or_a_page_of_operations_shows_the_playbook(playbook: Path) -> None:
+    pages = [ROOT / "README.md", *ROOT.glob("docs/operations/*.md")]
+    assert any(f"ansible-playbook kubeadm.ha.{playbook.stem} " in page.read_text() for page in pages)
 
 
 def test_playbooks_use_existing_options_and_all_required_ones() -> None:

@@ -87,7 +87,7 @@ def encrypt_header(file_key: bytes, recipient: str) -> bytes:
     try:
         secret = ephemeral.exchange(X25519PublicKey.from_public_bytes(public))
     except ValueError as error:  # a point of low order
-        raise AgeError("recipient: found a key that does not encrypt, expected one of age-keygen.") from error
+        raise AgeError(_wrong_key("recipient", "a key that does not encrypt", "age1…")) from error
     cipher = ChaCha20Poly1305(_derive(secret, share + public, _VERSION + b"/X25519"))
     wrapped = cipher.encrypt(bytes(12), file_key, None)
     header = b"%s\n-> X25519 %s\n%s\n---" % (_VERSION, _encode(share), _encode(wrapped))
@@ -102,12 +102,12 @@ def read_header(file: BinaryIO) -> bytes:
     """
     header = file.readline(_LONGEST_HEADER)
     if header != _VERSION + b"\n":
-        raise AgeError("header: found none, expected an age file. Check the path. An armored file is not supported.")
+        raise AgeError("header: found none, expected an age file without armor [SnapshotChecksum]. Check the path.")
     while line := file.readline(_LONGEST_HEADER - len(header)):
         header += line
         if line.startswith(b"--- "):
             return header
-    raise AgeError("header: found no end of it, expected an age file. Use another copy.")
+    raise AgeError("header: found no end of it, expected an age file [SnapshotChecksum]. Use another copy.")
 
 
 def decrypt_header(header: bytes, identity: str) -> bytes:
@@ -131,10 +131,11 @@ def decrypt_header(header: bytes, identity: str) -> bytes:
         except (InvalidTag, ValueError):
             continue  # it is for another recipient
         if not hmac.compare_digest(_encode(_mac(file_key, signed)), mac.strip()):
-            raise AgeError("header: found a changed one, expected the original. Use another copy.")
+            raise AgeError("header: found a changed one, expected the original [SnapshotChecksum]. Use another copy.")
         return file_key
     raise AgeError(
-        f"private key: found the one of {recipient_of(identity)}, expected that of a recipient of this file."
+        f"private key: found the one of {recipient_of(identity)}, expected that of a recipient of this file "
+        "[EncryptionKey]. Use the key that belongs to snapshot_public_key."
     )
 
 
@@ -184,8 +185,10 @@ def decrypt(file: BinaryIO, file_key: bytes) -> Iterator[bytes]:
         try:
             data = cipher.decrypt(_nonce(number, last=not following), chunk, None)
         except InvalidTag:
-            found = f"chunk {number} changed or cut off"
-            raise AgeError(f"encrypted data: found {found}, expected the original. Use another copy.") from None
+            raise AgeError(
+                f"encrypted data: found chunk {number} changed or cut off, expected the original [SnapshotChecksum]. "
+                "Use another copy."
+            ) from None
         yield data
         chunk, number = following, number + 1
 
@@ -218,7 +221,9 @@ def _key(raw: bytes) -> X25519PrivateKey:
     try:
         return X25519PrivateKey.from_private_bytes(raw)
     except UnsupportedAlgorithm as error:
-        raise AgeError(f"cryptography: found no X25519 ({error}), expected it. FIPS mode may forbid it.") from error
+        raise AgeError(
+            f"cryptography: found no X25519 ({error}), expected it [EncryptionKey]. Use a host without FIPS mode."
+        ) from error
 
 
 def _public(key: X25519PublicKey) -> bytes:
@@ -248,5 +253,9 @@ def _from_text(prefix: str, text: str) -> bytes:
     key = (number >> 4 & (1 << 256) - 1).to_bytes(32, "big")
     if _to_text(prefix, key) != letters:  # this also compares the checksum
         kind, example = ("recipient", "age1…") if prefix == _RECIPIENT else ("private key", "AGE-SECRET-KEY-1…")
-        raise AgeError(f"{kind}: found none, expected {example} as age-keygen creates it.")
+        raise AgeError(_wrong_key(kind, "another text", example))
     return key
+
+
+def _wrong_key(kind: str, found: str, example: str) -> str:
+    return f"{kind}: found {found}, expected {example} [EncryptionKey]. Use a key that age-keygen has created."

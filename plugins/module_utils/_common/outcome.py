@@ -16,8 +16,8 @@ from ansible.module_utils.basic import AnsibleModule
 from .problems import Failure, Refusal, describe
 
 NO_CRYPTOGRAPHY = (
-    f"cryptography: found none for {sys.executable}, expected the distribution's. Install python3-cryptography, "
-    "and have Ansible use the distribution's Python (ansible_python_interpreter)."
+    f"cryptography: found none for {sys.executable}, expected the distribution's [MissingPackage]. "
+    "Install python3-cryptography. Have Ansible use the distribution's Python (ansible_python_interpreter)."
 )
 
 

@@ -42,6 +42,7 @@ class Runtime(NamedTuple):
         service: its systemd unit.
         socket: its default socket.
         folder: the folder with its configuration.
+        optional_files: patterns of files for mirrors and credentials. A run removes those that it no longer needs.
         packages: its package by format, deb and rpm.
         assumed: the version that check mode uses before the installation.
     """
@@ -50,6 +51,7 @@ class Runtime(NamedTuple):
     service: str
     socket: str
     folder: str
+    optional_files: tuple[str, ...]
     packages: Mapping[str, str]
     assumed: RuntimeVersion
 
@@ -60,6 +62,7 @@ RUNTIMES = {
         service="containerd.service",
         socket="/run/containerd/containerd.sock",
         folder="/etc/containerd",
+        optional_files=("/etc/containerd/certs.d/*/hosts.toml", "/etc/containerd/certs.d/*/*.crt"),
         packages={"deb": "containerd", "rpm": "containerd.io"},
         assumed=RuntimeVersion(1, 7),
     ),
@@ -68,6 +71,11 @@ RUNTIMES = {
         service="crio.service",
         socket="/var/run/crio/crio.sock",
         folder="/etc/crio",
+        optional_files=(
+            "/etc/containers/registries.conf.d/90-kubeadm-ha.conf",
+            "/etc/containers/certs.d/*/ca.crt",
+            "/etc/crio/kubeadm-ha-auth.json",
+        ),
         packages={"deb": "cri-o", "rpm": "cri-o"},
         assumed=RuntimeVersion(1, 28),
     ),
@@ -76,6 +84,7 @@ RUNTIMES = {
         service="docker.service",
         socket=DOCKERSHIM_SOCKET,
         folder="/etc/docker",
+        optional_files=("/etc/docker/certs.d/*/ca.crt",),
         packages={"deb": "docker.io", "rpm": "docker.io"},
         assumed=RuntimeVersion(20, 10),
     ),
@@ -328,7 +337,8 @@ def check(host: str, settings: Mapping[str, Any], kubernetes: versions.Version) 
     """
     runtime = settings.get("cluster_container_runtime")
     if runtime == DOCKER and kubernetes.minor > _LAST_DOCKERSHIM:
-        expected, action = f"containerd or crio for Kubernetes {kubernetes}", "Choose one of them."
+        others = " or ".join(other for other in RUNTIMES if other != DOCKER)
+        expected, action = f"{others} for Kubernetes {kubernetes}", "Choose one of them."
         yield Problem(host, "cluster_container_runtime", "docker", expected, action, "UnsupportedSetting")
     credentials = settings.get("cluster_registry_credentials") or {}
     try:

@@ -34,8 +34,8 @@ def collect() -> dict[str, Any]:
     """The installed programs.
 
     Returns:
-        - ``programs``: by name, the ``path``, the ``version`` (None if it is not a release), ``said`` and ``held``.
-          ``said`` is the version that the program prints. ``held`` is whether the user has put its package on hold.
+        - ``programs``: by name, the ``path``, the ``version`` (None if it is not a release), ``output`` and ``held``.
+          ``output`` is the version that the program prints. ``held`` is whether the user has put its package on hold.
         - ``kubelet_unit``: the ``path`` of the unit's file (None if it does not exist).
           ``own`` lists the unit's files that this collection has written.
           ``reads_flags`` is whether the unit reads the flags of kubeadm.
@@ -46,20 +46,20 @@ def collect() -> dict[str, Any]:
     commands["dpkg"] = ["dpkg-query", "--show", f"--showformat={apt.STATUS_FORMAT}", *_ASK]
     properties = "LoadState,FragmentPath,DropInPaths,EnvironmentFiles"
     commands["systemd"] = ["systemctl", "show", "kubelet.service", f"--property={properties}"]
-    said = _ask(commands)
+    output = _ask(commands)
     # If the collection has put packages on hold, it has also written this file.
     ours = (read_text(f"{apt.PREFERENCES}/kubernetes.pref") or "").startswith(WRITTEN)
-    packages = {} if ours else apt.parse_status(said["dpkg"])
+    packages = {} if ours else apt.parse_status(output["dpkg"])
     return {
         "programs": {
             name: {
                 "path": path,
-                **_said_version(said[name]),
+                **_printed_version(output[name]),
                 "held": name in packages and packages[name].held,
             }
             for name, path in paths.items()
         },
-        "kubelet_unit": _unit(said["systemd"]),
+        "kubelet_unit": _unit(output["systemd"]),
     }
 
 
@@ -83,22 +83,22 @@ def _ask(commands: Mapping[str, list[str]]) -> dict[str, str]:
                 errors="replace",
                 env={**os.environ, "LC_ALL": "C"},
             )
-    said = dict.fromkeys(commands, "")
+    output = dict.fromkeys(commands, "")
     for name, process in running.items():
         try:
-            said[name] = process.communicate(timeout=_PATIENCE_SECONDS)[0]
+            output[name] = process.communicate(timeout=_PATIENCE_SECONDS)[0]
         except subprocess.TimeoutExpired:
             process.kill()
             process.communicate()
-    return said
+    return output
 
 
-def _said_version(output: str) -> dict[str, str | None]:
+def _printed_version(output: str) -> dict[str, str | None]:
     """The version in the output of a program, and its text. The version is None if it is not a release."""
     match = _VERSION.search(output)
-    said = match.group() if match else (output.strip().splitlines() or [""])[0]
-    version = versions.find(said)
-    return {"version": version and str(version), "said": said}
+    printed = match.group() if match else (output.strip().splitlines() or [""])[0]
+    version = versions.find(printed)
+    return {"version": version and str(version), "output": printed}
 
 
 def _unit(output: str) -> dict[str, Any]:

@@ -37,13 +37,6 @@ DOCKER_CONFIG = "/etc/docker/daemon.json"
 DOCKER_CERTIFICATES = "/etc/docker/certs.d"
 CNI_CONFIG = "/etc/cni/net.d"
 
-# Files that exist only with mirrors or credentials. If they are no longer needed, files of the collection are removed.
-COMING_AND_GOING = {
-    CONTAINERD: (f"{CONTAINERD_HOSTS}/*/hosts.toml", f"{CONTAINERD_HOSTS}/*/*.crt"),
-    CRIO: (CRIO_REGISTRIES, f"{CRIO_CERTIFICATES}/*/ca.crt", CRIO_CREDENTIALS),
-    DOCKER: (f"{DOCKER_CERTIFICATES}/*/ca.crt",),
-}
-
 # The default version of containerd's configuration, by the first containerd with this version (version/version.go).
 # Other tools write their drop-ins in the same version.
 _CONFIG_VERSIONS = (((2, 3), 4), ((2, 0), 3), ((0, 0), 2))
@@ -206,7 +199,7 @@ def _containerd_config(version: RuntimeVersion, wanted: Wanted) -> Settings:
                 }
             }
         },
-        **({} if _mirrors_of_old(wanted) else {"registry": {"config_path": CONTAINERD_HOSTS}}),
+        **({} if _has_old_mirrors(wanted) else {"registry": {"config_path": CONTAINERD_HOSTS}}),
     }
     for registry, login in wanted.credentials.items():
         # Deprecated, but containerd 2 keeps it: nothing else has passwords for mirrors (containerd#12366).
@@ -247,7 +240,7 @@ def _not_read(config_version: int, settings: Mapping[str, Any]) -> Iterator[tupl
             yield f"the table {name!r}", f"Move its settings to the table plugins.{_TABLES_BEFORE_4[name]!r}."
 
 
-def _mirrors_of_old(wanted: Wanted) -> bool:
+def _has_old_mirrors(wanted: Wanted) -> bool:
     """Whether the user's settings have mirrors in containerd's old format, which excludes the new one."""
     registry = wanted.cri.get("registry", {})
     old = "mirrors" in registry or any("tls" in config for config in registry.get("configs", {}).values())

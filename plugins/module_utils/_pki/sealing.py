@@ -21,6 +21,8 @@ from .._common import age
 from .._common.age import AgeError
 from .._common.files import write_atomic
 
+_FOREIGN = "encrypted certificates: found {}, expected those for this host [CertificateTransfer]. Run again."
+
 
 def request(path: str) -> str:
     """Create a key for one transfer. It replaces the key of an earlier attempt.
@@ -50,8 +52,8 @@ def take(path: str) -> str:
             return file.read()
     except FileNotFoundError:
         raise AgeError(
-            f"{path}: found none, expected the key of this transfer. It was used already, or the host has restarted. "
-            "Run again."
+            f"{path}: found none, expected the key of this transfer [CertificateTransfer]. "
+            "It was used already, or the host has restarted. Run again."
         ) from None
     finally:
         with contextlib.suppress(FileNotFoundError):
@@ -86,7 +88,7 @@ def unseal(envelope: str, identity: str, purpose: Mapping[str, Any]) -> dict[str
         file = io.BytesIO(base64.b64decode(envelope, validate=True))
         content = json.loads(b"".join(age.decrypt(file, age.decrypt_header(age.read_header(file), identity))))
     except ValueError:
-        raise AgeError("envelope: found one for another key or a changed one, expected its own. Run again.") from None
+        raise AgeError(_FOREIGN.format("data for another key, or changed data")) from None
     if content["purpose"] != purpose:
-        raise AgeError("envelope: found one for another host, CA or list of files, expected its own. Run again.")
+        raise AgeError(_FOREIGN.format("data for another host, CA or list of files"))
     return dict(content["files"])

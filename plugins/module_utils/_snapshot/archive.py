@@ -179,7 +179,9 @@ def entries(pieces: Iterator[bytes]) -> Iterator[tuple[tarfile.TarInfo, IO[bytes
             for entry in tar:
                 yield entry, tar.extractfile(entry) or io.BytesIO()
     except tarfile.TarError as error:
-        raise AgeError(f"snapshot: found no tar file ({error}), expected one. Check the path.") from error
+        raise AgeError(
+            f"snapshot: found no tar file ({error}), expected one [SnapshotChecksum]. Check the path."
+        ) from error
     for _piece in pieces:
         pass  # only the end shows that nothing was cut off
 
@@ -193,7 +195,7 @@ def manifest_of(pieces: Iterator[bytes]) -> dict[str, Any]:
     for entry, data in entries(pieces):
         if entry.name == MANIFEST:
             return dict(json.load(data))
-    raise AgeError(f"snapshot: found no {MANIFEST}, expected one. Check the path.")
+    raise AgeError(f"snapshot: found no {MANIFEST}, expected one [SnapshotChecksum]. Check the path.")
 
 
 class _Pieces:

@@ -288,7 +288,9 @@ class Restorer:
 
     def _call(self, method: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
         if self._context is None:
-            raise RequestFailed(f"{etcd.PKI}: found no client certificate for etcd, expected one.")
+            raise RequestFailed(
+                f"{etcd.PKI}: found no client certificate for etcd, expected one [EtcdClientFiles]. Restore it."
+            )
         return etcd.call(self._local, self._context, method, _CALL_SECONDS, body)
 
     def _is_alone(self) -> bool:

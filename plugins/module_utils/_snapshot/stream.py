@@ -77,8 +77,8 @@ def choose(endpoints: Sequence[str], context: ssl.SSLContext, timeout: float, *,
         return max(alone, key=lambda source: source.revision)
     wanted = "one that reads with the quorum" if quorum else "one that answers"
     raise RequestFailed(
-        f"etcd: found no member to take a snapshot from ({'; '.join(failures) or 'no endpoint'}), expected {wanted}. "
-        "Start more members."
+        f"etcd: found no member to take a snapshot from ({'; '.join(failures) or 'no endpoint'}), expected {wanted} "
+        "[EtcdUnreachable]. Start more members."
     )
 
 
@@ -139,7 +139,9 @@ def receive(source: Source, context: ssl.SSLContext, timeout: float) -> tuple[in
             received += len(piece)
             yield piece
         if received != size:
-            raise RequestFailed(f"{source.endpoint}: found {received} bytes of a snapshot, expected {size}. Run again.")
+            raise RequestFailed(
+                f"{source.endpoint}: snapshot: found {received} bytes, expected {size} [EtcdUnreachable]. Run again."
+            )
 
     return size, checked(whole(), f"snapshot of {source.endpoint}")
 

@@ -13,7 +13,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
@@ -68,7 +68,7 @@ def refuse(problems: Collection[Problem]) -> None:
         AnsibleActionFail: there are some.
     """
     if problems:
-        raise AnsibleActionFail(f"Nothing was changed.\n{describe(problems)}")
+        raise AnsibleActionFail("\n".join(["Nothing was changed.", *report((), problems)]))
 
 
 def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]:

@@ -170,7 +170,7 @@ def check_member(
         Problem(
             host=host,
             subject=f"{programs[name]['path']}",
-            found=programs[name]["said"] or "no version",
+            found=programs[name]["output"] or "no version",
             expected=f"v{version}",
             action=_back_to_version(name, programs[name], version)
             or f"This run does not change the version of a node. Upgrade it, or exclude it with --limit '!{host}'.",
@@ -265,7 +265,7 @@ def check_skew(
         else:
             rule = rules[name](versions.parse(program["version"]), version)
         if rule:
-            found = f"{program['said'] or 'no version'} ({program['path']})"
+            found = f"{program['output'] or 'no version'} ({program['path']})"
             action = f"Install a {name} for Kubernetes {version}, or correct cluster_kubernetes_version."
             problems.append(Problem(host, name, found, rule, action, _version_code(name)))
     return problems

@@ -21,7 +21,7 @@
 
 - name: Refuse with all reasons
   ansible.builtin.fail:
-    msg: "{{ (['Nothing was changed.'] + __etcd_maintenance_failures) | join('\n') }}"
+    msg: "{{ (['Nothing was changed.'] + __etcd_maintenance_failures) | join('\n  Error: ') }}"
   when: __etcd_maintenance_found is falsy or __etcd_maintenance_found is failed
   run_once: true
 

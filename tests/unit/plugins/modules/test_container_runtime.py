@@ -69,7 +69,9 @@ def test_containerd_that_does_not_answer_has_the_error_of_ctr() -> None:
 
 
 def test_only_old_files_of_the_collection_are_removed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(runtime_files.COMING_AND_GOING, "containerd", (f"{tmp_path}/*/hosts.toml",))
+    runtimes = container_runtime.container_runtimes.RUNTIMES
+    elsewhere = runtimes["containerd"]._replace(optional_files=(f"{tmp_path}/*/hosts.toml",))
+    monkeypatch.setitem(runtimes, "containerd", elsewhere)
     contents = {"wanted": runtime_files.HEADER, "stale": runtime_files.HEADER, "foreign": "server = 'x'\n"}
     for name, content in contents.items():
         (tmp_path / name).mkdir()

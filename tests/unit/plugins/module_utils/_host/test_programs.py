@@ -66,7 +66,7 @@ def test_unknown_version_is_shown_as_printed(host: Path, says: str) -> None:
     assert programs.collect()["programs"]["kubeadm"] == {
         "path": str(host / "path" / "kubeadm"),
         "version": None,
-        "said": says,
+        "output": says,
         "held": False,
     }
 
@@ -136,7 +136,7 @@ def test_host_without_systemd_and_dpkg_has_no_unit(host: Path) -> None:
     assert found["programs"]["kubeadm"] == {
         "path": str(host / "first" / "kubeadm"),
         "version": "1.20.2",
-        "said": "v1.20.2",
+        "output": "v1.20.2",
         "held": False,
     }
     assert found["kubelet_unit"]["path"] is None

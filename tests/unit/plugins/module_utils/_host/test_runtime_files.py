@@ -272,7 +272,7 @@ def test_optional_files_are_found_by_their_path_and_marked(runtime: str) -> None
     more = [file for file in render(runtime, version, full(runtime)) if file.path not in plain]
     assert more
     for file in more:
-        assert any(Path(file.path).match(pattern) for pattern in runtime_files.COMING_AND_GOING[runtime])
+        assert any(Path(file.path).match(pattern) for pattern in RUNTIMES[runtime].optional_files)
         assert file.content.startswith(runtime_files.HEADER)
 
 

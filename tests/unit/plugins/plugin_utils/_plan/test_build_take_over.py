@@ -31,7 +31,7 @@ def plan(
 
 
 def kubelet(folder: str) -> dict[str, dict[str, Any]]:
-    return {"kubelet": {"path": f"{folder}/kubelet", "version": "1.20.2", "said": "v1.20.2", "held": False}}
+    return {"kubelet": {"path": f"{folder}/kubelet", "version": "1.20.2", "output": "v1.20.2", "held": False}}
 
 
 def refused(made: build.Plan) -> set[tuple[str, str]]:

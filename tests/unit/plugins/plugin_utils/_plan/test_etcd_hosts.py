@@ -748,7 +748,7 @@ def test_ipv6_address_has_brackets_in_urls() -> None:
 
 def test_programs_of_etcd_hosts_are_checked() -> None:
     etcd = built()
-    programs = {"kubelet": {"path": "/usr/local/bin/kubelet", "version": "1.19.0", "said": "v1.19.0", "held": False}}
+    programs = {"kubelet": {"path": "/usr/local/bin/kubelet", "version": "1.19.0", "output": "v1.19.0", "held": False}}
     made = decide(etcd, changed(looks(etcd), "etcd2", programs=programs))
     (problem,) = made.refusals
     assert (problem.host, problem.found) == ("etcd2", "v1.19.0")

@@ -43,7 +43,7 @@ def programs(draw: st.DrawFn) -> dict[str, dict[str, Any]]:
 
 def program(name: str, version: str | None, folder: str = "/usr/bin", *, held: bool = False) -> dict[str, Any]:
     said = f"v{version}" if version else "v1.20.2-rc.1"
-    return {"path": f"{folder}/{name}", "version": version, "said": said, "held": held}
+    return {"path": f"{folder}/{name}", "version": version, "output": said, "held": held}
 
 
 def found(version: str | None = "1.20.2", folder: str = "/usr/bin", **others: str) -> dict[str, dict[str, Any]]:
