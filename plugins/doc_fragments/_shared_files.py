@@ -13,7 +13,7 @@ class ModuleDocFragment:
 options:
   etcd_client:
     description:
-      - With external etcd, the paths of its CA, of the API server's client certificate and of its key, in this order.
+      - With external etcd, the paths of its CA, the API server's client certificate and its key, in this order.
         Empty with stacked etcd.
     type: list
     elements: path

@@ -61,7 +61,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 
 
 def lock(patience: float, *, check_mode: bool) -> str:
-    """Lock etcd as soon as the cluster can spare this host, and return the name of its member, if it has one.
+    """Lock etcd as soon as the cluster can spare this host. Return the name of its member, if it has one.
 
     Raises:
         Refusal: the other members have no quorum, no other API server is ready, or another run holds the lock.

@@ -73,9 +73,9 @@ certificates:
 hosts:
   description:
     - The hosts that this run changes, by inventory name. Each has the C(groups) of the plays for it, and the
-      certificates to renew. C(kubeadm), C(requests) and C(kubelet) say how each one is renewed.
+      certificates to renew. C(kubeadm), C(requests) and C(kubelet) show how each one is renewed.
     - With O(rotate_ca), also the C(ca) that the host has to trust (PEM). C(other_ca) has the certificates that another
-      CA has signed, and C(kubelet_other_ca) is true if the kubelet's certificate is one of them.
+      CA has signed. C(kubelet_other_ca) is true if the kubelet's certificate is one of them.
   returned: success
   type: dict
 stage:

@@ -91,7 +91,7 @@ class Spread:
         return bool(dns["movable"] or (dns["crowded"] and to_come))
 
     def run(self, patience: float) -> None:
-        """Move pods, and return when all of them are Ready, or when the time is over and no pod has moved.
+        """Move pods, and wait until all are Ready. Also return if no pod has moved in time.
 
         Raises:
             Refusal: pods have moved, and not all of them are Ready in time.

@@ -177,8 +177,8 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         The module's result, and warnings.
 
     Raises:
-        Refusal: this is not a control plane, its etcd lacks this cluster's data, there is not enough space, or another
-            run writes the same file.
+        Refusal: this is not a control plane, or its etcd lacks this cluster's data. Or the disk is full, or another
+            run writes the file.
         RequestFailed: etcd does not answer.
         AgeError: the public key is not valid.
         OSError: the file cannot be written.

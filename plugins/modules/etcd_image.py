@@ -11,7 +11,7 @@ short_description: Restart this host's etcd member with another image
 version_added: 1.0.0
 description:
   - Pulls the image if the container runtime does not have it.
-  - Changes the image in the manifest of etcd's static pod, and waits until the member is healthy with the new version.
+  - Changes the image in the manifest of etcd's static pod. Waits until the member is healthy with the new version.
     Otherwise, restores the old manifest and fails.
   - Holds the collection's lock in etcd meanwhile, and restarts the member only while the others keep the quorum. A
     cluster with one or two members has no quorum without this host. The module accepts this.

@@ -12,7 +12,7 @@ version_added: 1.0.0
 description:
   - Adds a flat repository with its key, pins the wanted versions of its packages, installs the packages and holds them.
   - Before it adds a repository, the module verifies the index with the key.
-  - If a C(.list) file already has the repository, as in kubeadm's installation guide, the module uses this file and its
+  - If a C(.list) file already has the repository, as in kubeadm's installation guide, the module uses it and its
     key. It refuses this if O(key) is the text of a key.
   - If the wanted versions are installed, the module contacts no server. Otherwise it fetches the index of this
     repository only. In check mode it does so in a temporary folder.

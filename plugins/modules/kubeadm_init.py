@@ -169,7 +169,7 @@ def incomplete_files(data: str, external_etcd: bool) -> list[str]:
 def patient(timeouts: Mapping[str, Any] | None) -> dict[str, Any]:
     """The user's timeouts, with the time for the start of the control plane as the default for API calls.
 
-    In kubeadm 1.34.8, 1.35.5, 1.36.1 and later, an API call waits for the first API server, by default for one minute.
+    In kubeadm 1.34.8, 1.35.5, 1.36.1 and later, an API call waits for the first API server. The default is a minute.
     The time of ``controlPlaneComponentHealthCheck`` begins after that call (cmd/phases/init/waitcontrolplane.go).
     """
     chosen = {name: value for name, value in (timeouts or {}).items() if value is not None}

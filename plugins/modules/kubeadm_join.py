@@ -248,7 +248,7 @@ def undo(kubeadm: Kubeadm, options: dict[str, Any]) -> None:
 
 
 def speed_up_bootstrap(host: str, module: AnsibleModule, patience: float = 60.0) -> None:
-    """Restart the kubelet as soon as this host's own API server is ready, so that it requests its certificate at once.
+    """Restart the kubelet as soon as this host's own API server is ready. It then requests its certificate at once.
 
     From 1.33 on, it sends the request to this server only. It tries five times within 30 s, and then pauses for 32 s
     (client-go's util/certificate/certificate_manager.go). After ``patience`` seconds, kubeadm continues to wait.

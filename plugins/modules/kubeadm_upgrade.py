@@ -15,8 +15,8 @@ description:
   - Does nothing if the pods have the version. An interrupted upgrade continues.
   - Holds the collection's lock in etcd during each step. Restarts etcd only if the other members keep the quorum.
   - Applies the patches in C(/etc/kubernetes/patches), and keeps etcd's C(--initial-cluster-state=existing).
-  - Restarts etcd itself if this kubeadm has a newer version of it, because C(kubeadm upgrade) needs more than a minute
-    for it. This host's API server stops first, so that its clients use another one.
+  - Restarts etcd itself if this kubeadm has a newer version of it. For this, C(kubeadm upgrade) needs more than a
+    minute. This host's API server stops first, so that its clients use another one.
   - Does not upgrade the kubelet. M(kubeadm.ha.kubelet_upgrade) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)

@@ -54,7 +54,7 @@ options:
   virtual_ip:
     description:
       - A virtual IP address that this host shares with others. If the host is not configured for it yet, the module
-        spends two seconds to find the present owner and VRRP packets. Needs O(virtual_router_id).
+        searches for the present owner and VRRP packets. This takes two seconds. Needs O(virtual_router_id).
     type: str
   virtual_router_id:
     description: The VRRP router ID for O(virtual_ip).
@@ -120,10 +120,10 @@ address:
   sample: 192.0.2.11
 machine:
   description:
-    - The C(hostname), C(os), C(kernel), C(cpus), C(memory_mb), whether it is a C(container), its C(cgroups) (C(version)
-      and C(controllers)), C(time) by its own clock, C(machine_id), C(product_uuid), the C(interface) that has
-      RV(address), the C(mac) and the C(second_address) there, which is of the other IP family, the C(addresses) that
-      others can reach it by, whether it has a C(default_route), and its C(name_servers).
+    - The C(hostname), C(os), C(kernel), C(cpus), C(memory_mb), C(machine_id) and C(product_uuid). Whether it is a
+      C(container). Its C(cgroups), with C(version) and C(controllers). The C(time) by its own clock.
+    - The C(interface) that has RV(address), with its C(mac) and a C(second_address) of the other IP family. The
+      C(addresses) that other hosts can reach. Whether it has a C(default_route), and its C(name_servers).
     - The TCP ports that are in use (C(listening)), and their C(owners) if the host has no files of kubeadm. What the
       host's firewall blocks for all other hosts (C(blocked)), such as C(10250/tcp).
     - The running C(services) for firewalls, networks and time. The free space on C(disks) by folder. Folders that

@@ -122,7 +122,7 @@ groups:
   returned: success
   type: dict
 warnings_found:
-  description: What the user should know.
+  description: Warnings for the user.
   returned: success
   type: list
   elements: str

@@ -189,7 +189,7 @@ def lack(
         lines = answer_to(reports["request"], reports["socket"]) if reports else []
         if reports and reports["answer"] not in lines:
             text = "a process with old settings" if lines else f"no answer at {reports['socket']}"
-            # An old process may listen at another address than the new files say.
+            # An old process may listen at another address than the one in the new files.
             found = Lack(text, serves=bool(lines or (listens_on and heard)))
         elif runs_as and not runs(runs_as):
             found = Lack(f"no process with the name {runs_as}", serves=True)

@@ -108,7 +108,7 @@ etcd_hosts:
   returned: when O(decide) is true
   type: dict
 etcd_images:
-  description: By host whose etcd member is too old for the next minor version of etcd, the image that it gets first.
+  description: By host, the image that its etcd member needs before the next minor version of etcd.
   returned: when O(decide) is true
   type: dict
   sample: {cp1: "quay.io/coreos/etcd:v3.5.26"}
@@ -157,7 +157,7 @@ groups:
   returned: when O(decide) is true
   type: dict
 warnings_found:
-  description: What the user should know.
+  description: Warnings for the user.
   returned: when O(decide) is true
   type: list
   elements: str

@@ -323,7 +323,7 @@ def test_etcd_that_stops_sending_is_reported(
         yield from list(whole(*arguments))[:-1]
 
     monkeypatch.setattr(stream.etcd, "stream", cut)
-    with pytest.raises(etcd.RequestFailed, match=r"found \d+ bytes of a snapshot, expected \d+"):
+    with pytest.raises(etcd.RequestFailed, match=r"snapshot: found \d+ bytes, expected \d+"):
         take(control_plane, key)
     assert os.listdir(control_plane.folder / "spool") == []
 

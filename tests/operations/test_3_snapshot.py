@@ -143,7 +143,7 @@ def test_rehearses_a_restore_on_a_running_control_plane_and_leaves_nothing(taken
 def test_refuses_a_private_key_as_public_key_and_sends_it_to_no_host(owner: Owner, secret: None) -> None:
     run = owner.take("-vvvv", key=age.new_identity())
     assert run.code != 0
-    assert "recipient: found none, expected age1" in run.output
+    assert "recipient: found another text, expected age1" in run.output
     assert '"public_key": "AGE-SECRET-KEY' not in run.output
     assert len(owner.snapshots) <= 1
 

@@ -111,8 +111,8 @@ class JsonClient:
         """Post a request, and yield each line of the answer, which is a JSON object.
 
         Raises:
-            RequestFailed: as in ``request``. It can also come after some lines, if the connection ends or is silent for
-                the timeout, or if a line is not a JSON object.
+            RequestFailed: as in ``request``. It can also come after some lines: the connection ends or times out, or a
+                line is not a JSON object.
         """
         connection = self._connection()
         try:

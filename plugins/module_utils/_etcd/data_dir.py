@@ -81,7 +81,7 @@ def _is_first(segment: str) -> bool:
 def has_log(folder: str) -> bool:
     """Whether there is a write-ahead log.
 
-    If etcd starts after a loss of its data and cannot join the others, it leaves an empty database without a log.
+    After a loss of its data, etcd cannot join the others. It then leaves an empty database without a log.
     """
     return os.path.isdir(os.path.join(folder, "member", "wal")) and bool(_segments(folder))
 

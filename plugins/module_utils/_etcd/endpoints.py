@@ -4,7 +4,7 @@
 """The etcd endpoints of API servers, and the rules for a change of them. Pure.
 
 The endpoints are part of two texts: the API server's manifest and the cluster's ClusterConfiguration. Users may have
-changed both, so only the endpoints are replaced, and only if the text has the form of kubeadm with one item per line.
+changed both, so only the endpoints are replaced. The text must have kubeadm's form, with one item per line.
 Sources: kubeadm's phases/controlplane/manifests.go of 1.20, apis/kubeadm/v1beta2 and v1beta4 (types.go).
 """
 

@@ -6,7 +6,7 @@
 A learner does not count for the quorum. It becomes a voter when it has the leader's data.
 
 kubeadm before 1.29 adds a voter and starts it afterwards. If the cluster has one member, it then has no quorum until
-the new one runs, and the cluster is lost if the new host fails. After that, watches of API servers 1.20 deliver nothing
+the new one runs. The cluster is lost if the new host fails. After that, watches of API servers 1.20 deliver nothing
 for minutes (kubernetes/kubernetes#97294). kubeadm 1.29 and later add a learner, but fail after two minutes if there is
 another learner.
 """
@@ -51,7 +51,7 @@ def join(
         start: starts etcd on this host with this value of --initial-cluster.
 
     Raises:
-        Refusal: the change would put the quorum at risk, the host has lost the data of a voter, or it has the data of a
+        Refusal: the change would put the quorum at risk. Or the host has lost the data of a voter, or has the data of a
             removed member.
         RequestFailed: etcd does not answer, or has rejected the change.
     """

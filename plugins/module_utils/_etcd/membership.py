@@ -113,7 +113,7 @@ def state(member: Member) -> str:
 def find(
     members: Iterable[Member], *, member_id: str = "", name: str = "", peer_urls: Collection[str] = ()
 ) -> Member | None:
-    """Find a member by its id if one is given, otherwise by its name, otherwise by one of its peer URLs.
+    """Find a member by the first of these that is given: id, name, peer URLs.
 
     Only an unstarted member, which has no name, is found by its peer URL if a name is given.
     """

@@ -55,7 +55,7 @@ def etcd_of(api_server: Mapping[str, str]) -> EtcdCluster:
 
 @contextlib.contextmanager
 def locked(patience: float, endpoints: Sequence[str] = ()) -> Iterator[None]:
-    """Hold the lock in etcd, so that no other run stops a part of the control plane at the same time.
+    """Hold the lock in etcd, so that no other run stops a part of the control plane meanwhile.
 
     Args:
         patience: seconds to wait while another run holds it.

@@ -211,7 +211,7 @@ def identity() -> str | None:
 
 
 def kubelet_ca() -> str | None:
-    """The public key hash of the CA in the kubelet's kubeconfig, which also exists if the CA's own file is lost."""
+    """The public key hash of the CA in the kubelet's kubeconfig. It also exists if the CA's own file is lost."""
     for path in (constants.KUBELET_CONF, constants.BOOTSTRAP_CONF):
         try:
             return x509.parse(kubeconfig.parse(read_text(path) or "").ca).public_key_hash

@@ -5,7 +5,7 @@
 
 kubeadm's fields are those of its newest API, v1beta4, and those that only older APIs have. Sources: the Go types of
 v1beta2 (Kubernetes 1.20.2), v1beta3 and v1beta4 (1.36.0), and the release notes. The kubelet's and kube-proxy's fields
-come from the Go types of 1.20.2 and 1.36.0, and from the release notes of later versions. If only one of these two
+come from the Go types of 1.20.2 and 1.36.0. Later ones come from the release notes. If only one of these two
 versions has a field, the field is accepted for every version between them. The unit tests compare this table with the
 APIs' own types in tests/unit/fixtures/api.
 

@@ -44,7 +44,7 @@ def join_step(
     control_plane: bool,
     votes: Callable[[], bool] | None = None,
 ) -> tuple[str, str]:
-    """Return the step that a host with files of kubeadm needs to be a member of the cluster, and the reason.
+    """Return the step that a host with files of kubeadm needs to be a member, and the reason.
 
     Args:
         files: the paths of these files.

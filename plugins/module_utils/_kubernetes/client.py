@@ -27,8 +27,8 @@ CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 _IMPATIENT = (0.2, 0.2, 0.2, 0.4)
 """The time-outs of the first attempts of a read, as parts of the full one.
 
-After an etcd host has lost its power, an API server of Kubernetes 1.20 still sends every third read to it for up to
-40 s. Such a read hangs, and the next attempt may reach another member. When the host is back, it resets the former
+For up to 40 s, an API server of 1.20 sends every third read to a dead etcd
+host. Such a read hangs, and the next attempt may reach another member. When the host is back, it resets the former
 connections. Then one read on each of them fails with status 500, also with current versions.
 """
 

@@ -68,7 +68,7 @@ def look(
     if not own_key:
         reasons = ["no key"]
     else:
-        reasons = faults(certificate, own_key, ca, wanted, now) if ca else ["no CA to tell the certificate by"]
+        reasons = faults(certificate, own_key, ca, wanted, now) if ca else ["no CA to verify the certificate"]
     life = certificate.identity
     if not reasons and expiry.Expiry.of(pair.public, life).is_due(now, renew_days):
         reasons = [f"a certificate that expires on {life.not_after:%Y-%m-%d %H:%M} UTC"]

@@ -87,8 +87,8 @@ class Found:
 def next_step(found: Found) -> str:
     """The next step. An interrupted step is repeated.
 
-    The old data is set aside only after etcd has started with the new data. If there is old data, but etcd is neither
-    stopped nor healthy, the old data is from an earlier restore that lacked only its last step.
+    The old data is set aside only after etcd has started with the new data. There can be old data while etcd is
+    neither stopped nor healthy. Then an earlier restore lacked only its last step.
     """
     if not found.kept:
         return PREPARE if found.aside or found.work else STOP

@@ -194,7 +194,7 @@ def other_runtimes(wanted: Wanted, nodes: Mapping[str, Observation]) -> list[Pro
 
 
 def authorities(nodes: Mapping[str, Observation], seen: Mapping[str, Observation | None]) -> dict[str, list[str]]:
-    """Public key hashes of the cluster CAs on the hosts and at the endpoint, each with the places that have it."""
+    """Public key hashes of the cluster CAs on the hosts and at the endpoint, each with its places."""
     found: dict[str, list[str]] = {}
     for host, look in sorted(nodes.items()):
         if look.ca:

@@ -37,7 +37,7 @@ def check(
     pods: str = "",
     peers: Collection[str] = (),
 ) -> Iterator[Problem]:
-    """A warning for each firewall of a host, if it blocks something or if it is unknown what must be open.
+    """A warning for each firewall of a host that blocks something, or whose needed ports are unknown.
 
     Args:
         host: its inventory name.

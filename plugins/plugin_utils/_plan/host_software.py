@@ -94,8 +94,8 @@ def overwritten_hosts_files(hosts: Collection[str], seen: Mapping[str, Observati
 def resolv_conf(look: Observation, seen: Mapping[str, Observation | None]) -> str:
     """The kubelet's ``--resolv-conf`` on a host that joins. Empty if kubeadm finds the right file.
 
-    kubeadm init writes the file of systemd-resolved into the configuration of all kubelets if it runs on the first
-    control plane. Without this service, the file does not exist, and no pod starts (kubernetes/kubeadm#3327).
+    If the first control plane runs systemd-resolved, kubeadm init writes its file into the configuration of all
+    kubelets. Without this service, the file does not exist, and no pod starts (kubernetes/kubeadm#3327).
     """
     others = [other for other in seen.values() if other and _RESOLVER in other.machine.get("services", ())]
     return "/etc/resolv.conf" if others and _RESOLVER not in look.machine.get("services", ()) else ""

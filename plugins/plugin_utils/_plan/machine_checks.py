@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks of the hosts that become nodes or etcd hosts: all hosts at once, and before anything changes.
 
-Limits and codes are those of kubeadm's preflight checks, where it has the same check (cmd/kubeadm/app/preflight and
-app/constants of 1.20 and later). kubeadm itself stops at the first host that fails.
+Limits and codes are those of kubeadm's preflight checks, where it has the same. Source: cmd/kubeadm/app/preflight
+and app/constants of 1.20 and later. kubeadm itself stops at the first host that fails.
 """
 
 from __future__ import annotations

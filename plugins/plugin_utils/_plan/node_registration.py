@@ -101,8 +101,8 @@ def wrong_addresses(
 ) -> tuple[set[str], list[Problem]]:
     """Nodes with another address than their host's.
 
-    The run corrects an address that two hosts have, that a worker no longer has, or for which the user has set another
-    one. It keeps all others, because the cluster may depend on them. ``host_changes`` reports control planes that no
+    The run corrects an address that two hosts have, or that a worker no longer has. It applies the user's address.
+    It keeps all others, because the cluster may depend on them. ``host_changes`` reports control planes that no
     longer have their address.
 
     Args:

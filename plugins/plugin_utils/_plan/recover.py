@@ -4,7 +4,7 @@
 """The diagnosis of a cluster, and the plan of its repair.
 
 Pure functions. The repair removes dead members and nodes. Then site.yml joins the hosts that answer. A host is dead
-only if it does not answer, its etcd member does not answer, and its node is not Ready.
+only if neither it nor its etcd member answers, and its node is not Ready.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@
 Pure. If etcd is too old for its next minor version, each member first restarts with a newer patch release. Then etcd
 hosts are upgraded, and go straight to the target version. Control planes go through every minor version, one
 host at a time. Kubelets follow when all API servers have the target version, so each node is drained once. They may be
-three minor versions older than the API server until then (two before 1.28), which also limits how far one run goes.
+three minor versions older than the API server until then (two before 1.28). This also limits how far one run goes.
 
 Source: Kubernetes' version skew policy; cmd/kubeadm/app/phases/upgrade of 1.36.
 """

@@ -34,7 +34,7 @@
   register: __cluster_plan_observation
   ignore_unreachable: true # the plan reports all unreachable hosts at once
 
-- name: Look at the hosts outside this run that matter to it
+- name: Read the state of control planes and other hosts outside this run
   kubeadm.ha.node_info:
     endpoint: "{{ cluster_control_plane_endpoint }}"
     version: "{{ cluster_kubernetes_version }}"

@@ -34,7 +34,7 @@ argument_specs:
       cni_manifests:
         description:
           - The manifests, which the controller reads. Each is a URL, a path relative to the inventory, or a mapping
-            with C(source) and C(checksum), such as C(sha256:) and 64 digits.
+            with C(source) and C(checksum). A checksum is C(sha256:) and 64 digits.
           - Defaults to C(cluster_network_manifests), or else to a release of V(calico) or V(flannel). V(cilium) and
             V(manifest) have no default.
         type: list
@@ -74,7 +74,7 @@ argument_specs:
       cni_manifests:
         description:
           - The manifests, which the controller reads. Each is a URL, a path relative to the inventory, or a mapping
-            with C(source) and C(checksum), such as C(sha256:) and 64 digits.
+            with C(source) and C(checksum). A checksum is C(sha256:) and 64 digits.
           - Defaults to C(cluster_network_manifests), or else to a release of V(calico) or V(flannel). V(cilium) and
             V(manifest) have no default.
         type: list

@@ -20,8 +20,8 @@ argument_specs:
         description:
           - Packages to install.
           - Defaults to those that kubeadm and the kubelet of C(cluster_kubernetes_version) need. If
-            C(preflight_package_manager) is V(dnf), V(dnf5) or V(yum), they have the names of the Red Hat family, or
-            else those of Debian.
+            C(preflight_package_manager) is V(dnf), V(dnf5) or V(yum), they have the names of the Red Hat family.
+            Otherwise, they have those of Debian.
         type: list
         elements: str
       preflight_more_packages:

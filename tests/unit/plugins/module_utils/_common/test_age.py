@@ -92,7 +92,7 @@ def test_file_for_another_recipient_is_refused() -> None:
 
 @pytest.mark.parametrize("text", ["", "?", "age1", "é" * 62, "age1" + "q" * 58, f"{RECIPIENT}q", "ssh-ed25519 AAAA"])
 def test_text_that_is_not_a_recipient_is_refused(text: str) -> None:
-    with pytest.raises(age.AgeError, match="recipient: found none, expected age1"):
+    with pytest.raises(age.AgeError, match="recipient: found another text, expected age1"):
         age.check_recipient(text)
 
 

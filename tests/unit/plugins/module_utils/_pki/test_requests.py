@@ -105,7 +105,7 @@ def test_missing_names_are_the_reason_for_a_request(names: frozenset[str]) -> No
         (contents(key=""), {}, "no key"),
         (contents(key=ca().key_pem), {}, "a certificate of another key"),
         (contents(), {"by": 1}, "a certificate of another CA"),
-        (contents(), {"by": None}, "no CA to tell the certificate by"),
+        (contents(), {"by": None}, "no CA to verify the certificate"),
         (contents(), {"now": VALID_UNTIL}, "a certificate that expired on 2027-01-03 03:04 UTC"),
         (contents(), {"now": VALID_FROM - DAY}, "a certificate that starts on 2026-01-03 02:59 UTC"),
         (contents(of=leaf(without("usages", "client"))), {}, "a certificate that is not for a client"),

@@ -35,7 +35,7 @@ def test_files_for_another_host_or_ca_are_an_error(change: dict[str, Any]) -> No
 
 @pytest.mark.parametrize("envelope", ["", "no base64", ENVELOPE[:-8], base64.b64encode(b"{}").decode()])
 def test_damaged_data_is_an_error(envelope: str) -> None:
-    with pytest.raises(AgeError, match="a changed one"):
+    with pytest.raises(AgeError, match="changed data.*CertificateTransfer"):
         sealing.unseal(envelope, IDENTITY, PURPOSE)
 
 

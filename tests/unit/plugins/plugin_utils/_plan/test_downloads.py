@@ -10,6 +10,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import downloads
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 
 
 def needed(kind: str = "packages", **variables: object) -> dict[str, dict[str, str]]:
@@ -43,6 +44,13 @@ def test_hosts_need_the_packages_that_their_roles_install() -> None:
 )
 def test_packages_come_from_the_repository_of_the_inventory(variables: dict, package: str, url: str | None) -> None:
     assert needed(**variables)["cp1"].get(package) == url
+
+
+@pytest.mark.parametrize(("role", "package"), [("container_runtime", "cri-o"), ("kubernetes_packages", "kubeadm")])
+def test_plan_checks_the_default_repository_of_the_role(role: str, package: str) -> None:
+    variables = {"cluster_container_runtime": "crio", "cluster_install_method": "packages"}
+    value = evaluator(role, cluster_kubernetes_version="1.31.2", **variables, **{f"{role}_package_manager": "apt"})
+    assert needed(**variables)["cp1"][package] == value(f"{{{{ {role}_repository }}}}")
 
 
 def test_repositories_that_a_host_cannot_use_are_errors() -> None:

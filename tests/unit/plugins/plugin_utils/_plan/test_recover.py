@@ -325,7 +325,7 @@ def test_reinstalled_control_plane_joins_again(noticed: bool) -> None:
     assert is_well(cluster)
 
 
-def test_kept_hosts_already_know_all_addresses() -> None:
+def test_kept_hosts_already_have_all_addresses() -> None:
     cluster = built()
     assert cluster.diagnose().kept == {"cp1", "cp2", "cp3", "w1"}
     cluster.reinstall("cp1")
