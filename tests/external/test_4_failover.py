@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from external import FIGURES, holders, is_healthy, leader, make_leader, site_with_retries
-from support import eventually, lab, succeed
+from external import BALANCERS, FIGURES, holders, is_healthy, leader, make_leader, site_with_retries
+from support import api, eventually, host, lab, succeed
 from traffic import WRITES_PER_SECOND, Writer
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -25,6 +25,18 @@ FAILURES: dict[str, tuple[Callable[[], list[str]], int]] = {
 }
 
 
+def expect_route_to_a_new_node() -> None:
+    """A worker still watches the nodes, although its connection has ended without a packet."""
+    status = {"addresses": [{"type": "InternalIP", "address": "10.210.0.99"}]}
+    api().create(
+        "/api/v1/nodes", {"metadata": {"name": "new"}, "spec": {"podCIDR": "10.244.99.0/24"}, "status": status}
+    )
+    try:
+        eventually(lambda: "10.244.99.0/24" in host("w1").check_output("ip route"), "w1 has a route to the node", 30)
+    finally:
+        api().delete("/api/v1/nodes/new")
+
+
 @pytest.mark.parametrize("what", [*sorted(FAILURES.keys() - {BOTH}), pytest.param(BOTH, marks=pytest.mark.on_demand)])
 def test_no_acknowledged_write_is_lost(what: str) -> None:
     find, goal = FAILURES[what]
@@ -34,6 +46,8 @@ def test_no_acknowledged_write_is_lost(what: str) -> None:
         try:
             lab("power-off", *victims)
             client.goes_on(10 * WRITES_PER_SECOND)
+            if set(victims) <= set(BALANCERS):
+                expect_route_to_a_new_node()
             if len(victims) > 1:
                 # The other hosts do not need etcd's CA.
                 others = succeed(site_with_retries("--limit", ":!".join(["all", *victims])))

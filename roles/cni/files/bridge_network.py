@@ -13,6 +13,7 @@ import http.client
 import json
 import os
 import queue
+import socket
 import ssl
 import subprocess
 import sys
@@ -28,6 +29,9 @@ CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 PROTOCOL = "98"
 WATCH_SECONDS = 300
 CHECK_SECONDS = 2
+CONNECT_SECONDS = 15
+# The first probe follows 5 seconds of silence. The connection ends after 3 probes without an answer (tcp(7)).
+KEEPALIVE = {socket.TCP_KEEPIDLE: 5, socket.TCP_KEEPINTVL: 2, socket.TCP_KEEPCNT: 3}
 # Nodes without a route, one a line, each with the reason. systemd removes the file when the service stops.
 MISSING = "/run/bridge-network/missing"
 
@@ -99,7 +103,13 @@ def request(endpoint: str, path: str) -> http.client.HTTPResponse:
     """A response with status 200. This reads the certificate each time, because the kubelet renews it."""
     context = ssl.create_default_context(cafile=CA)
     context.load_cert_chain(CERTIFICATE)
-    connection = http.client.HTTPSConnection(endpoint, context=context, timeout=WATCH_SECONDS + 30)
+    connection = http.client.HTTPSConnection(endpoint, context=context, timeout=CONNECT_SECONDS)
+    connection.connect()
+    connection.sock.settimeout(WATCH_SECONDS + 30)
+    # A watch only receives. Without probes, it would not end when the virtual IP moves or its server loses power.
+    connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    for option, value in KEEPALIVE.items():
+        connection.sock.setsockopt(socket.IPPROTO_TCP, option, value)
     connection.request("GET", path)
     response = connection.getresponse()
     if response.status != 200:
