@@ -14,6 +14,7 @@ description:
     them one by one, etcd first, and waits until each is healthy.
   - Restarts a healthy etcd member only while the other members have a quorum. Restarts a ready API server only while
     another one is ready. A single control plane has no others, so its API stops for some seconds.
+  - A cluster with one or two etcd members has no quorum during the restart of one. The module accepts this.
   - Holds the collection's lock in etcd during each restart, unless the API server of this host is not ready.
   - Starts etcd, the API server, the controller manager and the scheduler if they do not run. Waits until they are
     healthy.

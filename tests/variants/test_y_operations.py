@@ -7,8 +7,10 @@ import json
 from pathlib import Path
 
 import pytest
+from aging import age
 from owner import OPENED, create_owner
 from support import answers, cluster_id, destroy_member, eventually, host, lab, node_is_ready, playbook, succeed
+from traffic import Writer
 
 pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]
 
@@ -26,6 +28,17 @@ def test_takes_and_opens_a_snapshot_without_root_login(inventory: Path, tmp_path
     succeed(owner.open("cp2"))
     assert host("cp2").run(f"cmp /etc/kubernetes/pki/ca.key {OPENED}/etc/kubernetes/pki/ca.key").rc == 0
     host("cp2").check_output(f"rm -r {OPENED}")
+
+
+def test_renews_certificates_with_two_etcd_members(inventory: Path) -> None:
+    """Neither member has a quorum without the other, but their certificates must not expire."""
+    before = {name: host(name).check_output("pgrep -x etcd") for name in ("cp1", "cp2")}
+    age(5, list(before), ())
+    with Writer("two-members") as writer:
+        succeed(playbook("-e", "certificates_renew=true", inventory=inventory, book="playbooks/certificates.yml"))
+        writer.goes_on()
+    assert writer.wrong == writer.lost() == []
+    assert [name for name, pid in before.items() if host(name).check_output("pgrep -x etcd") == pid] == []
 
 
 def test_removes_a_worker_with_its_routes_and_joins_it_again(inventory: Path) -> None:

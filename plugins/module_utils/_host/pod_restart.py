@@ -200,14 +200,14 @@ def _pids(pod: str) -> list[int]:
 
 
 def _restart_member(host: str, run: systemd.Runner, patience: float) -> None:
-    """Restart etcd. If it has a quorum, do this under the lock for changes of members, and keep the quorum."""
+    """Restart etcd. If it has a quorum, do this under the lock for changes of members, and keep it if possible."""
     name, cluster = own_member(host, patience)
     if not wait.until(lambda: _is_healthy(name, cluster), 0.0):
         _restart(stopped_pods.ETCD, host, run, patience)
         return
-    cluster.wait(lambda members: membership.restart_problem(name, members))
+    cluster.wait(lambda members: membership.restart_problem(name, members, unavoidable=True))
     with etcd_lock.Lock(cluster.ask).kept(patience):
-        refuse([membership.restart_problem(name, cluster.members())])
+        refuse([membership.restart_problem(name, cluster.members(), unavoidable=True)])
         with _without_api_server(host, run, patience):
             _restart(stopped_pods.ETCD, host, run, patience)
             if not wait.until(lambda: _is_healthy(name, cluster), patience):
