@@ -81,7 +81,7 @@ def _is_first(segment: str) -> bool:
 def has_log(folder: str) -> bool:
     """Whether there is a write-ahead log.
 
-    After a loss of its data, etcd cannot join the others. It then leaves an empty database without a log.
+    After a loss of its data, etcd may fail to join the others. It then leaves an empty database without a log.
     """
     return os.path.isdir(os.path.join(folder, "member", "wal")) and bool(_segments(folder))
 

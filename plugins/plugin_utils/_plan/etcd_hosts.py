@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The plan for etcd hosts: start a new cluster together, join the running one, or nothing.
 
-Pure functions. An etcd cluster that has had a leader is never started again. Signs of it are published client
-URLs, and entries of a leader in the data (``data_dir``). Otherwise its first start continues.
+Pure functions. An etcd cluster that has had a leader is never started again. Signs of a leader are published
+client URLs, and its entries in the data (``data_dir``). Otherwise its first start continues.
 """
 
 from __future__ import annotations

@@ -104,8 +104,8 @@ argument_specs:
   certificates:
     short_description: Copy the shared certificates of control planes to this host, encrypted
     description:
-      - Copies the three CAs and the key pair of service accounts from another control
-        plane. They are encrypted for this host, so the machine that runs Ansible cannot read them.
+      - Copies the three CAs and the key pair of service accounts from another control plane.
+        They are encrypted for this host, so the machine that runs Ansible cannot read them.
       - Installs the distribution's package C(python3-cryptography) on both hosts. Use this entry point before the main
         one if the credentials have no certificate key.
     version_added: 1.0.0
