@@ -65,7 +65,7 @@ def test_plan_reports_all_problems_of_the_machine(unprepared: Host) -> None:
     finally:
         unprepared.check_output("systemctl stop port-in-use && rmdir /var/lib/etcd/lost+found")
     assert plan.code != 0
-    refused = re.findall(r"^vm1: (.*)$", plan.output, re.MULTILINE)
+    refused = re.findall(r"^  Error: vm1: (.*)$", plan.output, re.MULTILINE)
     assert [re.findall(r"\[([\w-]+)\]", line)[0] for line in refused] == [
         "DirAvailable--var-lib-etcd",
         "DiskSpace",
