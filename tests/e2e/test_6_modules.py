@@ -363,7 +363,7 @@ CALLS = [
         {"dest": "/var/backups/kubeadm.ha/tried.db", "endpoints": ["https://127.0.0.1:1"]},
         refused=(
             "(POST https://127.0.0.1:1/v3/kv/range: ",
-            "expected one that reads with the quorum. Start more members.",
+            "expected one that reads with the quorum [EtcdUnreachable]. Start more members.",
         ),
     ),
     CREDENTIALS,
