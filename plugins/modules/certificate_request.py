@@ -225,11 +225,11 @@ def install(module: AnsibleModule) -> dict[str, Any]:
             continue
         pem = options["certificates"].get(part.name)
         if module.check_mode and not pem:
-            files.append(File(part.pair.public, 0o644, "", part.look.said, str(part.wanted)))
+            files.append(File(part.pair.public, 0o644, "", part.look.description, str(part.wanted)))
             continue
         try:
-            said = certificate_requests.check_issued(pem, part.look, options["ca"], part.wanted, now)
-            files.append(File(part.pair.public, 0o644, str(pem), part.look.said, said))
+            description = certificate_requests.check_issued(pem, part.look, options["ca"], part.wanted, now)
+            files.append(File(part.pair.public, 0o644, str(pem), part.look.description, description))
         except certificates.Unusable as error:
             expected = f"a certificate for {part.wanted}"
             action = "Repeat the request with state=requested, and sign it with certificate_issue."

@@ -149,7 +149,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     toml,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, DOCKER
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Keeper, ServiceFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service, ServiceFailed
 
 PATIENCE_SECONDS = 20.0
 
@@ -256,12 +256,12 @@ def beside_others(
     return files
 
 
-def keep_original(keeper: Keeper) -> None:
+def keep_original(service: Service) -> None:
     """Copy the original configuration before the first change."""
     found = read_text(runtime_files.CONTAINERD_CONFIG) or runtime_files.HEADER
     if not found.startswith(runtime_files.HEADER) and not os.path.exists(runtime_files.CONTAINERD_ORIGINAL):
         # It may contain passwords of registries.
-        keeper.write_secret(runtime_files.CONTAINERD_ORIGINAL, found)
+        service.write_secret(runtime_files.CONTAINERD_ORIGINAL, found)
 
 
 def keep(module: AnsibleModule) -> dict[str, Any]:
@@ -303,14 +303,14 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
         files = beside_others(module, version, wanted)
     else:
         files = runtime_files.render(name, shown_version, wanted)
-    keeper = Keeper(module, runtime.service)
+    service = Service(module, runtime.service)
     path = container_runtimes.socket_path(endpoint)
     try:
         if name == CONTAINERD:
-            keep_original(keeper)
-            keeper.reads(glob.glob(runtime_files.CONTAINERD_DROP_INS))
+            keep_original(service)
+            service.reads(glob.glob(runtime_files.CONTAINERD_DROP_INS))
         for file in files:
-            keeper.write(
+            service.write(
                 file.path,
                 file.content,
                 validate=file.validate,
@@ -319,22 +319,22 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
             )
         proxy = runtime_files.proxy_file(runtime.service, options["environment"])
         if proxy.content:
-            keeper.write(proxy.path, proxy.content)
+            service.write(proxy.path, proxy.content)
         else:
-            keeper.remove(proxy.path)
+            service.remove(proxy.path)
         for old in stale(name, files):
-            keeper.remove(old, read_at_start=name == CRIO)
-        keeper.settle(enabled=True, started=True)
-        found = None if module.check_mode else lacking(module, name, path, PATIENCE_SECONDS if keeper.actions else 0.0)
-        if found and not keeper.actions:
-            keeper.act(f"restart {runtime.service}", "systemctl", "restart", runtime.service)
+            service.remove(old, read_at_start=name == CRIO)
+        service.settle(enabled=True, started=True)
+        found = None if module.check_mode else lacking(module, name, path, PATIENCE_SECONDS if service.actions else 0.0)
+        if found and not service.actions:
+            service.act(f"restart {runtime.service}", "systemctl", "restart", runtime.service)
             found = lacking(module, name, path, PATIENCE_SECONDS)
         if found:
-            keeper.fail(f"{found} after {', '.join(keeper.actions)}")
+            service.fail(f"{found} after {', '.join(service.actions)}")
     except ServiceFailed as error:
-        restored = not module.check_mode and keeper.roll_back()
+        restored = not module.check_mode and service.roll_back()
         raise ServiceFailed(f"{error}" + ("\nIts old files were restored." if restored else "")) from error
-    result: dict[str, Any] = {"changed": bool(keeper.actions), "actions": keeper.actions, "diff": keeper.diffs}
+    result: dict[str, Any] = {"changed": bool(service.actions), "actions": service.actions, "diff": service.diffs}
     return {**result, "version": str(version)} if version else result
 
 

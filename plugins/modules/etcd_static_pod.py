@@ -66,7 +66,7 @@ options:
     type: list
     elements: str
     default: []
-  patience_seconds:
+  timeout_seconds:
     description: How long to wait for each step of etcd.
     type: int
     default: 300
@@ -123,15 +123,15 @@ class StaticPod:
         self.manifest = read_text(ETCD_MANIFEST) or ""
         self.flags = static_pods.flags_of(self.manifest)
         self.has_data = os.path.isdir(f"{self.place.data_dir}/member")
-        self._told = read_text(etcd_pod.CAUSE) or ""
+        self._configuration = read_text(etcd_pod.CONFIGURATION) or ""
         self.diff: list[dict[str, str]] = []
 
     def differs(self, first_start: dict[str, str]) -> bool:
         """Whether kubeadm must write the manifest with another configuration. Sets ``diff``."""
         wanted = self._text(first_start)
-        if self.manifest and self._told == wanted:
+        if self.manifest and self._configuration == wanted:
             return False
-        self.diff = [difference(etcd_pod.CAUSE, self._told, wanted)]
+        self.diff = [difference(etcd_pod.CONFIGURATION, self._configuration, wanted)]
         return True
 
     def write(self, first_start: dict[str, str]) -> None:
@@ -142,12 +142,12 @@ class StaticPod:
         """
         text = self._text(first_start)
         self._kubeadm.run(["init", "phase", "etcd", "local"], config=text)
-        write_atomic(etcd_pod.CAUSE, text.encode(), 0o600)
+        write_atomic(etcd_pod.CONFIGURATION, text.encode(), 0o600)
 
     def put_back(self) -> None:
         """Restore the old manifest."""
         write_atomic(ETCD_MANIFEST, self.manifest.encode(), 0o600)
-        write_atomic(etcd_pod.CAUSE, self._told.encode(), 0o600)
+        write_atomic(etcd_pod.CONFIGURATION, self._configuration.encode(), 0o600)
 
     def _text(self, first_start: dict[str, str]) -> str:
         options = self._options
@@ -211,7 +211,7 @@ def act(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     elif module.check_mode and not etcd.has_client_certificate():
         reason = "join the running cluster"
     else:
-        patience = float(options["patience_seconds"])
+        patience = float(options["timeout_seconds"])
         # Others first, because this host's member may be joining or leaving.
         endpoints = [*options["endpoints"], pod.place.local_url]
         cluster = EtcdCluster(endpoints, etcd.local_context(), patience=patience)
@@ -232,7 +232,7 @@ def main() -> None:
             "cluster": {"type": "dict", "default": {}},
             "initial_cluster": {"type": "str"},
             "endpoints": {"type": "list", "elements": "str", "default": []},
-            "patience_seconds": {"type": "int", "default": 300},
+            "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
     )

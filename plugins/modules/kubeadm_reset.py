@@ -315,7 +315,7 @@ class Reset:
         address, interface = settings
         # With its prefix length, `ip address show to` would match all addresses of that subnet.
         alone_there = ("ip", "-oneline", "address", "show", "dev", interface, "to", address.split("/")[0])
-        if self._said(*alone_there).strip():
+        if self._output(*alone_there).strip():
             argv = ("ip", "address", "delete", address, "dev", interface)
             yield Change(f"address {address} of {interface}", "there", "removed", lambda: self._forget(*argv))
 
@@ -338,7 +338,7 @@ class Reset:
     def _removal(self, tool: str) -> str:
         _owned, others = self._cni_configurations()
         return iptables.removal(
-            self._said(f"{tool}-save"),
+            self._output(f"{tool}-save"),
             foreign_networks=leftovers.cni_networks(others.values()),
             masquerade=next(iter(leftovers.pod_subnets([read_text(BRIDGE_UNIT) or ""])), ""),
         )
@@ -369,9 +369,9 @@ class Reset:
         """Some pod networks leave their routes behind. With these routes, site.yml would not accept the host again."""
         for subnet in self._pod_subnets():
             tool = ("ip", "-6" if ":" in subnet else "-4", "route")
-            for protocol in leftovers.route_protocols(self._said(*tool, "show", "root", subnet)):
+            for protocol in leftovers.route_protocols(self._output(*tool, "show", "root", subnet)):
                 theirs = ("proto", protocol, "root", subnet)
-                found, argv = self._said(*tool, "show", *theirs), (*tool, "flush", *theirs)
+                found, argv = self._output(*tool, "show", *theirs), (*tool, "flush", *theirs)
                 yield Change(f"routes into {subnet}, proto {protocol}", found, "", lambda argv=argv: self._run(*argv))
 
     def _links(self) -> Iterator[Change]:
@@ -450,7 +450,7 @@ class Reset:
             return 127, "", f"no program {argv[0]}"
         return self._module.run_command([path, *argv[1:]])
 
-    def _said(self, *argv: str) -> str:
+    def _output(self, *argv: str) -> str:
         code, output, _error = self._try(*argv)
         return output if code == 0 else ""
 

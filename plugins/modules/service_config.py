@@ -132,7 +132,7 @@ from dataclasses import dataclass
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Keeper, ServiceFailed, runs
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service, ServiceFailed, runs
 
 
 def listens(place: str) -> bool:
@@ -232,39 +232,39 @@ def main() -> None:
         supports_check_mode=True,
     )
     options, name = module.params, module.params["name"]
-    keeper = Keeper(module, name)
+    service = Service(module, name)
     evidence = options["listens_on"], options["reports"], options["runs_as"]
     try:
         for path, content in options["secrets"].items():
-            keeper.write_secret(path, content)
+            service.write_secret(path, content)
         for item in options["files"]:
-            keeper.write(
+            service.write(
                 item["path"],
                 item["content"],
                 int(item["mode"], 8),
                 item["validate"] or (),
                 read_at_start=not item["watched"],
             )
-        keeper.settle(
+        service.settle(
             enabled=options["enabled"],
             started=options["started"],
             on_change=options["on_change"],
             follows_program=options["follows_program"],
         )
         lacking = lack(*evidence)
-        if lacking and not keeper.actions:
+        if lacking and not service.actions:
             # A restart would interrupt the clients of an old process.
             verb = options["on_change"] if lacking.serves else "restart"
-            keeper.act(f"{verb} {name}", "systemctl", verb, name)
+            service.act(f"{verb} {name}", "systemctl", verb, name)
         if lacking and not module.check_mode:
             lacking = lack(*evidence, patience=10)
             if lacking:
-                keeper.fail(f"{lacking.text} after {', '.join(keeper.actions)}")
+                service.fail(f"{lacking.text} after {', '.join(service.actions)}")
     except ServiceFailed as error:
         module.fail_json(msg=str(error))
     except ValueError as error:
         module.fail_json(msg=f"listens_on: {error}")
-    module.exit_json(changed=bool(keeper.actions), actions=keeper.actions, diff=keeper.diffs)
+    module.exit_json(changed=bool(service.actions), actions=service.actions, diff=service.diffs)
 
 
 if __name__ == "__main__":

@@ -140,7 +140,7 @@ def host(
     monkeypatch.setattr(stopped_pods, "FOLDER", str(root / "aside"))
     monkeypatch.setattr(etcd_restorer, "ONE_SHOT", str(manifests / "etcd-restore.yaml"))
     monkeypatch.setattr(etcd_restorer, "POD_LOGS", str(root / "logs"))
-    monkeypatch.setattr(etcd_pod, "CAUSE", str(root / "cause"))
+    monkeypatch.setattr(etcd_pod, "CONFIGURATION", str(root / "cause"))
     monkeypatch.setattr(etcd_restorer, "kubernetes_ca", lambda: public_key_hash)
     local_etcd.begin(3)
     first = local_etcd.processes["m0"]

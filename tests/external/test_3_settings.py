@@ -25,7 +25,7 @@ def election_timeouts() -> set[str]:
 
 def test_invalid_argument_stops_at_the_first_member_and_the_old_manifest_returns() -> None:
     with Writer("settings") as client:
-        run = site(*with_variables(cluster_etcd_extra_args={"snapshot-count": "many"}, etcd_patience_seconds=15))
+        run = site(*with_variables(cluster_etcd_extra_args={"snapshot-count": "many"}, etcd_timeout_seconds=15))
         client.goes_on()
     assert run.code != 0
     assert "Its old manifest was restored." in " ".join(run.output.split())

@@ -86,7 +86,7 @@ def test_second_run_completes_an_interrupted_one_and_changes_nothing_else(pair: 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "tests/unit/fixtures/keepalived").glob("*.conf")), ids=lambda p: p.stem)
 def test_keepalived_accepts_the_rendered_configurations(pair: Run, path: Path) -> None:
-    """After the test, keepalived sends itself SIGTERM; see ``systemd.Keeper``."""
+    """After the test, keepalived sends itself SIGTERM; see ``systemd.Service``."""
     text = path.read_text().replace("eth0", "host0")
     command = "printf %s %s > /tmp/case.conf; trap '' TERM; keepalived --config-test -f /tmp/case.conf"
     tested = host("lb1").run(command, "%s", text)

@@ -20,7 +20,7 @@ NEW = "new"
 EXISTING = "existing"
 
 # The configuration from which kubeadm last wrote the manifest. It is written after the manifest.
-CAUSE = "/etc/kubernetes/kubeadm-etcd.yaml"
+CONFIGURATION = "/etc/kubernetes/kubeadm-etcd.yaml"
 
 _KUBERNETES = re.compile(r'"kubernetesVersion": "v([^"]+)"')
 
@@ -97,9 +97,9 @@ def description(
     return kubeadm_config.Description(cluster={**cluster, "etcd": etcd}, node=node, kubelet={}, kube_proxy={})
 
 
-def kubernetes_of(cause: str) -> str:
-    """The Kubernetes version in the text of ``CAUSE``; empty without one."""
-    found = _KUBERNETES.search(cause)
+def kubernetes_of(configuration: str) -> str:
+    """The Kubernetes version in the text of ``CONFIGURATION``; empty without one."""
+    found = _KUBERNETES.search(configuration)
     return found[1] if found else ""
 
 

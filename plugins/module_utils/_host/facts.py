@@ -566,7 +566,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
     folder = flags.get("data-dir") or data_dir
     return {
         "flags": flags,
-        "kubernetes": static_pod.kubernetes_of(read_text(static_pod.CAUSE) or ""),
+        "kubernetes": static_pod.kubernetes_of(read_text(static_pod.CONFIGURATION) or ""),
         "data": etcd_data.look(folder),
         "began_alone": silent and etcd_data.began_alone(folder),
         "without_log": silent and not etcd_data.has_log(folder),

@@ -29,7 +29,7 @@ _LISTEN = "0A"
 
 # Services that matter if they run: firewalls, time synchronization and systemd's resolver.
 FIREWALLS = ("firewalld", "ufw")
-CLOCK_KEEPERS = ("chrony", "chronyd", "systemd-timesyncd", "ntp", "ntpd", "ntpsec", "openntpd")
+TIME_SERVICES = ("chrony", "chronyd", "systemd-timesyncd", "ntp", "ntpd", "ntpsec", "openntpd")
 RESOLVER = "systemd-resolved"
 # Default folders for images, containers, the data of etcd, and logs.
 DATA_FOLDERS = (constants.KUBELET, "/var/lib/containerd", constants.ETCD_DATA_DIR, "/var/log")
@@ -61,7 +61,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         - ``addresses``: see ``addresses``.
         - ``default_route``: it has one.
         - ``listening``: TCP ports in use, and ``owners``: their processes, by port.
-        - ``services``: running ones of ``FIREWALLS``, ``CLOCK_KEEPERS`` and ``RESOLVER``.
+        - ``services``: running ones of ``FIREWALLS``, ``TIME_SERVICES`` and ``RESOLVER``.
         - ``name_servers``: in resolv.conf.
         - ``disks``: ``free_mb`` and ``size_mb`` by folder. A missing folder has those of its parent.
         - ``occupied``: by folder, the files in ``EMPTY_FOLDERS``.
@@ -186,7 +186,7 @@ def running_units(shown: str) -> list[str]:
 
 
 def _running() -> list[str]:
-    units = [f"{name}.service" for name in ("firewalld", *CLOCK_KEEPERS, RESOLVER)]
+    units = [f"{name}.service" for name in ("firewalld", *TIME_SERVICES, RESOLVER)]
     try:
         command = ["systemctl", "show", "--property=Id,ActiveState", *units]
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)

@@ -14,17 +14,17 @@ from .._common.names import find_address
 Interfaces = Sequence[Mapping[str, Any]]
 
 
-def choose(said: str | None, node_ip: str, towards_endpoint: str | None, interfaces: Interfaces) -> str | None:
+def choose(configured: str | None, node_ip: str, towards_endpoint: str | None, interfaces: Interfaces) -> str | None:
     """The host's address.
 
     Args:
-        said: ``cluster_node_address``, which has precedence.
+        configured: ``cluster_node_address``, which has precedence.
         node_ip: the ``--node-ip`` of the running kubelet, or empty. It comes next, so that a node keeps its address.
         towards_endpoint: the source address of connections to the control plane endpoint.
         interfaces: of the host. A ``--node-ip`` that none of them has is out of date.
     """
-    if said:
-        return _canonical(said)
+    if configured:
+        return _canonical(configured)
     first = _canonical(node_ip.partition(",")[0])
     return first if _interface(interfaces, first) else towards_endpoint
 

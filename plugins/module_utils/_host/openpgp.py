@@ -68,14 +68,14 @@ def _key(body: bytes, following: list[tuple[int, bytes]]) -> Key:
         if kind == _PUBLIC_SUBKEY:
             break
         if kind == _SIGNATURE and signature[0] == 4 and signature[1] in _ABOUT_THE_KEY:
-            said = _said(signature)
+            fields = _fields(signature)
             # Other people certify names as well, and do not set how long the key lasts.
-            if said.get(_SIGNER, itself) == itself and said.get(_SIGNED_AT, 0) > newest:
-                newest, lasts = said.get(_SIGNED_AT, 0), said.get(_KEY_LASTS, 0)
+            if fields.get(_SIGNER, itself) == itself and fields.get(_SIGNED_AT, 0) > newest:
+                newest, lasts = fields.get(_SIGNED_AT, 0), fields.get(_KEY_LASTS, 0)
     return Key(fingerprint, int.from_bytes(body[1:5], "big") + lasts if lasts else math.inf)
 
 
-def _said(signature: bytes) -> dict[int, int]:
+def _fields(signature: bytes) -> dict[int, int]:
     """The parts of a signature, by type. Those that the signature covers replace the others."""
     covered = 6 + int.from_bytes(signature[4:6], "big")
     others = covered + 2 + int.from_bytes(signature[covered : covered + 2], "big")

@@ -31,8 +31,8 @@ def words(log: str, lines: int = 8) -> str:
 
     Source: the CRI's log format (time, stream, tag, text). Docker writes one JSON object for each line.
     """
-    said = []
+    messages = []
     for line in log.splitlines():
         match = re.match(r"^\S+ (?:stdout|stderr) [FP] (.*)$", line) or re.match(r'^\{"log":"(.*?)(?:\\n)?","', line)
-        said.append(match[1] if match else line)
-    return "\n".join(said[-lines:])
+        messages.append(match[1] if match else line)
+    return "\n".join(messages[-lines:])

@@ -118,7 +118,7 @@ class ServiceFailed(Failure):
     """The service does not run with its files."""
 
 
-class Keeper:
+class Service:
     """Writes the files of a service, and restarts the service if it has to read them again.
 
     Attributes:

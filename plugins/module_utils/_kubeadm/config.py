@@ -117,22 +117,22 @@ def with_node_ip(node: Document, node_ip: str | None) -> Document:
     start with two addresses.
     """
     registration = node.get("nodeRegistration") or {}
-    said = config_values.arguments(registration.get("kubeletExtraArgs"))
-    if not node_ip or "node-ip" in dict(said) or dict(said).get("cloud-provider"):
+    given = config_values.arguments(registration.get("kubeletExtraArgs"))
+    if not node_ip or "node-ip" in dict(given) or dict(given).get("cloud-provider"):
         return node
     return _with_argument(node, "node-ip", node_ip)
 
 
 def with_resolv_conf(node: Document, path: str | None) -> Document:
     """The configuration of a node with the kubelet's ``--resolv-conf``, unless the user has set it."""
-    said = config_values.arguments((node.get("nodeRegistration") or {}).get("kubeletExtraArgs"))
-    return _with_argument(node, "resolv-conf", path) if path and "resolv-conf" not in dict(said) else node
+    given = config_values.arguments((node.get("nodeRegistration") or {}).get("kubeletExtraArgs"))
+    return _with_argument(node, "resolv-conf", path) if path and "resolv-conf" not in dict(given) else node
 
 
 def _with_argument(node: Document, name: str, value: str) -> Document:
     registration = node.get("nodeRegistration") or {}
-    said = config_values.arguments(registration.get("kubeletExtraArgs"))
-    extended = [{"name": name, "value": value} for name, value in (*said, (name, value))]
+    given = config_values.arguments(registration.get("kubeletExtraArgs"))
+    extended = [{"name": name, "value": value} for name, value in (*given, (name, value))]
     return {**node, "nodeRegistration": {**registration, "kubeletExtraArgs": extended}}
 
 

@@ -137,8 +137,8 @@ def _reason(pod: Document) -> str:
     status = pod.get("status") or {}
     waiting = [(one.get("state") or {}).get("waiting") or {} for one in status.get("containerStatuses") or ()]
     unscheduled = [one.get("message") for one in status.get("conditions") or () if one["type"] == "PodScheduled"]
-    said = [*(one.get("reason") for one in waiting), *unscheduled]
-    return next(filter(None, said), f"{status.get('phase', 'Pending')}, not Ready")
+    reasons = [*(one.get("reason") for one in waiting), *unscheduled]
+    return next(filter(None, reasons), f"{status.get('phase', 'Pending')}, not Ready")
 
 
 def _takes(node: Document, spec: Document) -> bool:

@@ -26,12 +26,12 @@ class Look:
     Attributes:
         reason: why a new certificate is needed, or empty.
         key_hash: the public key hash of the key, or empty if a new key is needed.
-        said: description of the present certificate, or empty.
+        description: of the present certificate, or empty.
     """
 
     reason: str
     key_hash: str = ""
-    said: str = ""
+    description: str = ""
 
 
 def look(

@@ -414,7 +414,7 @@ class Restorer:
         path = stopped_pods.aside(stopped_pods.ETCD)
         text = read_text(path)
         if text is not None:
-            _rewrite(etcd_pod.CAUSE, restore_steps.protected_configuration)
+            _rewrite(etcd_pod.CONFIGURATION, restore_steps.protected_configuration)
             _rewrite(path, restore_steps.protected)
             stopped_pods.put_back([stopped_pods.ETCD])
             # A kubelet that has had no API since its start does not notice that the old pod is gone.

@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import is
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, alike
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import VRRP
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import CLOCK_KEEPERS, RESOLVER
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import RESOLVER, TIME_SERVICES
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find, is_host_address
 
 from . import firewalls, pod_network
@@ -413,7 +413,7 @@ def check_disks(host: str, machine: Machine) -> Iterator[Finding]:
 def _clock_service(candidate: Candidate) -> Iterator[Finding]:
     services = candidate.machine.get("services")
     # A container has the clock of its host.
-    if services is None or candidate.machine.get("container") or set(services) & set(CLOCK_KEEPERS):
+    if services is None or candidate.machine.get("container") or set(services) & set(TIME_SERVICES):
         return
     problem = Problem(
         host=candidate.host,

@@ -70,7 +70,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-      etcd_patience_seconds:
+      etcd_timeout_seconds:
         description: How long to wait for one step, such as the restart of a member.
         type: int
         default: 300

@@ -151,7 +151,7 @@ def test_original_configuration_is_kept(containerd: Containerd, monkeypatch: pyt
     for text in (None, runtime_files.HEADER, "a = 1\n", "a = 2\n"):
         if text:
             config.write_text(text)
-        container_runtime.keep_original(container_runtime.Keeper(module, "containerd.service"))
+        container_runtime.keep_original(container_runtime.Service(module, "containerd.service"))
         assert original.exists() == (text not in (None, runtime_files.HEADER))
     assert original.read_text() == "a = 1\n"
 

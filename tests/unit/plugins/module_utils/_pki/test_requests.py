@@ -77,7 +77,7 @@ KEY_HASH = certificates.key_hash
 def test_valid_certificate_needs_no_request() -> None:
     seen = look(contents())
     assert (seen.reason, seen.key_hash) == ("", KEY_HASH(leaf().key_pem))
-    assert seen.said.startswith("CN=etcd2 for ")
+    assert seen.description.startswith("CN=etcd2 for ")
 
 
 @given(st.frozensets(st.sampled_from(["DNS:etcd.example.com", "IP:192.0.2.99", "DNS:*.example.com"])))

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Keeper, ServiceFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service, ServiceFailed
 
 
 class Host:
@@ -69,13 +69,13 @@ def file(tmp_path: Path) -> Path:
     return path
 
 
-def keeper(host: Any) -> Keeper:
-    return Keeper(host, "x.service")
+def service(host: Any) -> Service:
+    return Service(host, "x.service")
 
 
 def test_changed_file_restarts_the_service(file: Path) -> None:
     host = Host(file)
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "new")
     made.settle()
     assert host.runs == "new"
@@ -85,7 +85,7 @@ def test_changed_file_restarts_the_service(file: Path) -> None:
 
 def test_unchanged_file_causes_no_restart(file: Path) -> None:
     host = Host(file)
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "old")
     made.settle(enabled=True, started=True)
     assert (made.actions, host.commands) == ([], [])
@@ -93,7 +93,7 @@ def test_unchanged_file_causes_no_restart(file: Path) -> None:
 
 def test_file_that_the_service_reads_later_causes_no_restart(file: Path, tmp_path: Path) -> None:
     host = Host(file)
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "old")
     made.write(str(tmp_path / "other"), "new", read_at_start=False)
     made.settle()
@@ -102,7 +102,7 @@ def test_file_that_the_service_reads_later_causes_no_restart(file: Path, tmp_pat
 
 def test_changed_file_of_others_restarts_the_service(file: Path, tmp_path: Path) -> None:
     host = Host(file)
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "old")
     (tmp_path / "drop-in").write_text("new")
     made.reads([str(tmp_path / "drop-in")])
@@ -113,7 +113,7 @@ def test_changed_file_of_others_restarts_the_service(file: Path, tmp_path: Path)
 def test_next_run_restarts_the_service_if_the_last_one_was_killed(file: Path) -> None:
     host = Host(file)
     file.write_text("new")
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "new")
     made.settle()
     assert host.runs == "new"
@@ -122,7 +122,7 @@ def test_next_run_restarts_the_service_if_the_last_one_was_killed(file: Path) ->
 
 def test_check_mode_lists_all_actions_and_changes_nothing(file: Path) -> None:
     host = Host(file, check_mode=True)
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "new", validate=["missing", "%s"])
     made.remove(str(file))
     made.settle()
@@ -131,7 +131,7 @@ def test_check_mode_lists_all_actions_and_changes_nothing(file: Path) -> None:
 
 
 def test_invalid_file_is_not_written(file: Path) -> None:
-    made = keeper(Host(file))
+    made = service(Host(file))
     with pytest.raises(ServiceFailed, match=r"service.conf: found .*\[InvalidConfiguration\].*: line 1 of 'new'"):
         made.write(str(file), "new", validate=["refuse", "%s"])
     assert (file.read_text(), made.actions) == ("old", [])
@@ -139,7 +139,7 @@ def test_invalid_file_is_not_written(file: Path) -> None:
 
 def test_unknown_unit_is_an_error(file: Path) -> None:
     with pytest.raises(ServiceFailed, match="MissingUnit"):
-        keeper(Host(file, exists=False)).settle()
+        service(Host(file, exists=False)).settle()
 
 
 @pytest.mark.parametrize("before", ["old", None])
@@ -149,7 +149,7 @@ def test_service_that_does_not_start_gets_its_old_files_back(file: Path, tmp_pat
     gone = tmp_path / "gone.conf"
     gone.write_text("stays")
     host = Host(file)
-    made = keeper(host)
+    made = service(host)
     made.write(str(file), "broken")
     made.remove(str(gone))
     with pytest.raises(
@@ -162,13 +162,13 @@ def test_service_that_does_not_start_gets_its_old_files_back(file: Path, tmp_pat
 
 def test_roll_back_without_changes_does_nothing(file: Path) -> None:
     host = Host(file)
-    assert not keeper(host).roll_back()
+    assert not service(host).roll_back()
     assert host.commands == []
 
 
 def test_signal_of_the_validation_command_is_ignored(file: Path) -> None:
     before = signal.getsignal(signal.SIGTERM)
-    made = keeper(Host(file))
+    made = service(Host(file))
     made.write(str(file), "new", validate=["accept", "%s"])
     assert file.read_text() == "new"
     assert signal.getsignal(signal.SIGTERM) == before
@@ -178,7 +178,7 @@ def test_secret_file_is_only_for_root_and_not_in_diffs(file: Path, tmp_path: Pat
     secret = tmp_path / "secret"
     host = Host(file)
     for content, action in (("first", "write"), ("second", "write"), ("", "remove")):
-        made = keeper(host)
+        made = service(host)
         made.write_secret(str(secret), content)
         made.settle(on_change="reload")
         assert made.actions == [f"{action} {secret}", "reload x.service"]
@@ -197,7 +197,7 @@ def test_unchanged_secret_file_causes_no_restart(file: Path, tmp_path: Path, con
         secret.chmod(0o600)
         os.utime(secret, (0, time.time() - 600))
     host = Host(file)
-    made = keeper(host)
+    made = service(host)
     made.write_secret(str(secret), content)
     made.settle()
     assert (made.actions, host.commands) == ([], [])
@@ -206,14 +206,14 @@ def test_unchanged_secret_file_causes_no_restart(file: Path, tmp_path: Path, con
 def test_next_run_restarts_the_service_after_a_new_secret(file: Path, tmp_path: Path) -> None:
     (tmp_path / "secret").write_text("new")
     (tmp_path / "secret").chmod(0o600)
-    made = keeper(Host(file))
+    made = service(Host(file))
     made.write_secret(str(tmp_path / "secret"), "new")
     made.settle()
     assert made.actions == ["restart x.service"]
 
 
 def test_file_with_a_secret_is_only_for_root_and_not_in_diffs(file: Path) -> None:
-    made = keeper(Host(file))
+    made = service(Host(file))
     made.write(str(file), "password: new", secret=True)
     assert file.stat().st_mode & 0o777 == 0o600
     made.write(str(file), "no secret")
@@ -222,17 +222,17 @@ def test_file_with_a_secret_is_only_for_root_and_not_in_diffs(file: Path) -> Non
 
 def test_secret_file_that_others_can_read_gets_another_mode(file: Path) -> None:
     file.chmod(0o644)
-    made = keeper(Host(file))
+    made = service(Host(file))
     made.write(str(file), "old", secret=True)
     assert file.stat().st_mode & 0o777 == 0o600
     assert made.actions == [f"hide {file}"]
-    made = keeper(Host(file))
+    made = service(Host(file))
     made.write(str(file), "old", secret=True)
     assert made.actions == []
 
 
 def test_secret_file_gets_its_old_content_back(file: Path) -> None:
-    made = keeper(Host(file))
+    made = service(Host(file))
     made.write_secret(str(file), "new")
     made.roll_back()
     assert file.read_text() == "old"
@@ -246,7 +246,7 @@ def test_restarts_for_a_new_program_only_if_it_should(file: Path, tmp_path: Path
     with subprocess.Popen([program, "60"]) as process:
         try:
             host.pid = process.pid
-            made = keeper(host)
+            made = service(host)
             made.settle(follows_program=follows)
             assert made.actions == []
             shutil.copy(program, tmp_path / "new")
