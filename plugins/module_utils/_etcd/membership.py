@@ -224,7 +224,7 @@ def restart_problem(name: str, members: Iterable[Member], *, unavoidable: bool =
         return None
     if unavoidable and len(all_voters) == 2 and healthy(others) == 1:
         return None
-    return _too_few("during the restart", healthy(others), len(all_voters), name)
+    return _absence_problem("during the restart", others, name)
 
 
 def recovered(members: Iterable[Member]) -> list[Member]:
@@ -326,12 +326,11 @@ def _move_problem(change: Move, members: Collection[Member], host: str) -> Probl
             action="Remove it, and add it with the new peer URL.",
             code="EtcdLearner",
         )
-    count = len(voters(members))
-    if count == 1:
+    if len(voters(members)) == 1:
         return None
     # Its peers cannot reach it until it uses the new URL.
     others = [member for member in voters(members) if member.id != change.member.id]
-    return _too_few(f"while {title(change.member)} moves", healthy(others), count, host)
+    return _absence_problem(f"while {title(change.member)} moves", others, host)
 
 
 def _taken(urls: Collection[str], others: Iterable[Member], host: str) -> Problem | None:
@@ -346,6 +345,14 @@ def _taken(urls: Collection[str], others: Iterable[Member], host: str) -> Proble
         action="Correct the URLs.",
         code="EtcdPeerURL",
     )
+
+
+def _absence_problem(when: str, others: Collection[Member], host: str) -> Problem | None:
+    """Why the other voters have no quorum while one voter does not answer, or None."""
+    problem = _too_few(when, healthy(others), len(others) + 1, host)
+    if problem and healthy(others) == len(others):
+        return replace(problem, action="Two members always need each other. Add a third member first.")
+    return problem
 
 
 def _too_few(when: str, agreeing: int, count: int, host: str) -> Problem | None:

@@ -139,6 +139,20 @@ def test_error_has_the_numbers(change: Change, members: list[Member], found: str
     assert problem.code == code
 
 
+@pytest.mark.parametrize(
+    ("members", "advice"),
+    [
+        ([member(0), member(1)], "Add a third member"),
+        ([member(0), member(1, healthy=False)], "Start the other members"),
+        ([member(0), member(1), member(2, healthy=False)], "Start the other members"),
+    ],
+)
+def test_refused_restart_names_a_step_that_helps(members: list[Member], advice: str) -> None:
+    problem = membership.restart_problem("m0", members)
+    assert problem
+    assert advice in problem.action
+
+
 def test_single_voter_is_allowed_on_request() -> None:
     members = [member(0), member(1)]
     assert membership.problem(Remove(members[1]), members, "host", least_voters=1) is None
