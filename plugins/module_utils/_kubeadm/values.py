@@ -4,7 +4,8 @@
 """The types of single values in configurations, which ``fields`` uses.
 
 Sources: cmd/kubeadm/app/apis/kubeadm/validation of 1.20.2 and 1.36.0; time.ParseDuration of Go; the API's own
-validation of taints, volumes and names (apimachinery's util/validation).
+validation of taints, volumes and names (apimachinery's util/validation); the kubelet's validation of its numbers
+(pkg/kubelet/apis/config/validation).
 """
 
 from __future__ import annotations
@@ -122,6 +123,11 @@ TYPES: dict[str, Type] = {
     "text": Type("text", lambda value: isinstance(value, str), action=_QUOTES),
     "flag": Type("true or false", lambda value: isinstance(value, bool), action=_NO_QUOTES.format("bool")),
     "number": Type("a whole number", _is_number, action=_NO_QUOTES.format("int")),
+    "count": Type(
+        "a whole number of at least 0",
+        lambda value: _is_number(value) and value >= 0,
+        action="Use only digits, without a sign or quotes. In a template, add `| int`.",
+    ),
     "decimal": Type("a number", _is_decimal, action=_NO_QUOTES.format("float")),
     "quantity": Type("a quantity such as 500m or 1Gi", lambda value: _is_number(value) or like(_QUANTITY)(value)),
     "duration": Type("a duration such as 5m0s or 8760h", like(_DURATION), action="Write the unit: h, m, s or ms."),

@@ -27,6 +27,7 @@ VALUES: dict[str, st.SearchStrategy[Any]] = {
     "text": texts,
     "flag": st.booleans(),
     "number": st.integers(0, 2**31 - 1),
+    "count": st.integers(0, 2**31 - 1),
     "decimal": st.integers(0, 9) | st.sampled_from((0.5, 2.25)),
     "quantity": st.sampled_from(("100m", "1Gi", "1e3", 5)),
     "duration": st.sampled_from(("5m0s", "8760h", "1.5h", "0", "250ms")),

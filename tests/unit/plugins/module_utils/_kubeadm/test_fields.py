@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import api_tables
 JSON_TYPES = {
     "flag": "boolean",
     "number": "integer",
+    "count": "integer",
     "port": "integer",
     "decimal": "number",
     "quantity": "string or integer",
