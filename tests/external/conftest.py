@@ -12,7 +12,7 @@ from support import CheckModeRun, Run, listing, succeed
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     if FIGURES:
-        terminalreporter.section("measurements without a limit")
+        terminalreporter.section("measurements")
         for line in FIGURES:
             terminalreporter.write_line(line)
 

@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 
 import pytest
 from external import BALANCERS, FIGURES, holders, is_healthy, leader, make_leader, site_with_retries
+from lookups import looking_up
+from release import variables
 from support import api, eventually, host, lab, succeed
 from traffic import WRITES_PER_SECOND, Writer
 
@@ -63,3 +66,23 @@ def test_no_acknowledged_write_is_lost(what: str) -> None:
     assert client.wrong == []
     assert client.lost() == []
     assert not set(holders()) & set(victims), "the virtual IP must not move back when its old host returns"
+
+
+@pytest.mark.on_demand
+def test_api_and_dns_answer_within_five_seconds_without_the_leader_of_etcd() -> None:
+    if "addon/coredns" in variables()["cluster_kubeadm_skip_phases"]:
+        pytest.skip("this lab has no CoreDNS")
+    eventually(is_healthy, "the cluster is healthy")
+    victim = leader()
+    try:
+        with Writer("leader") as client, looking_up("w1") as waits:
+            time.sleep(5)
+            lab("power-off", victim)
+            time.sleep(60)  # longer than Kubernetes waits for a node
+            client.goes_on()
+    finally:
+        lab("power-on", victim)
+        eventually(is_healthy, f"{victim} is healthy after its boot")
+    FIGURES.append(f"{victim} off: longest gap {client.longest_gap:.1f} s, longest DNS lookup {max(waits):.1f} s")
+    assert client.longest_gap <= 5
+    assert max(waits) <= 5
