@@ -116,6 +116,14 @@ def _is_socket(value: Any) -> bool:
     return isinstance(value, str) and value.startswith(("/", "unix:///"))
 
 
+def _whole_numbers(least: int, most: int | None) -> Type:
+    return Type(
+        f"a whole number from {least} {'on' if most is None else f'to {most}'}",
+        lambda value: _is_number(value) and least <= value and (most is None or value <= most),
+        action="Correct it, and write it without quotes. In a template, add `| int`.",
+    )
+
+
 _QUOTES = "Put it in quotes."
 _NO_QUOTES = "Write it without quotes. In a template, add `| {}`."
 
@@ -123,11 +131,9 @@ TYPES: dict[str, Type] = {
     "text": Type("text", lambda value: isinstance(value, str), action=_QUOTES),
     "flag": Type("true or false", lambda value: isinstance(value, bool), action=_NO_QUOTES.format("bool")),
     "number": Type("a whole number", _is_number, action=_NO_QUOTES.format("int")),
-    "count": Type(
-        "a whole number of at least 0",
-        lambda value: _is_number(value) and value >= 0,
-        action="Use only digits, without a sign or quotes. In a template, add `| int`.",
-    ),
+    "count": _whole_numbers(0, None),
+    "percent": _whole_numbers(0, 100),
+    "port or 0": _whole_numbers(0, 65535),
     "decimal": Type("a number", _is_decimal, action=_NO_QUOTES.format("float")),
     "quantity": Type("a quantity such as 500m or 1Gi", lambda value: _is_number(value) or like(_QUANTITY)(value)),
     "duration": Type("a duration such as 5m0s or 8760h", like(_DURATION), action="Write the unit: h, m, s or ms."),

@@ -28,6 +28,8 @@ VALUES: dict[str, st.SearchStrategy[Any]] = {
     "flag": st.booleans(),
     "number": st.integers(0, 2**31 - 1),
     "count": st.integers(0, 2**31 - 1),
+    "percent": st.integers(0, 100),
+    "port or 0": st.integers(0, 65535),
     "decimal": st.integers(0, 9) | st.sampled_from((0.5, 2.25)),
     "quantity": st.sampled_from(("100m", "1Gi", "1e3", 5)),
     "duration": st.sampled_from(("5m0s", "8760h", "1.5h", "0", "250ms")),

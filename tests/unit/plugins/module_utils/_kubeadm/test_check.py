@@ -70,7 +70,10 @@ def test_unknown_field_is_an_error_with_a_suggestion(kind: str, body: Any, place
         ("ClusterConfiguration", {"apiServer": {"certSANs": [None]}}, ".apiServer.certSANs[0]", "nothing", "an IP"),
         ("KubeletConfiguration", {"maxPods": "200"}, ".maxPods", "'200'", "a whole number"),
         ("KubeletConfiguration", {"maxPods": True}, ".maxPods", "true", "a whole number"),
-        ("KubeletConfiguration", {"maxPods": -5}, ".maxPods", "-5", "a whole number of at least 0"),
+        ("KubeletConfiguration", {"maxPods": -5}, ".maxPods", "-5", "a whole number from 0 on"),
+        ("KubeletConfiguration", {"containerLogMaxFiles": -1}, ".containerLogMaxFiles", "-1", "a whole number from 0"),
+        ("KubeletConfiguration", {"healthzPort": 70000}, ".healthzPort", "70000", "a whole number from 0 to 65535"),
+        ("KubeletConfiguration", {"imageGCLowThresholdPercent": 150}, ".imageGCLowThresholdPercent", "150", "a whole"),
         ("KubeletConfiguration", {"syncFrequency": "5"}, ".syncFrequency", "'5'", "a duration such as 5m0s"),
         ("KubeletConfiguration", {"syncFrequency": 5}, ".syncFrequency", "5", "a duration such as 5m0s"),
         (
