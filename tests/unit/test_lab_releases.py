@@ -68,6 +68,17 @@ def test_missing_program_is_named(tmp_path: Path, choose: Callable[..., list], v
         choose(str(folder), None)
 
 
+def test_program_that_cannot_start_is_named(tmp_path: Path, choose: Callable[..., list]) -> None:
+    folder = programs(tmp_path / "programs", VERSION, "etcd", "crictl")
+    (folder / "kubelet").chmod(0o644)
+    with pytest.raises(UsageError, match="no kubelet"):
+        choose(str(folder), None)
+    (folder / "kubelet").chmod(0o755)
+    (folder / "kubeadm").write_text("<html>Not found</html>")
+    with pytest.raises(LabError, match="kubeadm.*Exec format error"):
+        choose(str(folder), None)
+
+
 def test_folder_without_crictl_gets_that_of_the_lab(tmp_path: Path, choose: Callable[..., list]) -> None:
     (release,) = choose(str(programs(tmp_path / "programs", VERSION, "etcd")), None)
     folder = Cache(tmp_path / "cache", tmp_path / "logs").get(release.programs)

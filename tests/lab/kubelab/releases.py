@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import shutil
 from collections.abc import Sequence
@@ -63,7 +64,7 @@ def choose(cache: Cache, log: Path, folders: str | None, wanted: str | None) -> 
         LabError: the version is in no folder, and the lab can neither download nor build it.
     """
     wanted = wanted.removeprefix("v") if wanted else None
-    if folders:
+    if folders and folders.strip(":"):
         offered = [of_folder(cache, Path(folder).absolute(), log) for folder in folders.split(":") if folder]
         return _ordered(offered, wanted, f"in {folders}")
     stored = [of_folder(cache, place / "bin", log) for place in _stored(cache, wanted)]
@@ -132,11 +133,12 @@ def of_folder(cache: Cache, folder: Path, log: Path) -> Release:
 
 
 def _require(folder: Path, programs: Sequence[str]) -> None:
-    if missing := [name for name in programs if not (folder / name).is_file()]:
+    if missing := [name for name in programs if not os.access(folder / name, os.X_OK)]:
         raise UsageError(
             f"KUBERNETES_PROGRAMS, {folder}",
             found=f"no {', no '.join(missing)}",
             expected=f"a folder with {', '.join(PROGRAMS)}, and etcd and coredns where this version needs them",
+            do="add the programs, or make them executable with chmod +x",
         )
 
 

@@ -42,7 +42,12 @@ def run(command: Sequence[str | Path], log: Path) -> None:
 def output(command: Sequence[str | Path]) -> str:
     """Return the output of a short command. If it fails, the error has its error output."""
     words = [str(word) for word in command]
-    done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    try:
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    except OSError as error:
+        raise LabError(
+            f"command {words[0]}", found=str(error.strerror), expected="a program for this machine"
+        ) from error
     if done.returncode:
         raise LabError(f"command {shlex.join(words)}", found=f"exit code {done.returncode}: {done.stderr.strip()}")
     return done.stdout
