@@ -66,7 +66,7 @@ def expect_answers_without(victim: str, seconds: int, config: pytest.Config) -> 
             lab("power-off", victim)
             # Queries can get lost until the dead node is not Ready.
             eventually(lambda: pending.done() or (is_node and not node_is_ready(victim)), "the lookups end", 300)
-            end = time.time()
+            end = max(time.time(), off + 25)  # the share of a few lookups would vary too much
             lookups = pending.result()
             writer.goes_on()
     finally:
