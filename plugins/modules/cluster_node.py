@@ -46,8 +46,9 @@ EXAMPLES = r"""
 RETURN = r"""
 node:
   description:
-    - The deleted node with C(ready), C(control_plane), C(address), C(kubelet) and C(pod_cidr). Empty if it did not
-      exist.
+    - The deleted node with C(ready), C(control_plane), C(address), C(kubelet), C(runtime) and C(pod_cidr). Empty
+      if
+      it did not exist.
   returned: success
   type: dict
 """

@@ -289,6 +289,8 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
     if name == DOCKER:
         problems += container_runtimes.refused_by_docker("this host", mirrors)
     refuse(problems)
+    for problem in container_runtimes.deprecated("this host", f"{name}://{shown_version}", kubernetes):
+        module.warn(str(problem))
     wanted = runtime_files.Wanted(
         sandbox_image=options["sandbox_image"],
         cgroup_driver=options["cgroup_driver"],

@@ -179,6 +179,20 @@ def incompatible(host: str, runtime: str, version: RuntimeVersion, kubernetes: v
     return [Problem(host, "containerd", str(version), expected, action, "ContainerRuntimeVersion")]
 
 
+def deprecated(host: str, reported: str, kubernetes: versions.Version) -> list[Problem]:
+    """The warning that this Kubernetes may no longer support a runtime, such as ``containerd://1.7.24``.
+
+    Kubernetes has announced for 1.38 that kubelets need the CRI call RuntimeConfig (KEP-4033). containerd has it from
+    2.0 on. It is no error, because earlier dates for this change were put off.
+    """
+    name, _separator, version = reported.partition("://")
+    if name != CONTAINERD or not version.startswith("1.") or kubernetes.minor < 38:
+        return []
+    action = "Install containerd 2 first. Otherwise, kubeadm may refuse the host, or its kubelet may not start."
+    expected = f"2.0 or later for Kubernetes {kubernetes}"
+    return [Problem(host, CONTAINERD, version, expected, action, "ContainerRuntimeVersion")]
+
+
 @dataclass(frozen=True)
 class Mirror:
     """One mirror of a registry.

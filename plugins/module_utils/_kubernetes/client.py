@@ -166,6 +166,7 @@ def describe_node(node: Document) -> dict[str, Any]:
         ),
         "address": addresses[0] if addresses else None,  # a second one is of the other IP family
         "kubelet": status.get("nodeInfo", {}).get("kubeletVersion"),
+        "runtime": status.get("nodeInfo", {}).get("containerRuntimeVersion"),
         "pod_cidr": node.get("spec", {}).get("podCIDR"),
         "drained": constants.DRAINED in metadata.get("annotations", {}),
     }

@@ -22,6 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import added_by_hand
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -193,6 +194,7 @@ def _plan_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         # After an interruption, a node may report the new version before its last steps.
         elif node["kubelet"] != f"v{wanted.version}" or node.get("drained"):
             made.kubelets[host] = node["kubelet"] or "unknown"
+            made.warnings += container_runtimes.deprecated(host, node.get("runtime") or "", wanted.version)
 
 
 def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:

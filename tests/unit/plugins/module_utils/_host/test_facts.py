@@ -103,6 +103,7 @@ def test_new_node_without_a_status_is_not_ready() -> None:
         "control_plane": False,
         "address": None,
         "kubelet": None,
+        "runtime": None,
         "pod_cidr": None,
         "drained": False,
     }

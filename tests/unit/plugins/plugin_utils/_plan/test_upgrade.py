@@ -42,6 +42,7 @@ class Cluster:
     files: frozenset[str] = frozenset()  # of control planes
     kubelet_unit: dict[str, Any] = field(default_factory=dict)  # of all nodes
     more: dict[str, Any] = field(default_factory=dict)  # that control planes show
+    runtime: str = "containerd://2.1.4"
     etcd: dict[str, str] = field(default_factory=dict)  # by etcd host, the version that it was installed for
 
     @classmethod
@@ -72,6 +73,7 @@ class Cluster:
                 "kubelet": f"v{version}",
                 "address": None,
                 "drained": name in self.drained,
+                "runtime": self.runtime,
             }
             for name, version in self.kubelets.items()
         }
@@ -371,6 +373,23 @@ def vars_of(version: str) -> dict[str, Any]:
     """A control plane that has this version."""
     made = Cluster.of(version)
     return {"control_planes": made.control_planes, "recorded": made.recorded, "kube_proxy": made.kube_proxy}
+
+
+@pytest.mark.parametrize(
+    ("runtime", "target", "warned"),
+    [
+        ("containerd://1.6.20~ds1", "1.38.0", True),
+        ("containerd://1.7.24", "1.37.9", False),
+        ("containerd://2.0.0", "1.38.0", False),
+        ("cri-o://1.37.0", "1.38.0", False),
+        ("", "1.38.0", False),
+    ],
+)
+def test_warns_of_containerd_1_from_kubernetes_1_38_on(runtime: str, target: str, warned: bool) -> None:
+    made = replace(Cluster.of("1.37.1"), runtime=runtime).decide(target)
+    hosts = {problem.host for problem in made.warnings if problem.code == "ContainerRuntimeVersion"}
+    assert hosts == ({*made.kubelets} if warned else set())
+    assert made.kubelets
 
 
 def test_a_budget_stops_only_the_nodes_with_its_pods() -> None:
