@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import statistics
 import time
 from collections import Counter
@@ -103,16 +104,17 @@ def test_dns_answers_when_a_control_plane_with_one_of_its_pods_loses_its_power(p
 class TestWithDefaultTimeouts:
     @pytest.fixture(scope="class", autouse=True)
     def default_timeouts(self) -> Iterator[None]:
-        """The lab reports a dead node sooner than Kubernetes does by default."""
-        succeed(playbook("--extra-vars", '{"cluster_configuration": {}}'))
+        """The lab reports a dead node sooner than Kubernetes does by default, which is after 50 s from 1.32 on."""
+        settings = {"controllerManager": {"extraArgs": {"node-monitor-grace-period": "50s"}}}
+        succeed(playbook("--extra-vars", json.dumps({"cluster_configuration": settings})))
         for name in CONTROL_PLANES:
-            assert "node-monitor-grace-period" not in host(name).check_output("pgrep --list-full kube-controller")
+            assert "node-monitor-grace-period=50s" in host(name).check_output("pgrep --list-full kube-controller")
         yield
         succeed(playbook())
 
     @pytest.mark.parametrize("name", HOSTS)
     def test_api_and_dns_answer_when_a_host_loses_its_power(self, name: str, pytestconfig: pytest.Config) -> None:
-        # A node is not Ready after 50 s. A new leader of the controller managers starts 15 s later.
+        # If the controller managers lose their leader, the 50 s begin 15 s later.
         seconds = 85 if name in (*CONTROL_PLANES, *WORKERS) else 25
         assert expect_answers_without(name, seconds, pytestconfig) <= PROMISED_SECONDS
 
