@@ -24,14 +24,14 @@ options:
 EXAMPLES = r"""
 - name: Print the pause image
   ansible.builtin.debug:
-    msg: "{{ '1.20.2' | kubeadm.ha.sandbox_image }}"
+    msg: "{{ '1.36.2' | kubeadm.ha.sandbox_image }}"
 """
 
 RETURN = r"""
 _value:
   description: Repository, name and tag.
   type: str
-  sample: k8s.gcr.io/pause:3.2
+  sample: registry.k8s.io/pause:3.10.2
 """
 
 from collections.abc import Callable

@@ -106,7 +106,7 @@ EXAMPLES = r"""
 - name: Configure containerd
   kubeadm.ha.container_runtime:
     kubernetes_version: 1.36.2
-    sandbox_image: k8s.gcr.io/pause:3.2
+    sandbox_image: "{{ '1.36.2' | kubeadm.ha.sandbox_image }}"
     registry_mirrors:
       docker.io: [https://mirror.example.com]
 """
