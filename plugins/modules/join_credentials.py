@@ -127,7 +127,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply as kube_objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import join_tokens
@@ -219,19 +219,20 @@ def upload(module: AnsibleModule, api: kube_api.KubeApi, configuration: str, key
 
     With this record, another run at the same time does not delete certificates that are not its own.
     """
-    before = owners_of(api.find(join_tokens.UPLOADED))
-    upload_certificates(Kubeadm(module), configuration, key)
-    uploaded = api.get(join_tokens.UPLOADED)
-    try:
-        api.replace(join_tokens.UPLOADED, join_tokens.upload_for(uploaded, token_id))
-    except RequestFailed as error:
-        if error.status != HTTPStatus.CONFLICT:
-            raise
-        subject, action = "uploaded certificates", "Wait until the other run ends, and run again."
-        problem = Problem(CLUSTER, subject, "those of another run", "those of this run", action, "UploadedCertificates")
-        raise Refusal([problem]) from error
-    for owner in set(before) - set(owners_of(uploaded)):
-        api.delete(owner)
+    with alone(module.check_mode) as lock:  # otherwise, the owner of a simultaneous upload would stay
+        before = owners_of(api.find(join_tokens.UPLOADED))
+        upload_certificates(Kubeadm(module, lock), configuration, key)
+        uploaded = api.get(join_tokens.UPLOADED)
+        try:
+            api.replace(join_tokens.UPLOADED, join_tokens.upload_for(uploaded, token_id))
+        except RequestFailed as error:
+            if error.status != HTTPStatus.CONFLICT:
+                raise
+            subject, action = "uploaded certificates", "Wait until the other run ends, and run again."
+            found, expected = "those of another run", "those of this run"
+            raise Refusal([Problem(CLUSTER, subject, found, expected, action, "UploadedCertificates")]) from error
+        for owner in set(before) - set(owners_of(uploaded)):
+            api.delete(owner)
 
 
 def upload_certificates(kubeadm: Kubeadm, configuration: str, key: str) -> None:

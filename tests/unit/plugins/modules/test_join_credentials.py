@@ -5,6 +5,9 @@ from __future__ import annotations
 
 import base64
 import datetime
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -12,6 +15,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import join_tokens
 from ansible_collections.kubeadm.ha.plugins.modules import join_credentials
@@ -66,10 +70,11 @@ def expiring(minutes: float) -> dict[str, Any]:
 
 
 @pytest.fixture
-def api(monkeypatch: pytest.MonkeyPatch, ca: Identity) -> Api:
+def api(monkeypatch: pytest.MonkeyPatch, ca: Identity, tmp_path: Path) -> Api:
     api = Api()
+    monkeypatch.setattr(command, "LOCK", str(tmp_path / "lock"))
     monkeypatch.setattr(kube_api, "local_admin", lambda: api)
-    monkeypatch.setattr(join_credentials, "Kubeadm", lambda _module: None)
+    monkeypatch.setattr(join_credentials, "Kubeadm", lambda _module, _lock=None: None)
     monkeypatch.setattr(join_credentials, "upload_certificates", api.upload)
     monkeypatch.setattr(join_credentials, "read_text", lambda _path: ca.pem)
     monkeypatch.setattr(join_credentials.etcd, "has_client_certificate", lambda: False)
@@ -197,6 +202,19 @@ def test_earlier_run_does_not_delete_the_upload_of_a_later_one(api: Api) -> None
     assert join_credentials.take_back(api, first["token_id"])  # type: ignore[arg-type]
     assert api.secrets == {f"bootstrap-token-{second['token_id']}", "bootstrap-token-owner2", "kubeadm-certs"}
     assert join_credentials.take_back(api, second["token_id"])  # type: ignore[arg-type]
+    assert api.secrets == set()
+
+
+def test_two_runs_that_upload_at_once_leave_nothing(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+    def slow_upload(*arguments: Any) -> None:
+        time.sleep(0.2)
+        api.upload(*arguments)
+
+    monkeypatch.setattr(join_credentials, "upload_certificates", slow_upload)
+    with ThreadPoolExecutor(2) as pool:
+        runs = list(pool.map(join_credentials.make, (module(), module())))
+    for created in runs:
+        join_credentials.take_back(api, created["token_id"])  # type: ignore[arg-type]
     assert api.secrets == set()
 
 
