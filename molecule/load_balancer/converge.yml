@@ -1,6 +1,6 @@
 ---
 - name: Share an address between the load balancers
-  hosts: load_balancers
+  hosts: spare
   gather_facts: false
   vars:
     cluster_control_plane_endpoint: 10.210.0.10:6443
