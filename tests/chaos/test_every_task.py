@@ -80,6 +80,8 @@ def expect_survival(operation: Operation, losing: Hosts, keeping: Hosts) -> None
 @pytest.mark.parametrize("kind", [Settings, Renew, Reboot, Upgrade], ids=lambda kind: kind.name)
 def test_operation_survives_an_interruption_at_every_task(cluster: None, kind: type[Operation]) -> None:
     operation = Reboot(*LOSING_POWER, *KEEPING_POWER) if kind is Reboot else kind()
+    if kind is Renew:  # otherwise, the second worker renews its certificate during the interruption of the first one
+        operation.arguments += ("--forks", "1")
     operation.use_running_cluster()
     expect_survival(operation, LOSING_POWER, KEEPING_POWER)
 
