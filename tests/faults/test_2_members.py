@@ -42,7 +42,7 @@ class FrozenJoin:
         self._run = threading.Thread(target=self._join)
         self._run.start()
         try:
-            eventually(lambda: host("w3").run("pgrep -x kubeadm").rc == 0, "kubeadm runs on w3")
+            eventually(lambda: host("w3").run("pgrep -f '^[^ ]*kubeadm join'").rc == 0, "kubeadm joins w3")
         finally:
             lab("freeze", "w3")
         self._since = time.monotonic()
