@@ -22,7 +22,8 @@ LIMIT = 64 * 1024 * 1024
 
 def copy_images() -> None:
     """Copy a worker's images from the control plane. The machine reaches no registry."""
-    names = [image for image in variables()["lab_images"] if image.rpartition("/")[2].startswith(IMAGES)]
+    present = host(CONTROL_PLANE).check_output("ctr --namespace k8s.io images list --quiet").split()
+    names = [image for image in present if image.rpartition("/")[2].startswith(IMAGES)]
     sent = ["ssh", "-F", STATE / "ssh_config", CONTROL_PLANE, "ctr --namespace k8s.io images export -", *names]
     received = ["ssh", "-F", SSH, MACHINE, "ctr --namespace k8s.io images import -"]
     with subprocess.Popen(sent, stdout=subprocess.PIPE) as source:
