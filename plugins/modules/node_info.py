@@ -287,6 +287,7 @@ virtual_ip:
 
 import os
 import re
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -337,6 +338,7 @@ def main() -> None:
         module.fail_json(msg=f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
     with reported(module):
         version = versions.parse(options["version"])
+    started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
     with ThreadPoolExecutor(1) as beside:
         probing = beside.submit(_probe_virtual_ip, options)
         found = facts.collect(
@@ -366,6 +368,7 @@ def main() -> None:
     address = node_address.choose(options["address"], found["kubelet"].get("node_ip", ""), found["address"], links)
     found["address"] = address
     kind = machine.collect(name_owners=not found["kubeadm_files"], data_folders=[options["etcd_data_dir"]])
+    kind["time"] = started
     kind["mac"] = node_address.mac(links, address) or kind["mac"]
     kind["second_address"] = node_address.second(links, address, options["virtual_ip"])
     # On a node, the plan does not need them, and the number of routes grows with the cluster.

@@ -15,7 +15,6 @@ import re
 import shutil
 import socket
 import subprocess
-import time
 from collections.abc import Iterable
 from typing import Any
 
@@ -55,7 +54,6 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
     Returns:
         - ``hostname``, ``os`` (ID and version), ``kernel`` (release), ``cpus``, ``memory_mb``.
         - ``container``: it is a container.
-        - ``time``: in seconds since the epoch.
         - ``machine_id``, ``product_uuid``, ``mac`` (of the interface with the default route): each None if missing.
         - ``cgroups``: see ``cgroups``.
         - ``addresses``: see ``addresses``.
@@ -81,7 +79,6 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "container": os.path.exists("/run/systemd/container"),
         "cpus": os.cpu_count() or 0,
         "memory_mb": memory_mb(read_text("/proc/meminfo") or ""),
-        "time": time.time(),
         "machine_id": _machine_id(),
         "product_uuid": _product_uuid(),
         "mac": _mac(default_interface(routes)),
