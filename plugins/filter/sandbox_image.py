@@ -31,7 +31,7 @@ RETURN = r"""
 _value:
   description: Repository, name and tag.
   type: str
-  sample: registry.k8s.io/pause:3.10.2
+  sample: registry.example.com/pause:3.10.2
 """
 
 from collections.abc import Callable

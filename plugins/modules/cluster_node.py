@@ -47,8 +47,7 @@ RETURN = r"""
 node:
   description:
     - The deleted node with C(ready), C(control_plane), C(address), C(kubelet), C(runtime) and C(pod_cidr). Empty
-      if
-      it did not exist.
+      if it did not exist.
   returned: success
   type: dict
 """

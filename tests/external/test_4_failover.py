@@ -9,7 +9,7 @@ from collections.abc import Callable
 import pytest
 from external import BALANCERS, FIGURES, holders, is_healthy, leader, make_leader, site_with_retries
 from lookups import looking_up
-from release import variables
+from release import has_coredns
 from support import api, eventually, host, lab, succeed
 from traffic import WRITES_PER_SECOND, Writer
 
@@ -70,7 +70,7 @@ def test_no_acknowledged_write_is_lost(what: str) -> None:
 
 @pytest.mark.on_demand
 def test_api_and_dns_answer_within_five_seconds_without_the_leader_of_etcd() -> None:
-    if "addon/coredns" in variables()["cluster_kubeadm_skip_phases"]:
+    if not has_coredns():
         pytest.skip("this lab has no CoreDNS")
     eventually(is_healthy, "the cluster is healthy")
     victim = leader()

@@ -12,10 +12,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from lookups import look_up
-from release import variables
+from release import has_coredns
 from support import (
     CONTROL_PLANES,
     HOSTS,
+    NODES,
     WORKERS,
     api,
     eventually,
@@ -35,7 +36,7 @@ PROMISED_SECONDS = 5
 @pytest.fixture(scope="module", autouse=True)
 def dns(cluster: None) -> None:
     """Skip the tests if the lab has no CoreDNS."""
-    if "addon/coredns" in variables()["cluster_kubeadm_skip_phases"]:
+    if not has_coredns():
         pytest.skip("this lab has no CoreDNS")
 
 
@@ -53,7 +54,7 @@ def test_no_node_has_more_than_half_of_the_dns_pods() -> None:
 
 def expect_answers_without(victim: str, seconds: int, config: pytest.Config) -> float:
     """Switch off a host, and check cluster DNS for this time. Return the longest gap of the API, in seconds."""
-    is_node = victim in (*CONTROL_PLANES, *WORKERS)
+    is_node = victim in NODES
     client = next(name for name in WORKERS if name != victim)
     role = f"{victim}, with a pod of cluster DNS," if victim in places() else victim
     address = api().get("/api/v1/namespaces/kube-system/services/kube-dns")["spec"]["clusterIP"]
@@ -115,7 +116,7 @@ class TestWithDefaultTimeouts:
     @pytest.mark.parametrize("name", HOSTS)
     def test_api_and_dns_answer_when_a_host_loses_its_power(self, name: str, pytestconfig: pytest.Config) -> None:
         # If the controller managers lose their leader, the 50 s begin 15 s later.
-        seconds = 85 if name in (*CONTROL_PLANES, *WORKERS) else 25
+        seconds = 85 if name in NODES else 25
         assert expect_answers_without(name, seconds, pytestconfig) <= PROMISED_SECONDS
 
 

@@ -18,7 +18,7 @@ from typing import Any
 import pytest
 from kubelab.releases import order
 from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
-from release import RELEASE, variables
+from release import RELEASE, has_coredns, variables
 from support import Run, host, lab, playbook, rewritten, succeed
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
@@ -68,7 +68,7 @@ def run(hosts: None, downloads: str, tmp_path_factory: pytest.TempPathFactory) -
 
     inventory: Path = rewritten(folder, reduce)
     ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
-    if "addon/coredns" in variables()["cluster_kubeadm_skip_phases"]:  # kubeadm 1.20 fails to check a missing CoreDNS
+    if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
         ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]
 
     def play(version: str, book: str) -> Run:

@@ -203,3 +203,8 @@ def only_before(minor: int, what: str) -> pytest.MarkDecorator:
     """Skip a test of a feature that Kubernetes 1.``minor`` removed."""
     reason = f"Kubernetes {RELEASE.version} has no {what}: 1.{minor} removed it"
     return pytest.mark.skipif(RELEASE.minor >= minor, reason=reason)
+
+
+def has_coredns() -> bool:
+    """Whether the lab has CoreDNS for this version."""
+    return "addon/coredns" not in variables()["cluster_kubeadm_skip_phases"]

@@ -116,10 +116,10 @@ def _is_socket(value: Any) -> bool:
     return isinstance(value, str) and value.startswith(("/", "unix:///"))
 
 
-def _whole_numbers(least: int, most: int | None) -> Type:
+def _whole_numbers(most: int | None = None) -> Type:
     return Type(
-        f"a whole number from {least} {'on' if most is None else f'to {most}'}",
-        lambda value: _is_number(value) and least <= value and (most is None or value <= most),
+        f"a whole number from 0 {'on' if most is None else f'to {most}'}",
+        lambda value: _is_number(value) and value >= 0 and (most is None or value <= most),
         action="Correct it, and write it without quotes. In a template, add `| int`.",
     )
 
@@ -131,9 +131,9 @@ TYPES: dict[str, Type] = {
     "text": Type("text", lambda value: isinstance(value, str), action=_QUOTES),
     "flag": Type("true or false", lambda value: isinstance(value, bool), action=_NO_QUOTES.format("bool")),
     "number": Type("a whole number", _is_number, action=_NO_QUOTES.format("int")),
-    "count": _whole_numbers(0, None),
-    "percent": _whole_numbers(0, 100),
-    "port or 0": _whole_numbers(0, 65535),
+    "count": _whole_numbers(),
+    "percent": _whole_numbers(100),
+    "port or 0": _whole_numbers(65535),
     "decimal": Type("a number", _is_decimal, action=_NO_QUOTES.format("float")),
     "quantity": Type("a quantity such as 500m or 1Gi", lambda value: _is_number(value) or like(_QUANTITY)(value)),
     "duration": Type("a duration such as 5m0s or 8760h", like(_DURATION), action="Write the unit: h, m, s or ms."),

@@ -214,7 +214,7 @@ def test_two_runs_that_upload_at_once_leave_nothing(api: Api, monkeypatch: pytes
     with ThreadPoolExecutor(2) as pool:
         runs = list(pool.map(join_credentials.make, (module(), module())))
     for created in runs:
-        join_credentials.take_back(api, created["token_id"])  # type: ignore[arg-type]
+        join_credentials.take_back(api, created["token_id"])  # type: ignore[arg-type]  # a stand-in for KubeApi
     assert api.secrets == set()
 
 
