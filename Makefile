@@ -147,7 +147,7 @@ release: $(TOOLS)/installed ## build the release file and its SBOM from the last
 	PATH="$(CURDIR)/$(TOOLS)/bin:$$PATH" .ci/release
 
 .PHONY: test-release
-test-release: $(TOOLS)/installed ## test the release file and the documentation site
+test-release: $(TOOLS)/installed ## test the release file, its execution environment and the documentation site
 	command -v chromium >/dev/null || { apt-get update -qq; apt-get install -qq -y chromium; }
 	pytest tests/release
 

@@ -3,47 +3,12 @@
 
 from __future__ import annotations
 
-import os
 import re
-import subprocess
-import tarfile
 from pathlib import Path
 
-import pytest
-
-ROOT = Path(__file__).parents[2]
-VERSION = "1.0.0"
-ARCHIVE = f"kubeadm-ha-{VERSION}.tar.gz"
-TOOLS = dict(os.environ, PATH=f"{ROOT}/.venv/release/bin:{os.environ['PATH']}")
-TOOLS.pop("ANSIBLE_CONFIG", None)
+from release_tools import ARCHIVE, VERSION, run
 
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
-
-
-def run(folder: Path, *command: str) -> str:
-    return subprocess.run(command, cwd=folder, env=TOOLS, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-@pytest.fixture(scope="module")
-def clone(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A clone with the commit of a release, and the release file."""
-    folder = tmp_path_factory.mktemp("clone")
-    run(folder, "git", "clone", "--quiet", str(ROOT), ".")
-    settings = folder / "galaxy.yml"
-    settings.write_text(re.sub(r"(?m)^version: .*", f"version: {VERSION}", settings.read_text()))
-    run(folder, "antsibull-changelog", "release")
-    run(folder, "git", "add", "--all")
-    run(folder, "git", "-c", "user.name=T", "-c", "user.email=t@example.com", "commit", "--quiet", "--message=Release")
-    run(folder, ".ci/release")
-    return folder
-
-
-@pytest.fixture(scope="module")
-def installed(clone: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    folder = tmp_path_factory.mktemp("installed")
-    with tarfile.open(clone / ARCHIVE) as archive:
-        archive.extractall(folder)
-    return folder
 
 
 def test_another_clone_builds_the_same_file(clone: Path, tmp_path: Path) -> None:

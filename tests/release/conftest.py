@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The release file of the last commit. It is built as MAINTAINERS.md describes."""
+
+from __future__ import annotations
+
+import re
+import tarfile
+from pathlib import Path
+
+import pytest
+from release_tools import ARCHIVE, ROOT, VERSION, run
+
+
+@pytest.fixture(scope="session")
+def clone(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A clone with the commit of a release, and the release file."""
+    folder = tmp_path_factory.mktemp("clone")
+    run(folder, "git", "clone", "--quiet", str(ROOT), ".")
+    settings = folder / "galaxy.yml"
+    settings.write_text(re.sub(r"(?m)^version: .*", f"version: {VERSION}", settings.read_text()))
+    run(folder, "antsibull-changelog", "release")
+    run(folder, "git", "add", "--all")
+    run(folder, "git", "-c", "user.name=T", "-c", "user.email=t@example.com", "commit", "--quiet", "--message=Release")
+    run(folder, ".ci/release")
+    return folder
+
+
+@pytest.fixture(scope="session")
+def installed(clone: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("installed")
+    with tarfile.open(clone / ARCHIVE) as archive:
+        archive.extractall(folder)
+    return folder
