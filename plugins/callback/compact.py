@@ -12,6 +12,8 @@ version_added: 1.0.0
 description:
   - Prints the same as P(ansible.builtin.default#callback), without plays that have no hosts and without results that
     change nothing. Unreachable hosts and messages take one line each, and the message of a failed task appears once.
+  - After Ansible's recap, it prints the time of each play, unless the run has failed. The summary of the playbook comes
+    last. It is the message of a task whose name ends with C(summary).
   - With C(-v), it shows every result.
 extends_documentation_fragment:
   - default_callback
@@ -20,6 +22,7 @@ requirements:
   - set as stdout in configuration (C(stdout_callback = kubeadm.ha.compact))
 """
 
+import time
 from typing import Any
 
 from ansible import constants as C
@@ -40,6 +43,8 @@ class CallbackModule(Default):
     def __init__(self) -> None:
         super().__init__()
         self._unannounced: Any = None
+        self._starts: list[tuple[str, float]] = []
+        self._summary: list[str] = []
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         # Ansible announces a play before it looks for its hosts.
@@ -48,6 +53,7 @@ class CallbackModule(Default):
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         if self._unannounced:
             super().v2_playbook_on_play_start(self._unannounced)
+            self._starts.append((self._unannounced.get_name().strip(), time.monotonic()))
             self._unannounced = None
         super().v2_playbook_on_task_start(task, is_conditional)
 
@@ -64,7 +70,8 @@ class CallbackModule(Default):
             super().v2_runner_on_ok(result)
         elif task.action in MESSAGES and "msg" in values:
             lines = values["msg"] if isinstance(values["msg"], list) else [values["msg"]]
-            self._display.display("\n".join(str(line) for line in lines))
+            show = self._summary.append if task.get_name().endswith("summary") else self._display.display
+            show("\n".join(str(line) for line in lines))
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
         if self._display.verbosity or _values(result).get("changed"):
@@ -91,9 +98,27 @@ class CallbackModule(Default):
         elif "results" not in _values(result):  # those of a loop have their own lines
             self._display_unreachable(result)
 
+    def v2_playbook_on_stats(self, stats: Any) -> None:
+        super().v2_playbook_on_stats(stats)
+        if self._starts and not stats.failures and not stats.dark:
+            self._display.banner("TIME PER PHASE")
+            for name, seconds in durations(self._starts, time.monotonic()).items():
+                self._display.display(f"{seconds:7.1f} s  {name}")
+        if self._summary:
+            self._display.banner("SUMMARY")
+            self._display.display("\n".join(self._summary))
+
     def _display_unreachable(self, result: Any) -> None:
         reason = " ".join(str(_values(result).get("msg", "no answer")).split())
         self._display.display(f"unreachable: [{self.host_label(result)}]: {reason}", color=C.COLOR_UNREACHABLE)
+
+
+def durations(starts: list[tuple[str, float]], end: float) -> dict[str, float]:
+    """The seconds of each play by name, and their sum. Ansible starts a play again for each batch of hosts."""
+    found: dict[str, float] = {}
+    for (name, start), (_next, stop) in zip(starts, [*starts[1:], ("", end)]):
+        found[name] = found.get(name, 0) + stop - start
+    return found | {"in all": end - starts[0][1]}
 
 
 def _task(result: Any) -> Any:

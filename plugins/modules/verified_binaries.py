@@ -78,6 +78,7 @@ installed:
   elements: str
 """
 
+import contextlib
 import os
 import re
 import shutil
@@ -159,6 +160,9 @@ class Installer:
             )
 
     def _fetch(self, url: str) -> str:
+        # With pipelining, Ansible's default folder is missing on a new host. Ansible would create it with a warning.
+        with contextlib.suppress(OSError):
+            os.makedirs(os.path.expanduser("~/.ansible/tmp"), mode=0o700, exist_ok=True)
         return fetch_file(self._module, url, timeout=self._timeout)
 
     def _published_checksum(self, url: str) -> str:

@@ -55,7 +55,7 @@ class Controller:
             "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"),
             "ANSIBLE_FORCE_COLOR": "0",
             "ANSIBLE_CALLBACK_PLUGINS": str(ROOT / "tests/shared/callbacks"),
-            "ANSIBLE_CALLBACKS_ENABLED": "kubeadm.ha.phases,boundaries",
+            "ANSIBLE_CALLBACKS_ENABLED": "boundaries",
             "KUBEADM_HA_BOUNDARIES": str(BOUNDARIES),
             "KUBEADM_HA_HALT": json.dumps(halt),
             "KUBEADM_HA_TESTED": json.dumps(tested),

@@ -66,7 +66,12 @@ def test_build_ends_with_every_node_ready(build: Run) -> None:
     }
     assert ready == set(NODES)
     assert all(f"etcd member {name}: healthy" in build.output for name in CONTROL_PLANES)
-    assert "TIME PER PHASE" in build.output
+
+
+def test_build_prints_its_times_and_then_its_summary(build: Run) -> None:
+    assert build.output.rindex("PLAY RECAP") < build.output.rindex("TIME PER PHASE")
+    assert "remote_tmp" not in "".join(line for line in build.output.splitlines() if "WARNING" in line)
+    assert playbook(searched=False).output.splitlines()[-1].startswith("kubeconfig ")
 
 
 def test_build_deletes_its_credentials(cluster: None) -> None:

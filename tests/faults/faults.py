@@ -92,7 +92,7 @@ def run_with_hook(task: str, command: str, **options: Any) -> Run:
         *options.pop("argv", ()),
         env={
             "ANSIBLE_CALLBACK_PLUGINS": callbacks,
-            "ANSIBLE_CALLBACKS_ENABLED": "kubeadm.ha.phases,record,hook",
+            "ANSIBLE_CALLBACKS_ENABLED": "record,hook",
             "KUBEADM_HA_HOOK_TASK": task,
             "KUBEADM_HA_HOOK": command,
         },

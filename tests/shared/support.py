@@ -128,7 +128,7 @@ def playbook(
         environment = {
             **ansible_environment(),
             "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parent / "callbacks"),
-            "ANSIBLE_CALLBACKS_ENABLED": "kubeadm.ha.phases,record",
+            "ANSIBLE_CALLBACKS_ENABLED": "record",
             "KUBEADM_HA_RECORD": record.name,  # one file for each run, because suites run in parallel
             **(CANARY.environment() if searched else {}),
             **(env or {}),

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule
+from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, durations
 
 
 @pytest.fixture
@@ -37,3 +37,8 @@ def test_unreachable_host_of_a_loop_is_one_line(shown: tuple[CallbackModule, lis
     callback.v2_runner_item_on_failed(result("cp2", **item, item="cp2"))
     callback.v2_runner_on_unreachable(result("{{ item }}", unreachable=True, results=[item], msg="All items completed"))
     assert lines == ["unreachable: [cp1 -> cp2]: Connection refused"]
+
+
+def test_batches_of_a_play_share_one_duration() -> None:
+    starts = [("Plan", 0.0), ("Workers", 2.0), ("Workers", 12.0)]
+    assert durations(starts, 32.0) == {"Plan": 2.0, "Workers": 30.0, "in all": 32.0}
