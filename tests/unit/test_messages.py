@@ -47,8 +47,17 @@ def test_other_errors_and_warnings_have_a_code() -> None:
     assert [place for place in lacking if not place.startswith(internal)] == []
 
 
+def documented() -> set[str]:
+    return set(re.findall(r"^\| `([^`]+)`", (ROOT / "docs/messages.md").read_text(), re.MULTILINE))
+
+
 def test_each_code_is_documented() -> None:
-    documented = set(re.findall(r"^\| `([^`]+)`", (ROOT / "docs/messages.md").read_text(), re.MULTILINE))
     codes = {given["code"].value for _place, given in problems() if isinstance(given.get("code"), ast.Constant)}
     codes |= {code for _place, text in texts() for code in re.findall(r" \[([A-Z]\w+)]\.", text)}
-    assert codes - documented == set()
+    assert codes - documented() == set()
+
+
+def test_runbooks_name_the_code_of_each_message() -> None:
+    headings = re.findall(r"^### (`.*)", (ROOT / "docs/runbooks.md").read_text(), re.MULTILINE)
+    codes = {heading: set(re.findall(r"`\[([^]]+)]`", heading)) for heading in headings}
+    assert [heading for heading, named in codes.items() if not named or named - documented()] == []
