@@ -14,10 +14,9 @@ description:
 positional: _input, version
 options:
   _input:
-    description: The runtime.
+    description: The container runtime, as in C(cluster_container_runtime).
     type: str
     required: true
-    choices: [containerd, crio, docker]
   version:
     description: The Kubernetes version.
     type: str

@@ -13,7 +13,7 @@ description:
 positional: _input, format
 options:
   _input:
-    description: The container runtime, V(containerd), V(crio) or V(docker).
+    description: The container runtime, as in C(cluster_container_runtime).
     type: str
     required: true
   format:

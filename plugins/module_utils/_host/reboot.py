@@ -14,6 +14,7 @@ from collections.abc import Iterable
 
 from .._common.files import read_text
 from .._common.problems import some
+from .container_runtimes import RUNTIMES
 from .systemd import Runner
 
 # Debian's packages create these files. The second one has their names.
@@ -66,7 +67,8 @@ def updates_of_dnf(listed: str) -> list[str]:
 
 def is_ours(package: str) -> bool:
     """Whether a reboot may update this package."""
-    return _NOT_OURS.fullmatch(package) is None
+    of_runtime = any(package in runtime.packages.values() for runtime in RUNTIMES.values())
+    return not of_runtime and _NOT_OURS.fullmatch(package) is None
 
 
 def _installed_kernels() -> list[str]:

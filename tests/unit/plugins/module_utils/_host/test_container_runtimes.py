@@ -273,15 +273,15 @@ def test_each_runtime_is_in_every_list(name: str) -> None:
     """The documentation cannot read ``RUNTIMES``, so this test names the lists that lack a new runtime."""
     lists = {
         "docs/variables.md": rf"^\| `cluster_container_runtime` .*`{name}`",
-        "plugins/filter/cri_socket.py": rf"choices: \[.*\b{name}\b",
         "plugins/modules/container_runtime.py": rf"choices: \[.*\b{name}\b",
-        "plugins/filter/runtime_packages.py": rf"V\({name}\)",
         "roles/container_runtime/README.md": rf"`{name}`",
         "roles/container_runtime/meta/argument_specs.yml": rf"^ +- {name}$",
-        "roles/container_runtime/vars/main.yml": rf"cluster_{name}_settings",
     }
     texts = {path: (ROOT / path).read_text(encoding="utf-8") for path in lists}
     lacking = [path for path, pattern in lists.items() if not re.search(pattern, texts[path], re.MULTILINE)]
-    if any(map(reboot.is_ours, RUNTIMES[name].packages.values())):  # a reboot would update its packages
-        lacking.append("plugins/module_utils/_host/reboot.py")
     assert not lacking, f"Add {name} to: {', '.join(lacking)}"
+
+
+@pytest.mark.parametrize("name", RUNTIMES)
+def test_reboot_does_not_update_a_runtime(name: str) -> None:
+    assert not any(map(reboot.is_ours, RUNTIMES[name].packages.values()))

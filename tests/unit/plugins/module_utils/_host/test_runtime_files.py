@@ -38,7 +38,8 @@ CASES = {
 }
 # The version in the output of ``containerd config default``.
 CONFIG_VERSIONS = {(1, 6): 2, (1, 7): 2, (2, 0): 3, (2, 1): 3, (2, 2): 3, (2, 3): 4, (2, 4): 4}
-VERSIONS = {CONTAINERD: list(CONFIG_VERSIONS), CRIO: [(1, 20), (1, 34)], DOCKER: [(20, 10), (26, 1)]}
+VERSIONS = {name: [tuple(runtime.assumed)] for name, runtime in RUNTIMES.items()}
+VERSIONS |= {CONTAINERD: list(CONFIG_VERSIONS), CRIO: [(1, 20), (1, 34)], DOCKER: [(20, 10), (26, 1)]}
 V1, IMAGES, RUNTIME = "io.containerd.grpc.v1.cri", "io.containerd.cri.v1.images", "io.containerd.cri.v1.runtime"
 
 
@@ -163,13 +164,15 @@ def test_containerd_1_and_2_get_the_same_settings(cri: dict[str, Any]) -> None:
     assert renamed == leaves_of(old)
 
 
-@pytest.mark.parametrize("runtime", RUNTIMES)
-def test_settings_of_the_user_override_others(runtime: str) -> None:
-    over: dict[str, Any] = {
-        CONTAINERD: {"plugins": {V1: {"cni": {"conf_dir": "/x"}}}},
-        CRIO: {"crio": {"network": {"network_dir": "/x"}}},
-        DOCKER: {"live-restore": False},
-    }[runtime]
+@pytest.mark.parametrize(
+    ("runtime", "over"),
+    [
+        (CONTAINERD, {"plugins": {V1: {"cni": {"conf_dir": "/x"}}}}),
+        (CRIO, {"crio": {"network": {"network_dir": "/x"}}}),
+        (DOCKER, {"live-restore": False}),
+    ],
+)
+def test_settings_of_the_user_override_others(runtime: str, over: dict[str, Any]) -> None:
     read = config(runtime, VERSIONS[runtime][0], wanted(settings=over))
     assert leaves_of(over) <= leaves_of(read)
     assert read != config(runtime, VERSIONS[runtime][0], wanted())
