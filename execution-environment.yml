@@ -24,6 +24,8 @@ additional_build_steps:
   append_final:
     # ansible-runner prints jobs with this callback, as ansible-playbook does in a clone.
     - ENV ORIGINAL_STDOUT_CALLBACK=kubeadm.ha.compact
+    # ansible-core imports a deprecated part of cryptography, before it reads ansible.cfg.
+    - ENV PYTHONWARNINGS="ignore:DSA is deprecated"
 options:
   package_manager_path: /usr/bin/apt-get
   skip_pip_install: true

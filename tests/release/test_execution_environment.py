@@ -73,10 +73,11 @@ def job(
     def start(playbook: str, *arguments: str) -> dict[str, Any]:
         folder = tmp_path_factory.mktemp("job")
         shutil.copytree(project, folder / "project")
-        container = ["--process-isolation", f"--container-image={IMAGE}"]
+        container = ["--process-isolation", f"--container-image={IMAGE}", "--container-option=--user=root"]
         container += [f"--container-volume-mount={path}:{path}" for path in (STATE, ROOT / "inventories")]
         work = [f"--playbook={PLAYBOOKS}/{playbook}", f"--cmdline=--inventory {INVENTORY} {' '.join(arguments)}"]
-        run(folder, "ansible-runner", "run", ".", *container, *work, **podman)
+        output = run(folder, "ansible-runner", "run", ".", *container, *work, **podman)
+        assert "deprecated" not in output
         events = (json.loads(path.read_text()) for path in folder.glob("artifacts/*/job_events/*.json"))
         return next(event["event_data"] for event in events if event["event"] == "playbook_on_stats")
 
