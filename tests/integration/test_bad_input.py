@@ -141,7 +141,7 @@ CASES = [
         "a misspelled variable",
         (
             "cluster: variable cluster_pod_subnets: found an unknown name,",
-            "expected one of docs/variables.md [UnknownVariable]. Did you mean cluster_pod_subnet?",
+            "expected a variable from docs/variables.md [UnknownVariable]. Did you mean cluster_pod_subnet?",
         ),
         {"cluster_pod_subnets": "10.1.0.0/16"},
     ),

@@ -174,7 +174,7 @@ def make(wanted: Wanted, seen: Mapping[str, Observation | None], looked_for_seco
         nodes, wanted.control_plane
     )
     for host in sorted(wanted.load_balancers & wanted.scope - wanted.control_plane - wanted.workers - wanted.etcd):
-        plan.steps[host] = Step(BALANCE, LOAD_BALANCER, f"{wanted.endpoint} leads to the control planes")
+        plan.steps[host] = Step(BALANCE, LOAD_BALANCER, f"it forwards {wanted.endpoint} to the control planes")
     if plan.refusals:
         return plan
     plan.ca = next(iter(authorities), None)
@@ -228,7 +228,11 @@ def _pass_over_prepared(plan: Plan, seen: Mapping[str, Observation | None]) -> N
         changes = preparation.changes(look.preparation, plan.given, complete=plan.is_complete) if look else None
         if changes is None or look.packages_interrupted or step.action not in (phases.NOTHING, BALANCE):
             continue
-        reason = f"{step.reason}; changed: {', '.join(changes)}" if changes else step.reason
+        reason = (
+            f"{step.reason}; the run prepares it again, because of changes in: {', '.join(changes)}"
+            if changes
+            else step.reason
+        )
         plan.steps[host] = replace(step, prepared=not changes, reason=reason)
 
 

@@ -65,7 +65,7 @@ def check(variables: Mapping[str, Any], nodes: int) -> list[Problem]:
         try:
             parsed[name] = parse(variables[name])
         except ValueError as error:
-            found, expected = repr(variables[name]), "a network such as 10.244.0.0/16, or one of IPv4 and one of IPv6"
+            found, expected = repr(variables[name]), "a network such as 10.244.0.0/16, or two with a comma"
             problems.append(Problem(CLUSTER, name, found, expected, f"Correct it: {error}.", "InvalidVariable"))
     for name, networks in parsed.items():
         problems += _form(name, networks, variables)

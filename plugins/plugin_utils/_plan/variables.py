@@ -321,7 +321,9 @@ def unknown(host: str, name: str) -> Problem:
     own = _usual(name)[len("cluster_") :]
     near = difflib.get_close_matches(own, [known[len("cluster_") :] for known in VARIABLES], n=1)
     action = f"Did you mean cluster_{near[0]}?" if near else "Remove it, or name it without cluster_."
-    return Problem(host, f"variable {name}", "an unknown name", "one of docs/variables.md", action, "UnknownVariable")
+    return Problem(
+        host, f"variable {name}", "an unknown name", "a variable from docs/variables.md", action, "UnknownVariable"
+    )
 
 
 @functools.cache
