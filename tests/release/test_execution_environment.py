@@ -101,4 +101,4 @@ def test_second_build_changes_nothing(job: Job) -> None:
 
 def test_diagnosis_finds_no_problem(job: Job) -> None:
     result = job("recover.yml")["artifact_data"]["recover_result"]
-    assert (result["actions"], result["refusals"]) == ([], [])
+    assert (result["cases"], result["refusals"]) == ([], [])
