@@ -31,6 +31,7 @@ from ansible_collections.kubeadm.ha.plugins.modules import cluster_snapshot
 ADDRESS = "192.0.2.1"
 SNAPSHOT, KEY = "/run/cluster.tar.age", "/run/key.txt"
 SECRETS = "/api/v1/namespaces/default/secrets"
+CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
 SECONDS = 240.0
 
 
@@ -125,6 +126,8 @@ def main() -> None:
     arguments = json.loads(sys.argv[1])
     prepare(arguments["kubeadm"], arguments["configuration"])
     start(arguments["programs"])
+    # A snapshot is refused if etcd has no object of kubeadm.
+    client.local_admin().create(CONFIG_MAPS, {"metadata": {"name": "kubeadm-config"}})
     for name in ("a", "b"):
         create_secret(name)
     identity = age.new_identity()
