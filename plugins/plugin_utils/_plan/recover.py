@@ -692,6 +692,13 @@ def _restore(diagnosis: _Diagnosis) -> None:
     silent = sorted(host for host in member_hosts(wanted) if diagnosis.seen.get(host) is None)
     empty = sorted(host for host, look in looks.items() if not look.etcd.formed)
     running = sum(one.answers for one in made.survivors)
+    learners = {member.id for member in listed if member.learner}
+    voting = [one.host for one in made.survivors if one.answers and one.member_id not in learners]
+    if len(voting) >= quorum(voters) and not diagnosis.ask.confirm:
+        found = f"{len(voting)} of {voters} voters that run ({', '.join(sorted(voting))}), but none is healthy"
+        action = "You do not need a restore. Check their load, their disks and the network between them, and run again."
+        made.refusals.append(Problem(CLUSTER, "etcd quorum", found, "healthy voters", action, "EtcdQuorum"))
+        return
     evidence = f"{running} of {voters} voters run, the quorum is {quorum(voters)}"
     evidence += f"; no answer from {', '.join(silent)}" if silent else ""
     evidence += f"; no data on {', '.join(empty)}" if empty else ""

@@ -481,6 +481,19 @@ def test_node_of_a_dead_worker_stays_unless_named() -> None:
     assert made.subjects(recover.DELETE_NODE) == ["w1"]
 
 
+def test_restore_is_not_offered_while_most_voters_run() -> None:
+    """Overloaded members, and members that cannot reach each other, run without a leader."""
+    cluster = built()
+    cluster.die("cp1")
+    cluster.die("cp2")
+    seen = cluster.looks()
+    seen["cp3"] = dataclasses.replace(seen["cp3"], etcd=dataclasses.replace(seen["cp3"].etcd, answers=True))
+    seen["cp2"] = dataclasses.replace(seen["cp3"], node_name="cp2", identity="cp2", address="192.0.2.99")
+    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    assert (codes(made), made.actions) == ({"EtcdQuorum"}, [])
+    assert "recover_confirm" not in recover.text(cluster.wanted(), made)
+
+
 def test_lost_quorum_needs_confirmation() -> None:
     cluster = built()
     cluster.die("cp1")
