@@ -83,6 +83,7 @@ import os
 import re
 import shutil
 import tarfile
+from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -161,8 +162,8 @@ class Installer:
 
     def _fetch(self, url: str) -> str:
         # With pipelining, Ansible's default folder is missing on a new host. Ansible would create it with a warning.
-        with contextlib.suppress(OSError):
-            os.makedirs(os.path.expanduser("~/.ansible/tmp"), mode=0o700, exist_ok=True)
+        with contextlib.suppress(OSError, RuntimeError):
+            os.makedirs(Path.home() / ".ansible/tmp", mode=0o700, exist_ok=True)
         return fetch_file(self._module, url, timeout=self._timeout)
 
     def _published_checksum(self, url: str) -> str:
