@@ -32,7 +32,7 @@ events_logger = "none"
 """
 STORAGE = '[storage]\ndriver = "overlay"\ngraphroot = "{0}/images"\nrunroot = "{0}/run"\n'
 
-Job = Callable[..., dict[str, Any]]
+Job = Callable[[str], dict[str, Any]]
 
 
 @pytest.fixture(scope="module")
@@ -70,12 +70,12 @@ def job(
     """Runs the playbook of a job template. Returns the data of its last event, with `changed` and `artifact_data`."""
     boot()
 
-    def start(playbook: str, *arguments: str) -> dict[str, Any]:
+    def start(playbook: str) -> dict[str, Any]:
         folder = tmp_path_factory.mktemp("job")
         shutil.copytree(project, folder / "project")
         container = ["--process-isolation", f"--container-image={IMAGE}", "--container-option=--user=root"]
         container += [f"--container-volume-mount={path}:{path}" for path in (STATE, ROOT / "inventories")]
-        work = [f"--playbook={PLAYBOOKS}/{playbook}", f"--cmdline=--inventory {INVENTORY} {' '.join(arguments)}"]
+        work = [f"--playbook={PLAYBOOKS}/{playbook}", f"--cmdline=--inventory {INVENTORY}"]
         output = run(folder, "ansible-runner", "run", ".", *container, *work, **podman)
         assert "deprecated" not in output
         events = (json.loads(path.read_text()) for path in folder.glob("artifacts/*/job_events/*.json"))
