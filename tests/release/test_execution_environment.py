@@ -45,9 +45,7 @@ def podman(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, str]]
     (folder / "storage.conf").write_text(STORAGE.format(folder))
     environment = {"CONTAINERS_CONF": f"{folder}/containers.conf", "CONTAINERS_STORAGE_CONF": f"{folder}/storage.conf"}
 
-    own = chroot.MACHINE_CERTIFICATES
-    hooks = [f'[ ! -d {own} ] || cp --recursive {own}/. "$1{own}/"', 'chroot "$1" update-ca-certificates']
-    chroot.make(folder / "debian.tar", log, "minbase", ["ca-certificates"], hooks)
+    chroot.make(folder / "debian.tar", log, "minbase", ["ca-certificates"], chroot.TRUST_MACHINE_CERTIFICATES)
     run(folder, "podman", "import", "debian.tar", "debian:12", **environment)
     yield environment
     run(folder, "podman", "rmi", "--all", "--force", **environment)

@@ -13,6 +13,12 @@ from .settings import SUITE
 MACHINE_CERTIFICATES = Path("/usr/local/share/ca-certificates")
 """CAs that an administrator has added to this machine. A mirror may need them."""
 
+TRUST_MACHINE_CERTIFICATES = (
+    f'[ ! -d {MACHINE_CERTIFICATES} ] || cp --recursive {MACHINE_CERTIFICATES}/. "$1{MACHINE_CERTIFICATES}/"',
+    'chroot "$1" update-ca-certificates',
+)
+"""Hooks for make() that add these CAs to the new root."""
+
 _ENVIRONMENT = ("HOME=/root", "LANG=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 
 _PREFERENCES = """\

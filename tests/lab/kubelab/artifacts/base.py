@@ -91,12 +91,10 @@ def base(log: Path, suite: str = SUITE) -> Artifact:
 
 def _build(target: Path, log: Path, *, suite: str) -> None:
     root = target / "root"
-    certificates = chroot.MACHINE_CERTIFICATES
     files = shlex.quote(str(ROOTFS))
     hooks = [
         f'tar --create --directory={files} --owner=root --group=root . | tar --extract --directory="$1"',
-        f'[ ! -d {certificates} ] || cp --recursive {certificates}/. "$1{certificates}/"',
-        'chroot "$1" update-ca-certificates',
+        *chroot.TRUST_MACHINE_CERTIFICATES,
         f'chroot "$1" systemctl mask {" ".join(IDLE_UNITS)}',
         'chroot "$1" systemctl enable lab-mounts.service lab-network.service',
         # Each host has its own version of these files.
