@@ -1,8 +1,8 @@
 ---
+# Without any_errors_fatal, which would end the run before the plan names the hosts that do not answer.
 - name: List certificates
   hosts: etcd:control_plane:workers:!cluster_dead
   gather_facts: false
-  any_errors_fatal: true
   pre_tasks:
     - name: Refuse tags
       ansible.builtin.import_tasks: tasks/refuse_tags.yml
