@@ -21,4 +21,4 @@
   gather_facts: false
   roles:
     - role: kubeadm.ha.rehearse_restore
-      rehearse_restore_snapshot: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) }}"
+      rehearse_restore_directory: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) }}"

@@ -61,7 +61,7 @@ class ActionModule(PlanAction):
         wanted, seen = cluster_state(inventory, options, task_vars, _left_out(options))
         looks = registered(options, task_vars)
         ask = recover.Ask(
-            forget=frozenset(options["forget"]),
+            forget=frozenset(map(str.strip, options["forget"])),
             confirm=options["confirm"],
             snapshot=options["snapshot"],
             private_key=options["private_key"],

@@ -18,7 +18,7 @@
     outside_scope: "{{ reboot_outside }}"
     info: __reboot_info
     force: "{{ reboot_force }}"
-    batch: "{{ reboot_batch }}"
+    batch: "{{ reboot_batch | string | default('1', true) }}"
   run_once: true
   register: reboot_made
 

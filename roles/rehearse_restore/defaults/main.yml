@@ -1,4 +1,5 @@
 ---
 rehearse_restore_private_key: ""
-rehearse_restore_snapshot: "{{ inventory_dir }}/.snapshots"
+rehearse_restore_directory: "{{ inventory_dir }}/.snapshots"
+rehearse_restore_snapshot: ""
 rehearse_restore_timeout_seconds: 300

@@ -12,11 +12,15 @@ argument_specs:
         description: The path of the private key on the controller, as C(age-keygen) writes it. It is required.
         type: path
         default: ""
-      rehearse_restore_snapshot:
+      rehearse_restore_directory:
         description:
-          - A snapshot on the controller, or a folder. In a folder, the newest snapshot of this cluster is used.
+          - A folder on the controller. Its newest snapshot of this cluster is used.
           - Defaults to C(.snapshots) in the inventory's folder.
         type: path
+      rehearse_restore_snapshot:
+        description: A certain snapshot on the controller, instead of the newest one.
+        type: path
+        default: ""
       rehearse_restore_timeout_seconds:
         description: How long to wait for etcd, the API server, and each of its answers.
         type: int

@@ -6,7 +6,7 @@
 
 - name: Restore the snapshot beside the running cluster, and compare them
   kubeadm.ha.rehearse_restore:
-    src: "{{ rehearse_restore_snapshot }}"
+    src: "{{ rehearse_restore_snapshot | default(rehearse_restore_directory, true) }}"
     private_key: "{{ rehearse_restore_private_key }}"
     timeout_seconds: "{{ rehearse_restore_timeout_seconds }}"
   register: rehearse_restore_made

@@ -9,7 +9,7 @@
     observation: "{{ upgrade_observation }}"
     outside_scope: "{{ upgrade_outside }}"
     versions: "{{ upgrade_versions + __upgrade_releases }}"
-    batch: "{{ upgrade_batch }}"
+    batch: "{{ upgrade_batch | string | default('1', true) }}"
     etcd_image: "{{ upgrade_etcd_image }}"
     decide: "{{ __upgrade_newest is defined }}"
   run_once: true
