@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Molecule scenario `vagrant`, with libvirt and a box that the lab builds."""
+"""The Vagrantfile and the Molecule scenario `vagrant`, with libvirt and a box that the lab builds."""
 
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -11,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
+import yaml
 from support import ROOT, ansible_environment, eventually, lab
 
 
@@ -40,6 +42,19 @@ def vagrant() -> Iterator[dict[str, str]]:
         environment = ansible_environment() | {"VAGRANT_HOME": home, "VAGRANT_DEFAULT_PROVIDER": "libvirt"}
         subprocess.run(["vagrant", "box", "add", "--name", "debian/bookworm64", box], env=environment, check=True)
         yield environment
+
+
+def test_groups_can_be_empty_and_share_machines(vagrant: dict[str, str], libvirt: None, tmp_path: Path) -> None:
+    shutil.copytree(ROOT / "inventories/vagrant", tmp_path, dirs_exist_ok=True)
+    inventory = yaml.safe_load((tmp_path / "hosts.yml").read_text())
+    inventory["all"]["children"] |= {
+        "load_balancers": {"hosts": {"cp1": None}},
+        "workers": {"hosts": None},
+        "etcd": None,
+    }
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory))
+    status = subprocess.check_output(["vagrant", "status", "--machine-readable"], cwd=tmp_path, env=vagrant, text=True)
+    assert [line.split(",")[1] for line in status.splitlines() if ",state," in line] == ["cp1", "cp2", "cp3"]
 
 
 def test_preflight_prepares_a_machine_of_vagrant(vagrant: dict[str, str], libvirt: None) -> None:
