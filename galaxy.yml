@@ -29,8 +29,11 @@ build_ignore:
   - Makefile
   - changelogs/config.yaml
   - changelogs/fragments
+  - context
   - docs/docsite
+  - inventories/*/kubeconfig*
   - inventories/lab*
+  - kubeconfig*
   - molecule
   - pytest.ini
   - ruff.toml

@@ -8,13 +8,15 @@ from pathlib import Path
 
 from release_tools import ARCHIVE, VERSION, run
 
+SBOM = f"kubeadm-ha-{VERSION}.spdx"
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 
 
-def test_another_clone_builds_the_same_file(clone: Path, tmp_path: Path) -> None:
+def test_another_clone_builds_the_same_files(clone: Path, tmp_path: Path) -> None:
     run(tmp_path, "git", "clone", "--quiet", str(clone), ".")
     run(tmp_path, ".ci/release")
-    assert (tmp_path / ARCHIVE).read_bytes() == (clone / ARCHIVE).read_bytes()
+    for name in (ARCHIVE, SBOM):
+        assert (tmp_path / name).read_bytes() == (clone / name).read_bytes()
 
 
 def test_file_has_only_what_users_need(installed: Path) -> None:
@@ -51,7 +53,7 @@ def test_each_file_has_a_licence(clone: Path) -> None:
 
 
 def test_sbom_lists_each_file(clone: Path, installed: Path) -> None:
-    listed = re.findall(r"(?m)^FileName: \./(.+)$", (clone / f"kubeadm-ha-{VERSION}.spdx").read_text())
+    listed = re.findall(r"(?m)^FileName: \./(.+)$", (clone / SBOM).read_text())
     files = [path for path in installed.rglob("*") if path.is_file() and path.stat().st_size]
     missing = {str(path.relative_to(installed)) for path in files} - set(listed)
     assert missing == {"LICENSE", "LICENSES/GPL-3.0-or-later.txt", "REUSE.toml"}
