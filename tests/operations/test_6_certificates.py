@@ -6,9 +6,11 @@ The playbook uses the modules certificates_plan, certificate_renew, kubelet_cert
 
 from __future__ import annotations
 
+import json
+
 import pytest
 from aging import age
-from support import NODES, Run, answers, eventually, lab, node_is_ready, succeed
+from support import JOBS, NODES, Run, answers, eventually, lab, node_is_ready, succeed
 from support import playbook as run_playbook
 from traffic import Writer
 
@@ -16,6 +18,7 @@ from traffic import Writer
 pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]
 
 BOOK = "playbooks/certificates.yml"
+JOB = f"{JOBS}/certificates.yml"
 RENEW = ("-e", "certificates_renew=true")
 
 
@@ -33,11 +36,19 @@ def test_listing_changes_nothing() -> None:
     run = succeed(playbook())
     assert "/etc/kubernetes/pki/apiserver.crt" in run.output
     assert set(run.changed.values()) == {0}
+    succeed(playbook(book=JOB))
+
+
+def test_listing_continues_without_a_host_that_does_not_answer() -> None:
+    run = succeed(playbook("-e", json.dumps({"ansible_port": "{{ 1 if inventory_hostname == 'w1' else 22 }}"})))
+    assert "/etc/kubernetes/pki/apiserver.crt" in run.output
+    assert "[Unreachable]" in run.output
 
 
 def test_renews_certificates_that_expire_soon_while_a_client_writes() -> None:
     age(days=5)
     assert "[CertificateExpires]" in succeed(playbook(book="playbooks/plan.yml")).output
+    assert "[NeedsAttention]" in playbook(book=JOB).output
     with Writer("certificates") as writer:
         succeed(playbook(*RENEW))
         writer.goes_on()

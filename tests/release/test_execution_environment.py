@@ -15,10 +15,9 @@ from typing import Any
 import pytest
 from kubelab import chroot, packages
 from release_tools import ARCHIVE, ROOT, run
-from support import HOSTS, INVENTORY, NODES, STATE, api
+from support import HOSTS, INVENTORY, JOBS, NODES, STATE, api
 
 IMAGE = "kubeadm-ha-ee"
-PLAYBOOKS = "extensions/patterns/kubernetes_cluster/playbooks"
 
 # crun refuses hybrid control groups. The default limits can exceed those of a machine that is itself a container.
 CONTAINERS = """\
@@ -73,7 +72,7 @@ def job(
         shutil.copytree(project, folder / "project")
         container = ["--process-isolation", f"--container-image={IMAGE}", "--container-option=--user=root"]
         container += [f"--container-volume-mount={path}:{path}" for path in (STATE, ROOT / "inventories")]
-        work = [f"--playbook={PLAYBOOKS}/{playbook}", f"--cmdline=--inventory {INVENTORY}"]
+        work = [f"--playbook={JOBS}/{playbook}", f"--cmdline=--inventory {INVENTORY}"]
         output = run(folder, "ansible-runner", "run", ".", *container, *work, **podman)
         assert "deprecated" not in output
         events = (json.loads(path.read_text()) for path in folder.glob("artifacts/*/job_events/*.json"))

@@ -12,6 +12,7 @@
     awx_inventory: Kubernetes
     awx_inventory_project_url: ""
     awx_inventory_path: inventory.yml
+    awx_credentials: []
 
     resources: "{{ (lookup('ansible.builtin.file', playbook_dir ~ '/meta/pattern.json') | from_json).aap_resources }}"
     project: "{{ resources.controller_project }}"
@@ -23,11 +24,9 @@
       - name: Snapshot
         template: Take a snapshot
         rrule: "DTSTART;TZID=UTC:20260101T021500 RRULE:FREQ=DAILY;INTERVAL=1"
-        extra_data: {snapshot_keep: 14}
       - name: Certificates
         template: List or renew certificates
         rrule: "DTSTART;TZID=UTC:20260101T061500 RRULE:FREQ=WEEKLY;INTERVAL=1;BYDAY=MO"
-        extra_data: {}
 
     workflows:
       - name: Plan, approve and build
@@ -130,7 +129,7 @@
         project: "{{ project.name }}"
         playbook: "extensions/patterns/kubernetes_cluster/playbooks/{{ item.playbook }}"
         execution_environment: "{{ environment_name }}"
-        credentials: "{{ [ssh_credential] + ([key_credential] if item.playbook == 'rehearse_restore.yml' else []) }}"
+        credentials: "{{ [ssh_credential] + awx_credentials + ([key_credential] if item.playbook == 'rehearse_restore.yml' else []) }}"
         ask_inventory_on_launch: "{{ item.ask_inventory_on_launch }}"
         ask_credential_on_launch: "{{ item.ask_credential_on_launch }}"
         ask_limit_on_launch: "{{ item.ask_limit_on_launch | default(false) }}"
@@ -149,7 +148,6 @@
         unified_job_template: "{{ item.template }}"
         inventory: "{{ awx_inventory }}"
         rrule: "{{ item.rrule }}"
-        extra_data: "{{ item.extra_data }}"
       loop: "{{ schedules }}"
       loop_control:
         label: "{{ item.name }}"

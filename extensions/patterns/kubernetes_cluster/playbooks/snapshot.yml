@@ -7,8 +7,8 @@
     - name: Refuse a folder that is deleted with the job's container
       ansible.builtin.fail:
         msg: >-
-          cluster: snapshot_directory: found no folder {{ snapshot_directory | default('', true) }}, expected one that exists
-          outside of the job's container [InvalidVariable]. Expose the folder to jobs: see docs/awx.md.
+          cluster: snapshot_directory: found {{ snapshot_directory | default('none', true) }}, expected a folder that exists
+          outside of the job's container [InvalidVariable]. Set it in the inventory, and expose it to jobs: see docs/awx.md.
       when: snapshot_directory | default('', true) is not directory
 
 - name: Take a snapshot
