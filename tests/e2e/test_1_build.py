@@ -101,7 +101,8 @@ def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_chang
 ) -> None:
     commands = re.findall(r"^\$ (.*ansible-galaxy .*)$", (ROOT / "README.md").read_text(), re.MULTILINE)
     user = {"HOME": str(tmp_path), "PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
-    subprocess.run(["bash", "-ec", "\n".join(commands)], cwd=ROOT, env=user, check=True, capture_output=True)
+    commands.insert(0, f"ansible-galaxy collection build {ROOT}")  # a release file with the uncommitted changes
+    subprocess.run(["bash", "-ec", "\n".join(commands)], cwd=tmp_path, env=user, check=True, capture_output=True)
     installed = {"ANSIBLE_COLLECTIONS_PATH": str(tmp_path / ".ansible" / "collections")}
     folder = tmp_path / "inventory"
     folder.mkdir()
