@@ -363,7 +363,9 @@ def _control_groups(candidate: Candidate, version: Version, needs: Needs) -> Ite
     if groups["version"] == 1 and version.minor >= 31:
         refused = version.minor >= 35
         action = "Boot with the kernel parameter systemd.unified_cgroup_hierarchy=1."
-        if refused and not needs.takes_cgroup_v1:
+        if refused and needs.takes_cgroup_v1:
+            action += " Until then, failCgroupV1 is false, so the kubelet accepts version 1."
+        elif refused:
             action += (
                 " To keep version 1, set failCgroupV1 to false in cluster_kubelet_configuration, and add"
                 f" SystemVerification to {IGNORE_VARIABLE}."
