@@ -18,7 +18,7 @@
     outside_scope: "{{ reboot_outside }}"
     info: __reboot_info
     force: "{{ reboot_force }}"
-    batch: "{{ reboot_batch | string | default('1', true) }}"
+    batch: "{{ '1' if reboot_batch in ('', none) else reboot_batch }}"
   run_once: true
   register: reboot_made
 

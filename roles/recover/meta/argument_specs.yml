@@ -69,9 +69,10 @@ argument_specs:
         type: str
         default: ""
       recover_forget:
-        description: Names of dead members and nodes to remove, although the inventory does not have them.
-        type: list
-        elements: str
+        description:
+          - Names of dead members and nodes to remove, although the inventory does not have them.
+          - A list, or text with commas.
+        type: raw # a list cannot be null, as a blank answer in AWX is
         default: []
   members:
     short_description: Remove lost etcd members

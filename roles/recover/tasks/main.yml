@@ -10,11 +10,11 @@
     looked_since: "{{ recover_looked_since }}"
     network_objects: "{{ recover_network_objects }}"
     apply: "{{ recover_apply }}"
-    confirm: "{{ recover_confirm }}"
-    snapshot: "{{ recover_snapshot | length > 0 }}"
+    confirm: "{{ recover_confirm | default('', true) }}"
+    snapshot: "{{ recover_snapshot is truthy }}"
     private_key: "{{ recover_private_key | length > 0 }}"
-    survivor: "{{ recover_survivor }}"
-    forget: "{{ recover_forget }}"
+    survivor: "{{ recover_survivor | default('', true) }}"
+    forget: "{{ recover_forget | default([], true) }}"
   run_once: true
   register: recover_made
 

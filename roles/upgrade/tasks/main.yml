@@ -9,7 +9,7 @@
     observation: "{{ upgrade_observation }}"
     outside_scope: "{{ upgrade_outside }}"
     versions: "{{ upgrade_versions + __upgrade_releases }}"
-    batch: "{{ upgrade_batch | string | default('1', true) }}"
+    batch: "{{ '1' if upgrade_batch in ('', none) else upgrade_batch }}"
     etcd_image: "{{ upgrade_etcd_image }}"
     decide: "{{ __upgrade_newest is defined }}"
   run_once: true
