@@ -640,6 +640,8 @@ def _plan_build(diagnosis: _Diagnosis, looked_for_seconds: float) -> None:
     wanted = replace(diagnosis.wanted, **{group: getattr(diagnosis.wanted, group) - dead for group in groups})
     seen = {host: _repaired(diagnosis, host, look) for host, look in diagnosis.seen.items() if host not in dead}
     made.after = build.make(wanted, seen, looked_for_seconds)
+    # That plan has no dead hosts, so it would advise to remove their nodes. The diagnosis names unlisted nodes itself.
+    made.after.warnings = [one for one in made.after.warnings if (one.subject, one.code) != ("nodes", "NotInInventory")]
     made.refusals += made.after.refusals
     made.warnings += made.after.warnings
     prepared = made.after.steps.keys() & (wanted.control_plane | wanted.workers | wanted.etcd)

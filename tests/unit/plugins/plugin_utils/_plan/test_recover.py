@@ -477,6 +477,7 @@ def test_node_of_a_dead_worker_stays_unless_named() -> None:
     cluster.pass_time()
     made = cluster.diagnose()
     assert (kinds(made), made.skipped_hosts, steps(made)) == ({"w1": recover.DEAD}, {"w1"}, [recover.BUILD])
+    assert "NotInInventory" not in {warning.code for warning in made.warnings}
     made = cluster.diagnose(forget=frozenset({"w1"}))
     assert made.subjects(recover.DELETE_NODE) == ["w1"]
 
