@@ -102,7 +102,7 @@ revision:
   description: The revision of the restored data.
   returned: when changed, and not in check mode
   type: int
-keys:
+key_count:
   description: The number of keys in the restored data.
   returned: when changed, and not in check mode
   type: int

@@ -190,7 +190,7 @@ def test_remaining_data_becomes_the_new_cluster(host: Host, sees_the_api: bool) 
     assert host.names() == ["m0"]
     assert host.stored_keys() >= {"a"}
     status = restorer.status()
-    assert status["keys"] == len(host.stored_keys()) and status["revision"] > 1
+    assert status["key_count"] == len(host.stored_keys()) and status["revision"] > 1
     host.put("b")
     (kept,) = host.kept()
     assert restorer.kept == str(kept.parent) and (kept / "wal").is_dir()

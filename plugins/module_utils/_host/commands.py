@@ -18,4 +18,5 @@ def output(program: str, *arguments: str) -> str:
         SubprocessError: it fails, or does not end within 10 s.
     """
     path = shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin") or program
+    # pylint: disable-next=ansible-bad-function  # run_command has no timeout
     return subprocess.run([path, *arguments], capture_output=True, text=True, check=True, timeout=10).stdout

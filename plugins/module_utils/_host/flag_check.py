@@ -41,6 +41,7 @@ def _error(program: str, flags: list[str]) -> str:
             # Some images start it with another program.
             if os.path.basename(os.readlink(path)) != program or not static_pods.is_trusted(pid, program):
                 continue
+            # pylint: disable-next=ansible-bad-function  # run_command has no timeout
             done = subprocess.run([path, *flags, "--help"], capture_output=True, text=True, check=False, timeout=30)
         except (OSError, subprocess.SubprocessError):
             continue  # it has ended

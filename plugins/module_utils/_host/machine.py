@@ -186,6 +186,7 @@ def _running() -> list[str]:
     units = [f"{name}.service" for name in ("firewalld", *TIME_SERVICES, RESOLVER)]
     try:
         command = ["systemctl", "show", "--property=Id,ActiveState", *units]
+        # pylint: disable-next=ansible-bad-function  # run_command has no timeout
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)
     except (OSError, subprocess.SubprocessError):  # no systemd, or one that does not answer
         return []

@@ -87,4 +87,5 @@ def _lists_are_valid() -> bool:
 
 def _run(*argv: str) -> str:
     environment = {**os.environ, **apt.ENVIRONMENT}
+    # pylint: disable-next=ansible-bad-function  # run_command needs the module, which the facts do not have
     return subprocess.run(argv, capture_output=True, text=True, check=False, env=environment).stdout

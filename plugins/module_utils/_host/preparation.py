@@ -126,5 +126,6 @@ def _services() -> dict[str, str]:
     """Whether each service runs, starts at boot and has read its files."""
     properties = "--property=ActiveState,UnitFileState,NeedDaemonReload"
     command = ["systemctl", "show", properties, *_SERVICES]
+    # pylint: disable-next=ansible-bad-function  # run_command needs the module, which the facts do not have
     blocks = subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip().split("\n\n")
     return dict(zip(_SERVICES, blocks))

@@ -74,6 +74,7 @@ def _ask(commands: Mapping[str, list[str]]) -> dict[str, str]:
     running: dict[str, subprocess.Popen[str]] = {}
     for name, argv in commands.items():
         with contextlib.suppress(OSError):
+            # pylint: disable-next=ansible-bad-function  # run_command cannot run programs in parallel
             running[name] = subprocess.Popen(
                 argv,
                 stdin=subprocess.DEVNULL,

@@ -192,6 +192,7 @@ class Rehearsal:
             file.write("1000")
         if ctypes.CDLL(None, use_errno=True).unshare(_NEW_PROCESS_IDS | _NEW_NETWORK) != 0:
             raise OSError(ctypes.get_errno(), "unshare")
+        # pylint: disable-next=ansible-bad-function  # run_command cannot start a program in the background
         guard = subprocess.Popen(
             ["sh", "-c", _GUARD, FOLDER], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, start_new_session=True
         )
@@ -238,6 +239,7 @@ class Rehearsal:
         command = [f"{self._own.folders[name]}/{name}", *(f"--{flag}={value}" for flag, value in flags.items())]
         log = f"{FOLDER}/{name}.log"
         with open(log, "wb") as file:
+            # pylint: disable-next=ansible-bad-function  # run_command cannot start a program in the background
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         self._processes.append(process)
         in_time = wait.until(lambda: process.poll() is not None or ready(), self._timeout)

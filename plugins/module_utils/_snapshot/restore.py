@@ -225,9 +225,9 @@ class Restorer:
             step = self.next_step()
 
     def status(self) -> dict[str, Any]:
-        """``revision`` and the number of ``keys`` of the restored etcd."""
+        """``revision`` and ``key_count`` of the restored etcd."""
         answer = self._call("/kv/range", {"key": "AA==", "range_end": "AA==", "count_only": True})
-        return {"revision": int(answer["header"]["revision"]), "keys": int(answer.get("count", 0))}
+        return {"revision": int(answer["header"]["revision"]), "key_count": int(answer.get("count", 0))}
 
     def _running_version(self) -> str:
         if self._context is None:
