@@ -30,8 +30,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 ROOT = Path(__file__).resolve().parents[2]
 STATE = ROOT / ".lab"
 INVENTORY = STATE / "inventory"
-JOBS = "extensions/patterns/kubernetes_cluster/playbooks"  # of the job templates for AWX
 """`lab up` writes it for the default hosts."""
+JOBS = "extensions/patterns/kubernetes_cluster/playbooks"  # of the job templates for AWX
 KUBECONFIG = STATE / "kubeconfig"
 
 CANARY = Canary(STATE)
