@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The network cards of a host: one on the cluster's network, or two, as with Vagrant and VirtualBox.
 
-The first of two cards leads to the internet, through a NAT router for this host only. Its addresses are the same on all
+The first of two cards has the default route, through a NAT router for this host only. Its addresses are the same on all
 these hosts. The second card is on the cluster's network.
 """
 

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
 
-from . import cgroups, network, progress, sysctls, variables
+from . import cgroups, firewall, network, progress, sysctls, variables
 from .build import Build
 from .cgroups import ControlGroup
 from .errors import LabError
@@ -74,7 +74,7 @@ class Lab:
                 sysctls.raise_needed()
                 network.up()
                 self.ssh.prepare()
-                self._serve(build.mirror)
+                self._serve(build.mirror, build.variables["cluster_kubernetes_version"])
             missing = [self.machines[name] for name in names if not self.machines[name].running]
             booted = [machine.host.name for machine in missing]
             if missing:
@@ -104,15 +104,15 @@ class Lab:
         if not record or record["boot"] != boot_id():
             _write_record({"state": str(self.state), "boot": boot_id(), "sysctls": sysctls.read()})
 
-    def _serve(self, tree: Path) -> None:
+    def _serve(self, tree: Path, version: str) -> None:
         """Start the web server of the mirror for this folder, unless it runs."""
+        self._kubectl.unlink(missing_ok=True)
+        # This machine may have no kubectl of its own.
+        self._kubectl.symlink_to(tree / f"release/v{version}/bin/linux/amd64/kubectl")
         present = Process.load(self._mirror_record)
         if present and present.alive and str(tree) in present.command:
             return
         ControlGroup(MIRROR_GROUP).kill()
-        self._kubectl.unlink(missing_ok=True)
-        # This machine may have no kubectl of its own.
-        self._kubectl.symlink_to(max(tree.glob("release/*/bin/linux/*/kubectl")))
         self._mirror_record.parent.mkdir(parents=True, exist_ok=True)
         command = [sys.executable, PACKAGE / "mirror_server.py", tree, CONTROLLER_ADDRESS, str(MIRROR_PORT)]
         launch(command, ControlGroup(MIRROR_GROUP), self.logs / "mirror.log").save(self._mirror_record)
@@ -140,9 +140,9 @@ class Lab:
 
     def reinstall(self, hosts: Iterable[Host], build: Build) -> None:
         """Kill hosts, and boot them with empty disks and the same names."""
-        _together(
-            [self.require(host, installed=True) for host in hosts], lambda machine: self._reinstall(machine, build)
-        )
+        machines = [self.require(host, installed=True) for host in hosts]
+        firewall.up()  # the mirror may have other addresses now
+        _together(machines, lambda machine: self._reinstall(machine, build))
 
     @classmethod
     def _reinstall(cls, machine: Machine, build: Build) -> None:

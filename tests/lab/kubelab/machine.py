@@ -12,7 +12,7 @@ import uuid
 from collections.abc import Mapping
 from pathlib import Path
 
-from . import cards, network, shell
+from . import cards, firewall, network, shell
 from .cgroups import ControlGroup
 from .errors import LabError
 from .processes import Process, launch
@@ -102,12 +102,13 @@ class Machine:
             # Debian's installer and Vagrant write this address, which is not the one in the cluster.
             addresses[self.host.name] = "127.0.1.1"
         hosts = "".join(f"{address} {name}\n" for name, address in addresses.items())
+        hosts += "".join(f"{one} {name}\n" for (name, _port), found in firewall.mirrors().items() for one in found)
         key = self.ssh.host_key(self.host)
         files = {
             "etc/hostname": (f"{self.host.name}\n", 0o644),
             "etc/machine-id": (f"{uuid.uuid4().hex}\n", 0o444),
             "etc/hosts": (f"127.0.0.1 localhost\n::1 localhost ip6-localhost\n{hosts}", 0o644),
-            "etc/resolv.conf": (_resolvers(), 0o644),
+            "etc/resolv.conf": (firewall.resolvers(), 0o644),
             "etc/systemd/system.conf": (_MANAGER, 0o644),
             "etc/lab-network": (cards.configuration(self.host), 0o644),
             "etc/ssh/ssh_host_ed25519_key": (key.read_text(), 0o600),
@@ -239,9 +240,3 @@ def _link_store(store: Path, target: Path) -> None:
         copy = target / database.relative_to(store)
         copy.unlink()
         shutil.copy2(database, copy)
-
-
-def _resolvers() -> str:
-    """The resolv.conf of this machine, without a stub resolver that only listens on loopback."""
-    behind_stub = Path("/run/systemd/resolve/resolv.conf")
-    return (behind_stub if behind_stub.exists() else Path("/etc/resolv.conf")).read_text()

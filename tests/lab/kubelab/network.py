@@ -1,33 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's network: a bridge, access to other networks, and interrupted connections between hosts."""
+"""The lab's network: a bridge, and interrupted connections between hosts."""
 
 from __future__ import annotations
 
 import json
 import re
 import shutil
-from collections.abc import Iterable
 from pathlib import Path
 
-from . import shell
-from .settings import BRIDGE, CONTROLLER, CONTROLLER_ADDRESS, PREFIX_LENGTH, SUBNET, Host
+from . import firewall, shell
+from .settings import BRIDGE, CONTROLLER, CONTROLLER_ADDRESS, PREFIX_LENGTH, Host
 
 FILTER = ("ebtables-nft", "--concurrent")
 """Filters frames on the bridge, outside of the hosts."""
 
 IFF_UP = 1
 """The flag of an interface that is up."""
-
-_TAG = ("-m", "comment", "--comment", "kubeadm-ha-lab")
-_RULES = (
-    # With bridge-nf-call-iptables, frames between hosts also pass this chain. They must keep their source, also if they
-    # go to a pod or service.
-    ("nat", "POSTROUTING", ("-s", SUBNET, "!", "-o", BRIDGE, *_TAG, "-j", "MASQUERADE")),
-    # Other rules of this machine may deny forwarding.
-    ("filter", "FORWARD", ("-i", BRIDGE, *_TAG, "-j", "ACCEPT")),
-    ("filter", "FORWARD", ("-o", BRIDGE, *_TAG, "-j", "ACCEPT")),
-)
-"""Table, chain, rule."""
 
 
 def exists() -> bool:
@@ -40,31 +28,23 @@ def usable() -> bool:
 
 
 def up() -> None:
-    """Create the bridge and the rules for access to other networks, unless they exist."""
+    """Create the bridge and its firewall, unless they exist."""
+    firewall.up()
     if not exists():
         shell.output(["ip", "link", "add", BRIDGE, "type", "bridge"])
     shell.output(["ip", "address", "replace", f"{CONTROLLER_ADDRESS}/{PREFIX_LENGTH}", "dev", BRIDGE])
     shell.output(["ip", "link", "set", BRIDGE, "up"])
-    for table, chain, rule in _RULES:
-        if not _has(table, chain, rule):
-            shell.output(["iptables", "--wait", "-t", table, "-I", chain, *rule])
 
 
 def down() -> None:
     """Remove the bridge, its rules and all cuts."""
-    for table, chain, rule in _RULES:
-        while _has(table, chain, rule):
-            shell.output(["iptables", "--wait", "-t", table, "-D", chain, *rule])
     for chain, rule in _cuts():
         shell.output([*FILTER, "-D", chain, *rule])
     for port in _ports():
         shell.succeeds(["ip", "link", "delete", port])
     if exists():
         shell.output(["ip", "link", "delete", BRIDGE])
-
-
-def _has(table: str, chain: str, rule: Iterable[str]) -> bool:
-    return shell.succeeds(["iptables", "--wait", "-t", table, "-C", chain, *rule])
+    firewall.down()
 
 
 def _ports() -> list[str]:
@@ -76,7 +56,7 @@ def _ports() -> list[str]:
 def cut(host: Host, peer: Host | None) -> None:
     """Drop every frame between two hosts, or every packet between a host and this machine if peer is None.
 
-    The host still reaches other networks through this machine, because these packets have other addresses.
+    The host still reaches the package mirror through this machine, because these packets have other addresses.
     """
     present = _cuts()
     for chain, rule in _cut_rules(host, peer):
