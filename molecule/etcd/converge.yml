@@ -5,6 +5,7 @@
   roles:
     - role: kubeadm.ha.etcd
       etcd_authority: etcd1
+      etcd_local: "{{ lab_etcd }}"
       etcd_initial_cluster: etcd1=https://10.210.0.41:2380,etcd2=https://10.210.0.42:2380,etcd3=https://10.210.0.43:2380
       etcd_hosts:
         etcd1: {node_name: etcd1, address: 10.210.0.41}

@@ -11,7 +11,7 @@ from kubelab.settings import HOSTS as LAB
 from release import upgrade_arguments, upgrade_target
 from scenarios import ENVIRONMENT, Operation, errors
 from signs import KUBERNETES, NODES, Sign, cordoned, etcd, started, within_one_step
-from support import api, cluster_id, host, playbook, succeed
+from support import INVENTORY, api, cluster_id, host, playbook, succeed, variables
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import certificate_of
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
@@ -37,6 +37,7 @@ class Settings(Operation):
             "cluster_configuration": {
                 "apiServer": {"certSANs": [self._server], "extraArgs": {"event-ttl": minutes}},
                 "scheduler": {"extraArgs": {"kube-api-qps": str(self._value)}},
+                "etcd": variables(INVENTORY)["cluster_configuration"]["etcd"],
             },
             "cluster_kubelet_configuration": {"maxPods": self._value},
             "cluster_kube_proxy_configuration": {"conntrack": {"maxPerCore": 0, "tcpCloseWaitTimeout": minutes}},

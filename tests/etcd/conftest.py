@@ -18,9 +18,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from kubelab import chroot, packages
-from kubelab.artifacts.parts import parts
-from kubelab.cache import Artifact, Cache
+from kubelab import packages
+from kubelab.artifacts import parts
+from kubelab.cache import Cache
 from kubelab.settings import STATE, SUITE, cache_directory
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
@@ -231,17 +231,7 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Program:
     log = tmp_path_factory.mktemp("build") / "build.log"
     packages.install_missing(log)
     cache = Cache(cache_directory(), STATE / "logs")
-    return lambda suite: cache.get(parts(log) if suite == SUITE else of_release(suite)) / "root/usr/bin/etcd"
-
-
-def of_release(suite: str) -> Artifact:
-    """The etcd of another Debian release with its libraries. This machine's apt cannot look up its version."""
-
-    def build(target: Path, log: Path) -> None:
-        chroot.make(target / "root", log, "extract", ["etcd-server"], suite=suite)
-
-    sources = "\n".join(packages.debian_sources(suite))
-    return Artifact(f"etcd-{suite}", f"etcd of Debian's {suite}", build, {"sources": sources})
+    return lambda suite: cache.get(parts.parts(log) if suite == SUITE else parts.etcd(suite)) / "root/usr/bin/etcd"
 
 
 @pytest.fixture(scope="session")

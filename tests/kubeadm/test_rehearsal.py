@@ -32,7 +32,12 @@ def results(program: Path, tmp_path_factory: pytest.TempPathFactory) -> dict[str
     api = f"kubeadm.k8s.io/{RELEASE.kubeadm_api}"
     node = {"name": "cp1", "criSocket": "/run/containerd/containerd.sock"}
     configuration = [
-        {"apiVersion": api, "kind": "ClusterConfiguration", "kubernetesVersion": RELEASE.tag},
+        {
+            "apiVersion": api,
+            "kind": "ClusterConfiguration",
+            "kubernetesVersion": RELEASE.tag,
+            "etcd": {"local": RELEASE.etcd},
+        },
         {
             "apiVersion": api,
             "kind": "InitConfiguration",

@@ -16,6 +16,7 @@ from release import has_coredns
 from support import (
     CONTROL_PLANES,
     HOSTS,
+    INVENTORY,
     NODES,
     WORKERS,
     api,
@@ -25,6 +26,7 @@ from support import (
     node_is_ready,
     playbook,
     succeed,
+    variables,
 )
 from traffic import Writer
 
@@ -107,6 +109,7 @@ class TestWithDefaultTimeouts:
     def default_timeouts(self) -> Iterator[None]:
         """The lab reports a dead node sooner than Kubernetes does by default, which is after 50 s from 1.32 on."""
         settings = {"controllerManager": {"extraArgs": {"node-monitor-grace-period": "50s"}}}
+        settings = {**variables(INVENTORY)["cluster_configuration"], **settings}
         succeed(playbook("--extra-vars", json.dumps({"cluster_configuration": settings})))
         for name in CONTROL_PLANES:
             assert "node-monitor-grace-period=50s" in host(name).check_output("pgrep --list-full kube-controller")

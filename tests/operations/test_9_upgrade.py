@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small cluster on its own hosts is upgraded to another patch release.
+"""A small cluster on its own hosts is upgraded.
 
-Both releases have the same programs, which report different versions. `tests/upgrade` needs real ones.
+If the lab has an older version, as in `make test`, the upgrade begins there. Otherwise it goes to another patch
+release, whose programs are the same and report another version.
 """
 
 from __future__ import annotations
@@ -18,16 +19,29 @@ from typing import Any
 import pytest
 from kubelab.releases import order
 from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
+from lookups import look_up
 from release import RELEASE, has_coredns, variables
 from support import Run, host, lab, playbook, rewritten, succeed
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
-OLDER, NEWER = sorted([RELEASE.version, RELEASE.other_patch], key=order)
+PREVIOUS = max((one for one in RELEASE.offered if order(one) < order(RELEASE.version)), key=order, default=None)
+OLDER, NEWER = sorted([RELEASE.version, PREVIOUS or RELEASE.other_patch], key=order)
 
 
 @pytest.fixture(scope="module")
-def downloads(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The URL of a server with the programs of both releases."""
+def downloads(hosts: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """The URL of a server with the programs of both releases. The hosts have the images of both."""
+    lab("up", *MACHINES)
+    if PREVIOUS:
+        yield variables()["cluster_release_url"]
+        return
+    if len(OLDER) != len(NEWER):
+        pytest.skip(f"the text {OLDER} cannot replace {NEWER} in a program")
+    for name in MACHINES:
+        for image in RELEASE.images:
+            if image.endswith(RELEASE.tag):
+                other = image.replace(RELEASE.tag, f"v{RELEASE.other_patch}")
+                host(name).check_output(f"ctr --namespace k8s.io images tag {image} {other}")
     tree = tmp_path_factory.mktemp("release")
     for version in (OLDER, NEWER):
         folder = tree / f"v{version}" / "bin" / "linux" / "amd64"
@@ -44,16 +58,8 @@ def downloads(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 @pytest.fixture(scope="module")
-def run(hosts: None, downloads: str, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
+def run(downloads: str, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
     """Runs a playbook for the small cluster."""
-    if len(OLDER) != len(NEWER):
-        pytest.skip(f"the text {OLDER} cannot replace {NEWER} in a program")
-    lab("up", *MACHINES)
-    for name in MACHINES:
-        for image in RELEASE.images:
-            if image.endswith(RELEASE.tag):
-                other = image.replace(RELEASE.tag, f"v{RELEASE.other_patch}")
-                host(name).check_output(f"ctr --namespace k8s.io images tag {image} {other}")
     folder = tmp_path_factory.mktemp("inventory")
 
     def reduce(everything: dict[str, Any]) -> None:
@@ -88,9 +94,11 @@ def versions() -> dict[str, str]:
     return {**found, "kube-apiserver": image.rpartition(":")[2]}
 
 
-def test_upgrades_to_another_patch_release(run: Callable[..., Run]) -> None:
+def test_upgrades_a_small_cluster(run: Callable[..., Run]) -> None:
     succeed(run(OLDER, "site.yml"))
     assert versions() == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
     succeed(run(NEWER, "playbooks/upgrade.yml"))
     assert versions() == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
     assert run(NEWER, "playbooks/upgrade.yml").changes == set()
+    if has_coredns():
+        assert max(waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)) < 5

@@ -187,6 +187,7 @@ kind: ClusterConfiguration
 kubernetesVersion: {VERSION}
 etcd:
   local:
+    imageTag: "{RELEASE.etcd.get("imageTag", "")}"
     serverCertSANs: [$address]
     peerCertSANs: [$address]
     extraArgs: {ETCD_ARGUMENTS}
@@ -235,6 +236,8 @@ mkdir -p /etc/kubernetes/pki/etcd
 cp /tmp/pki-*/etcd/ca.crt /etc/kubernetes/pki/etcd
 cp /tmp/pki-*/apiserver-etcd-client.* /etc/kubernetes/pki
 """
+
+STACKED = f"\netcd: {json.dumps({'local': RELEASE.etcd})}" if RELEASE.etcd else ""
 
 EXTERNAL = f"""
 etcd:
@@ -407,7 +410,7 @@ def build(topology: str) -> None:
     in_parallel(lambda host: prepare(host, topology), [*NODES, *LOAD_BALANCERS, *(ETCD if external else ())])
     if external:
         start_etcd()
-    start_nodes(NODES, ENDPOINTS[topology], EXTERNAL if external else "")
+    start_nodes(NODES, ENDPOINTS[topology], EXTERNAL if external else STACKED)
 
 
 def start_nodes(names: Collection[str], endpoint: str, etcd: str) -> None:

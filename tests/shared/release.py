@@ -38,11 +38,15 @@ class Release:
         version: such as ``1.36.2``.
         programs: the folder with its programs.
         images: references of its images, as ``kubeadm config images list`` prints them.
+        etcd: fields of ``etcd.local`` that a cluster needs for the lab's etcd.
+        offered: all versions of the lab, this one first.
     """
 
     version: str
     programs: Path
     images: tuple[str, ...]
+    etcd: dict[str, str]
+    offered: tuple[str, ...]
 
     @property
     def tag(self) -> str:
@@ -176,7 +180,7 @@ def newest() -> str:
 def upgrade_target() -> str:
     """The newest version that the running lab offers. Skip the test if it is the version of RELEASE."""
     if newest() == RELEASE.version:
-        pytest.skip("the lab has one version: set KUBERNETES_PROGRAMS=OLDER:NEWER and KUBERNETES_VERSION to the older")
+        pytest.skip("the lab has no newer version: set KUBERNETES_VERSION=OLDER:NEWER")
     return newest()
 
 
@@ -191,12 +195,13 @@ def _release() -> Release:
     """The release that ``lab up`` uses. The lab builds it first, if necessary."""
     done = subprocess.run([CLONE / "tests/lab/lab", "release"], stdout=subprocess.PIPE, text=True, check=True)
     found = json.loads(done.stdout)
-    return Release(found["version"], Path(found["programs"]), tuple(found["images"]))
+    programs, images = Path(found["programs"]), tuple(found["images"])
+    return Release(found["version"], programs, images, found["etcd"], tuple(found["versions"]))
 
 
 RELEASE = _release()
-# Hosts that this session boots use this version, even if the lab ran another one before.
-os.environ["KUBERNETES_VERSION"] = RELEASE.version
+# Hosts that this session boots use these versions, even if the lab ran another one before.
+os.environ["KUBERNETES_VERSION"] = ":".join(RELEASE.offered)
 
 
 def only_before(minor: int, what: str) -> pytest.MarkDecorator:

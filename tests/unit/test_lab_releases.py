@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import hashlib
 import http.server
@@ -13,9 +14,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from kubelab import packages, releases, upstream
+from kubelab import conda, packages, releases, upstream
+from kubelab.artifacts import mirror
 from kubelab.artifacts.kubernetes import PROGRAMS
-from kubelab.cache import Artifact, Cache
+from kubelab.cache import Cache
 from kubelab.errors import LabError, UsageError
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
@@ -41,8 +43,7 @@ def programs(folder: Path, version: str = VERSION, *more: str) -> Path:
 def _debian(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(packages, "candidates", lambda names, log: dict.fromkeys(names, "3.4.23+dfsg-4"))
     monkeypatch.setattr(upstream, "newest", lambda wanted=None, servers=None: None)
-    client = Artifact("crictl", "crictl", lambda target, _log: programs(target / "bin", "of the lab", "crictl"), {})
-    monkeypatch.setattr(releases.kubernetes, "client", lambda cache, log: client)
+    monkeypatch.setattr(conda, "usable", lambda: False)
 
 
 @pytest.fixture
@@ -79,10 +80,59 @@ def test_program_that_cannot_start_is_named(tmp_path: Path, choose: Callable[...
         choose(str(folder), None)
 
 
-def test_folder_without_crictl_gets_that_of_the_lab(tmp_path: Path, choose: Callable[..., list]) -> None:
-    (release,) = choose(str(programs(tmp_path / "programs", VERSION, "etcd")), None)
-    folder = Cache(tmp_path / "cache", tmp_path / "logs").get(release.programs)
-    assert (folder / "bin" / "crictl").read_text() == "crictl of the lab"
+def test_folder_without_crictl_gets_that_of_the_lab(tmp_path: Path) -> None:
+    folder = programs(tmp_path / "programs", VERSION, "etcd")
+    assert mirror.crictl_version(folder) == "1.20.0"
+    (folder / "crictl").write_text("#!/bin/sh\necho crictl version v1.36.0")
+    (folder / "crictl").chmod(0o755)
+    assert mirror.crictl_version(folder) == "1.36.0"
+
+
+@pytest.fixture
+def channel(tmp_path, monkeypatch):
+    """micromamba is installed, and its channel has these versions."""
+    monkeypatch.setattr(conda, "usable", lambda: True)
+    monkeypatch.setattr(conda, "versions", lambda: ["1.18.8", "1.31.4", "1.33.10", "1.33.4", "1.34.3"])
+    monkeypatch.setattr(
+        conda, "installed", lambda version, *_: contextlib.nullcontext(programs(tmp_path / version, version, "etcd"))
+    )
+
+
+def test_conda_forge_follows_upstream_and_the_lab_says_why(channel, choose, capsys):
+    assert [release.version for release in choose(None, None)] == ["1.34.3"]
+    assert "1.34.3, from conda-forge, because upstream's download server does not answer" in capsys.readouterr().err
+    assert [release.version for release in choose(None, "1.33:v1.34.3")] == ["1.33.10", "1.34.3"]
+    assert "1.34.3, from the cache" in capsys.readouterr().err
+
+
+def test_upstream_is_preferred(channel, choose, tmp_path, monkeypatch):
+    monkeypatch.setattr(upstream, "newest", lambda wanted: VERSION)
+    folder = programs(tmp_path / "download", VERSION, "etcd")
+    monkeypatch.setattr(upstream, "downloaded", lambda *_: contextlib.nullcontext(folder))
+    assert choose(None, None)[0].version == VERSION
+
+
+def test_old_version_in_the_cache_does_not_become_the_default(channel, choose):
+    assert choose(None, "1.31")[0].version == "1.31.4"
+    assert choose(None, None)[0].version == "1.34.3"
+
+
+def test_version_that_the_channel_lacks_is_refused_with_its_versions(channel, choose):
+    with pytest.raises(LabError, match=r"has only 1\.31\.4 1\.33\.4 1\.33\.10 1\.34\.3"):
+        choose(None, "1.33.1")
+
+
+@pytest.mark.parametrize("version", ["latest", "1.3", "1.18.8", "1.33,1.34", "34"])
+def test_wrong_version_is_refused(channel, choose, version):
+    with pytest.raises(UsageError, match="KUBERNETES_VERSION"):
+        choose(None, version)
+
+
+@pytest.mark.parametrize(("etcd", "tag"), [("3.6.5", ""), ("3.5.30", "3.5.30-0")])
+def test_etcd_of_another_minor_version_gets_its_own_tag(tmp_path, choose, etcd, tag):
+    folder = programs(tmp_path / "programs", VERSION, "etcd")
+    (folder / "etcd").write_text(f"#!/bin/sh\necho etcd Version: {etcd}")
+    assert releases.etcd_tag(Cache(tmp_path / "cache", tmp_path / "logs"), choose(str(folder), None)) == tag
 
 
 def test_cached_programs_are_used_without_a_folder(tmp_path: Path, choose: Callable[..., list]) -> None:
@@ -152,6 +202,7 @@ def test_download_is_complete(server: tuple[Path, upstream.Servers], tmp_path: P
     monkeypatch.undo()
     _root, servers = server
     assert upstream.newest(servers=servers) == upstream.newest(VERSION, servers) == VERSION
+    assert upstream.newest("1.36", servers) == VERSION
     assert upstream.newest("1.36.99", servers) is None
     with upstream.downloaded(VERSION, tmp_path / "cache", servers) as folder:
         found = {path.name: path.read_text() for path in folder.iterdir()}

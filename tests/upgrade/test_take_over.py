@@ -110,7 +110,7 @@ def build(kind: str) -> None:
         copy = ["scp", "-F", STATE / "ssh_config", RELEASE.programs / "etcd", f"{CONTROL_PLANE}:/usr/local/bin"]
         subprocess.run(copy, check=True)
         bare.ssh(CONTROL_PLANE, START_ETCD)
-    bare.start_nodes(NODES, ADDRESS, "" if kind == "packages" else USE_ETCD)
+    bare.start_nodes(NODES, ADDRESS, bare.STACKED if kind == "packages" else USE_ETCD)
     bare.ssh(CONTROL_PLANE, f"{bare.KUBECTL} wait --for=condition=Ready --timeout=3m --all pods -n kube-system")
 
 
@@ -122,6 +122,7 @@ def cluster(
     boot(*NODES)
     upgrade_target()
     build(request.param)
+    stacked = request.param == "packages"
 
     def describe(everything: dict[str, Any]) -> None:
         everything["vars"] |= KINDS[request.param] | {
@@ -129,7 +130,7 @@ def cluster(
             "cluster_virtual_ip": "",
             "cluster_network": "none",
             "cluster_name": "kubernetes",
-            "cluster_configuration": {},
+            "cluster_configuration": {"etcd": {"local": RELEASE.etcd}} if stacked and RELEASE.etcd else {},
             "cluster_patches": {},
         }
         everything["children"]["control_plane"]["hosts"] = {CONTROL_PLANE: None}

@@ -11,7 +11,7 @@ from typing import NamedTuple
 PROVEN = "proven"
 ACCEPTED = "accepted, not tested"
 # The supported minors. The collection has the rules of all of them, and tests build clusters with the proven ones.
-MINORS = {**dict.fromkeys(range(20, 39), ACCEPTED), **dict.fromkeys((20, 34, 35, 36), PROVEN)}
+MINORS = {**dict.fromkeys(range(20, 39), ACCEPTED), **dict.fromkeys((20, *range(30, 37)), PROVEN)}
 OLDEST_MINOR, NEWEST_MINOR = min(MINORS), max(MINORS)
 
 _VERSION = re.compile(r"^v?1\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)$")

@@ -64,7 +64,7 @@ def build(cache: Cache, log: Path, offered: Sequence[Release], suites: Collectio
         {suite: cache.get(root) / "root" for suite, root in roots.items()},
         {name: cache.get(store) / name for name, store in stores.items()},
         cache.get(mirror.mirror(cache, log, offered)),
-        variables(cache.get(offered[0].programs) / "bin", offered),
+        variables(cache, offered),
     )
 
 

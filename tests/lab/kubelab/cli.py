@@ -12,7 +12,6 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
 from . import network, progress
-from .artifacts.kubernetes import list_images
 from .build import Build, build, build_disk, build_vagrant_box, choose
 from .cache import Cache
 from .errors import LabError, UsageError
@@ -29,7 +28,7 @@ from .settings import (
     cache_directory,
     host,
 )
-from .variables import MIRROR, read, write_inventory
+from .variables import MIRROR, read, variables, write_inventory
 from .virtual import VirtualMachine
 
 FAILED, MISUSED = 1, 2
@@ -144,13 +143,14 @@ def _add_version(command: argparse.ArgumentParser) -> None:
         metavar="DIR[:DIR...]",
         default=os.environ.get("KUBERNETES_PROGRAMS"),
         help="folders with the programs of Kubernetes, one for each version (default: $KUBERNETES_PROGRAMS, or the "
-        "newest version in the cache, the download server of Kubernetes, or Debian's source package)",
+        "newest version in the cache, the download server of Kubernetes, conda-forge, or Debian's source package)",
     )
     command.add_argument(
         "--kubernetes-version",
-        metavar="VERSION",
+        metavar="VERSION[:VERSION...]",
         default=os.environ.get("KUBERNETES_VERSION"),
-        help="the first version of clusters (default: $KUBERNETES_VERSION, or the newest available one)",
+        help="the first version of clusters, such as 1.33 or 1.33.4, and more versions for upgrades (default: "
+        "$KUBERNETES_VERSION, or the newest available one)",
     )
 
 
@@ -159,7 +159,7 @@ def _chosen(options: argparse.Namespace, lab: Lab) -> tuple[Cache, Path, list[Re
     cache, log = Cache(cache_directory(), lab.logs), lab.logs / "build.log"
     folders, version = options.kubernetes_programs, options.kubernetes_version
     if lab.running and not folders and not version:
-        version = read(lab.state).get("cluster_kubernetes_version")
+        version = ":".join(read(lab.state).get("lab_versions", []))
     return cache, log, choose(cache, log, folders, version)
 
 
@@ -174,10 +174,10 @@ def _build(options: argparse.Namespace) -> None:
 
 
 def _release(options: argparse.Namespace) -> None:
-    cache, _log, (release, *_others) = _chosen(options, Lab())
-    programs = cache.get(release.programs) / "bin"
-    images = list_images(programs, release.version)
-    print(json.dumps({"version": release.version, "programs": str(programs), "images": images}, indent=2))
+    cache, _log, offered = _chosen(options, Lab())
+    found = variables(cache, offered)
+    shown = {"version": offered[0].version, "programs": str(cache.get(offered[0].programs) / "bin")}
+    print(json.dumps(shown | {key: found[f"lab_{key}"] for key in ("images", "etcd", "versions")}, indent=2))
 
 
 def _up(options: argparse.Namespace) -> None:

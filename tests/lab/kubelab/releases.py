@@ -6,11 +6,12 @@ from __future__ import annotations
 import os
 import re
 import shutil
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import packages, progress, shell, upstream
+from . import conda, packages, progress, shell, upstream
 from .artifacts import kubernetes
 from .artifacts.kubernetes import PROGRAMS, list_images
 from .cache import Artifact, Cache
@@ -21,6 +22,9 @@ OPTIONAL_PROGRAMS = ("etcd", "etcdctl", "etcdutl", "coredns", "crictl")
 
 OTHER_ETCD = "etcd-v*"
 """Other releases of etcd in a folder, such as etcd-v3.5.26. An upgrade may need one before the next minor version."""
+
+OLDEST_DEFAULT = (1, 34)
+"""An older version in the cache does not become the default."""
 
 _KIND = "programs-"
 
@@ -57,71 +61,110 @@ def choose(cache: Cache, log: Path, folders: str | None, wanted: str | None) -> 
 
     Args:
         folders: folders with programs, separated by colons, as in KUBERNETES_PROGRAMS.
-        wanted: the initial version of clusters, as in KUBERNETES_VERSION. The default is the newest one.
+        wanted: versions such as 1.34 or 1.34.3, separated by colons, as in KUBERNETES_VERSION. The first one is the
+            initial version of clusters. The default is the newest one.
 
     Raises:
-        UsageError: a folder lacks a program, or no folder has the version.
+        UsageError: a version has another form, a folder lacks a program, or no folder has the version.
         LabError: the version is in no folder, and the lab can neither download nor build it.
     """
-    wanted = wanted.removeprefix("v") if wanted else None
+    versions = [one.strip().removeprefix("v") for one in (wanted or "").split(":") if one.strip()]
+    if not all(re.fullmatch(r"1\.\d+(\.\d+\S*)?", one) and order(one) >= (1, 20) for one in versions):
+        expected = "1.20 or later, in the form 1.34 or 1.34.3, or several versions as in 1.33:1.34"
+        raise UsageError("KUBERNETES_VERSION", found=wanted or "", expected=expected)
     if folders and folders.strip(":"):
         offered = [of_folder(cache, Path(folder).absolute(), log) for folder in folders.split(":") if folder]
-        return _ordered(offered, wanted, f"in {folders}")
-    stored = [of_folder(cache, place / "bin", log) for place in _stored(cache, wanted)]
-    if stored:
-        return _ordered(stored, wanted, f"the newest in {cache.root}")[:1]
+        first = _newest([release.version for release in offered], versions[0] if versions else None)
+        if not first:
+            found = " ".join(release.version for release in offered)
+            raise UsageError("KUBERNETES_VERSION", found=wanted or "", expected=f"one of {found}")
+        progress.say(f"Kubernetes {first}, in {folders}")
+    else:
+        offered = [_find(cache, log, one) for one in versions] or [_find(cache, log, None)]
+        first = offered[0].version
+    distinct = {release.version: release for release in offered}.values()
+    return sorted(distinct, key=lambda release: (release.version == first, order(release.version)), reverse=True)
+
+
+def _newest(versions: Iterable[str], wanted: str | None) -> str | None:
+    """The newest of these versions that is the wanted one, or one of its patch releases."""
+    return max((one for one in versions if not wanted or f"{one}.".startswith(f"{wanted}.")), key=order, default=None)
+
+
+def _find(cache: Cache, log: Path, wanted: str | None) -> Release:
+    """A release from the first source that has it. Print the source, and why the lab uses it."""
+
+    def cached(source: AbstractContextManager[Path], reason: str) -> Release:
+        with source as folder:
+            version = _version(folder)
+            cache.get(of_folder(cache, folder, log).programs)
+        progress.say(f"Kubernetes {version}, {reason}")
+        return of_folder(cache, _stored(cache)[version] / "bin", log)
+
+    stored = _stored(cache)
+    version = _newest(stored, wanted)
+    if version and (wanted or order(version) >= OLDEST_DEFAULT):
+        progress.say(f"Kubernetes {version}, from the cache in {cache.root}")
+        return of_folder(cache, stored[version] / "bin", log)
     if wanted == kubernetes.DEBIAN_VERSION:
-        return _ordered([_of_debian(cache, log)], wanted, "built from Debian's source package")
-    found = upstream.newest(wanted)
-    if found:
-        with upstream.downloaded(found, cache.root) as folder:
-            release = of_folder(cache, folder, log)
-            cache.get(release.programs)
-        return _ordered([release], wanted, "downloaded from upstream")
-    if wanted:
-        raise LabError(
-            f"Kubernetes {wanted}",
-            found=f"not in {cache.root}, and upstream's download server does not answer",
-            expected=f"a folder with its programs, or {kubernetes.DEBIAN_VERSION}, which Debian's source package has",
-            do="set KUBERNETES_PROGRAMS to that folder",
-        )
-    reason = "built from Debian's source package, because upstream's download server does not answer"
-    return _ordered([_of_debian(cache, log)], wanted, reason)
+        return _of_debian(cache, log, "KUBERNETES_VERSION has its version")
+    if version := upstream.newest(wanted):
+        return cached(upstream.downloaded(version, cache.root), "from upstream's download server")
+    why = "upstream's download server does not " + ("answer or lacks this version" if wanted else "answer")
+    if conda.usable():
+        listed = [one for one in conda.versions() if order(one) >= (1, 20)]
+        if version := _newest(listed, wanted):
+            return cached(conda.installed(version, cache, log), f"from {conda.CHANNEL}, because {why}")
+        why += f", and {conda.CHANNEL} has only {' '.join(sorted(listed, key=order))}"
+    else:
+        why += f", and {conda.PROGRAM} is not on the PATH"
+    if _newest([kubernetes.DEBIAN_VERSION], wanted):
+        return _of_debian(cache, log, why)
+    raise LabError(
+        f"Kubernetes {wanted}",
+        found=f"not in {cache.root}; {why}",
+        expected=f"a version of one of these sources, or {kubernetes.DEBIAN_VERSION} of Debian's source package",
+        do="choose another version, or set KUBERNETES_PROGRAMS to a folder with its programs",
+    )
 
 
-def _ordered(offered: Sequence[Release], wanted: str | None, reason: str) -> list[Release]:
-    newest_first = sorted(offered, key=lambda release: order(release.version), reverse=True)
-    chosen = [release for release in newest_first if release.version == wanted] if wanted else newest_first
-    if not chosen:
-        found = " ".join(release.version for release in newest_first)
-        raise UsageError("KUBERNETES_VERSION", found=wanted or "", expected=f"one of {found}")
-    progress.say(f"Kubernetes {chosen[0].version}, {reason}")
-    return [chosen[0], *(release for release in newest_first if release is not chosen[0])]
+def _stored(cache: Cache) -> dict[str, Path]:
+    """By version, the cached programs that were added last."""
+    places = sorted(cache.root.glob(f"{_KIND}*"), key=lambda place: place.stat().st_mtime)
+    return {place.name.removeprefix(_KIND).rpartition("-")[0]: place for place in places}
 
 
-def _stored(cache: Cache, wanted: str | None) -> list[Path]:
-    """The cached programs of the wanted version, or else of the newest one."""
-    found = {}
-    for place in sorted(cache.root.glob(f"{_KIND}*"), key=lambda place: place.stat().st_mtime):
-        found[place.name.removeprefix(_KIND).rpartition("-")[0]] = place
-    version = wanted or max(found, key=order, default="")
-    return [found[version]] if version in found else []
+def _version(folder: Path) -> str:
+    return shell.output([folder / "kubeadm", "version", "--output=short"]).strip().removeprefix("v")
 
 
-def _of_debian(cache: Cache, log: Path) -> Release:
+def etcd_tag(cache: Cache, offered: Sequence[Release]) -> str:
+    """The value for ``etcd.local.imageTag`` if a release has another minor version of etcd than its kubeadm expects.
+
+    kubeadm chooses the flags of etcd by this tag. Empty if all releases can use kubeadm's own tags.
+    """
+    for release in offered:
+        programs = cache.get(release.programs) / "bin"
+        if (programs / "etcd").exists():
+            version = ".".join(map(str, order(shell.output([programs / "etcd", "--version"]))))
+            if not _suits(version, list_images(programs, release.version)):
+                return f"{version}-0"
+    return ""
+
+
+def _of_debian(cache: Cache, log: Path, why: str) -> Release:
+    progress.say(f"Kubernetes {kubernetes.DEBIAN_VERSION} without DNS, from Debian's source package, because {why}")
     return Release(kubernetes.DEBIAN_VERSION, kubernetes.binaries(cache, log))
 
 
 def of_folder(cache: Cache, folder: Path, log: Path) -> Release:
     """The release of the programs in a folder. The cache gets a copy of them."""
     _require(folder, PROGRAMS)
-    version = shell.output([folder / "kubeadm", "version", "--output=short"]).strip().removeprefix("v")
+    version = _version(folder)
     if not _suits(packages.candidates(["etcd-server"], log)["etcd-server"], list_images(folder, version)):
         _require(folder, ["etcd"])
     files = [folder / name for name in (*PROGRAMS, *OPTIONAL_PROGRAMS) if (folder / name).is_file()]
     files += sorted(folder.glob(OTHER_ETCD))
-    if not (folder / "crictl").is_file():  # the collection always installs it
-        files.append(cache.get(kubernetes.client(cache, log)) / "bin" / "crictl")
 
     def build(target: Path, log: Path) -> None:
         (target / "bin").mkdir()
@@ -142,7 +185,7 @@ def _require(folder: Path, programs: Sequence[str]) -> None:
         )
 
 
-def _suits(debian: str, images: Sequence[str]) -> bool:
-    """Whether Debian's etcd has the minor version that this kubeadm expects. Otherwise, its flags may differ."""
+def _suits(etcd: str, images: Sequence[str]) -> bool:
+    """Whether this version of etcd has the minor version that this kubeadm expects. Otherwise, its flags may differ."""
     tag = next(image.rpartition(":")[2] for image in images if "/etcd:" in image)
-    return order(tag)[:2] == order(debian)[:2]
+    return order(tag)[:2] == order(etcd)[:2]

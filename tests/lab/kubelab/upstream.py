@@ -21,6 +21,9 @@ from .errors import LabError
 NEWEST_PROVEN = "1.36"
 """The minor version that the lab downloads by default."""
 
+ETCD_BEFORE_UPGRADE = "v3.5.26"
+"""An upgrade to etcd 3.6 first restarts the members with this release. Hosts cannot pull its image."""
+
 TIMEOUT = 5
 """Seconds to wait for an answer of a server."""
 
@@ -36,13 +39,15 @@ class Servers:
 
 
 def newest(wanted: str | None = None, servers: Servers | None = None) -> str | None:
-    """Return the wanted version, or else the newest one of NEWEST_PROVEN. None if the server does not answer."""
-    name = f"v{wanted}/bin/linux/amd64/kubeadm.sha256" if wanted else f"stable-{NEWEST_PROVEN}.txt"
+    """Return the wanted version, or the newest release of a minor version. None if the server does not answer."""
+    wanted = wanted or NEWEST_PROVEN
+    exact = wanted.count(".") > 1
+    name = f"v{wanted}/bin/linux/amd64/kubeadm.sha256" if exact else f"stable-{wanted}.txt"
     try:
         text = _read(f"{(servers or Servers()).kubernetes}/{name}").decode()
     except LabError:
         return None
-    return wanted or text.strip().removeprefix("v")
+    return wanted if exact else text.strip().removeprefix("v")
 
 
 @contextlib.contextmanager
@@ -63,8 +68,10 @@ def downloaded(version: str, parent: Path, servers: Servers | None = None) -> It
             images = (image.rpartition("/")[2].partition(":") for image in list_images(folder, version))
             tags = {name: tag for name, _colon, tag in images}
             etcd = f"v{tags['etcd'].partition('-')[0]}"
-            sums, archive = f"{servers.etcd}/{etcd}/SHA256SUMS", f"etcd-{etcd}-linux-amd64.tar.gz"
-            _members(f"{servers.etcd}/{etcd}/{archive}", sums, folder, ("etcd", "etcdctl", "etcdutl"))
+            if etcd.startswith("v3.5."):
+                _etcd(servers, ETCD_BEFORE_UPGRADE, folder, ("etcd",))
+                (folder / "etcd").rename(folder / f"etcd-{ETCD_BEFORE_UPGRADE}")
+            _etcd(servers, etcd, folder, ("etcd", "etcdctl", "etcdutl"))
             dns = tags["coredns"]
             archive = f"{servers.coredns}/{dns}/coredns_{dns.removeprefix('v')}_linux_amd64.tgz"
             _members(archive, f"{archive}.sha256", folder, ("coredns",))
@@ -72,6 +79,10 @@ def downloaded(version: str, parent: Path, servers: Servers | None = None) -> It
             archive = f"{servers.crictl}/{tools}/crictl-{tools}-linux-amd64.tar.gz"
             _members(archive, f"{archive}.sha256", folder, ("crictl",))
         yield folder
+
+
+def _etcd(servers: Servers, tag: str, folder: Path, names: tuple[str, ...]) -> None:
+    _members(f"{servers.etcd}/{tag}/etcd-{tag}-linux-amd64.tar.gz", f"{servers.etcd}/{tag}/SHA256SUMS", folder, names)
 
 
 def _program(url: str, target: Path) -> None:

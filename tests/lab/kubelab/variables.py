@@ -12,28 +12,31 @@ from typing import Any
 from . import cgroups
 from .artifacts.kubernetes import list_images
 from .artifacts.mirror import crictl_version
-from .releases import Release
+from .cache import Cache
+from .releases import Release, etcd_tag
 from .settings import CLONE, CNI_VERSION, CONTROLLER_ADDRESS, MIRROR_PORT
 
 MIRROR = f"http://{CONTROLLER_ADDRESS}:{MIRROR_PORT}"
 
 
-def variables(programs: Path, offered: Sequence[Release]) -> dict[str, Any]:
-    """Return the variables for the first release, whose programs are in this folder."""
-    release = offered[0]
+def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
+    """Return the variables for the first release."""
+    release, tag = offered[0], etcd_tag(cache, offered)
+    programs = cache.get(release.programs) / "bin"
     found: dict[str, Any] = {
         "cluster_kubernetes_version": release.version,
         "cluster_release_url": f"{MIRROR}/release",
         "cluster_package_repository": f"{MIRROR}/core:/stable:/v1.{release.minor}/deb/",
         "cluster_crictl_url": f"{MIRROR}/cri-tools",
-        "cluster_crictl_version": f"v{crictl_version(programs / 'crictl')}",
+        "cluster_crictl_version": f"v{crictl_version(programs)}",
         "cluster_cni_plugins_url": f"{MIRROR}/cni-plugins",
         "cluster_cni_plugins_version": f"v{CNI_VERSION}",
         "cluster_kubeadm_skip_phases": [],
         "cluster_kubeadm_ignore_preflight_errors": [],
         # By default, a kubelet reports its status every 10 s. Then a new node becomes Ready up to 10 s later.
         "cluster_kubelet_configuration": {"nodeStatusUpdateFrequency": "2s", "nodeStatusReportFrequency": "5m"},
-        "lab_images": list_images(programs, release.version),
+        "lab_images": list_images(programs, release.version, tag),
+        "lab_etcd": {"imageTag": tag} if tag else {},
         "lab_versions": [other.version for other in offered],
     }
     if not (programs / "coredns").exists():
@@ -60,7 +63,7 @@ def write_inventory(state: Path, topology: str | None, values: Mapping[str, Any]
     settings, inventory = files(state)
     settings.write_text(json.dumps(values, indent=2) + "\n")
     if topology or not (inventory / "group_vars").is_dir():
-        source = CLONE / "inventories" / ("lab_external_etcd" if topology == "external_etcd" else "lab")
+        source = CLONE / "inventories" / ("lab" if topology in (None, "stacked") else f"lab_{topology}")
         if inventory.is_symlink():
             inventory.unlink()
         shutil.rmtree(inventory, ignore_errors=True)

@@ -1,2 +1,3 @@
 ---
 cluster_etcd_topology: external
+cluster_etcd_local: "{{ lab_etcd }}"

@@ -24,6 +24,7 @@ PACKAGES = (
     "openssh-server",
     "python3",
     "python3-apt",
+    "curl",
     "iproute2",
     "iptables",
     "ebtables",

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .. import chroot, shell
 from ..cache import Artifact, Cache
-from ..releases import OTHER_ETCD, Release
+from ..releases import OTHER_ETCD, Release, etcd_tag, order
 from ..settings import GO_ENVIRONMENT
 from .kubernetes import list_images
 from .parts import parts
@@ -30,6 +30,14 @@ PAUSE = '[ "$1" = -v ] || { trap exit TERM; sleep infinity & wait; }'
 
 Without the trap, a process with ID 1 ignores SIGTERM, and a reboot waits 90 s for it.
 """
+
+OLD_COREDNS = """
+filter() { sed '/^ *disable \\(success\\|denial\\)/d' "$1" >/dev/shm/new && mv /dev/shm/new /dev/shm/Corefile; }
+filter "$2"
+while sleep 10; do filter "$2"; done &
+exec /coredns -conf /dev/shm/Corefile
+"""
+"""CoreDNS before 1.10 refuses two lines in the block ``cache`` of kubeadm's Corefile. It reads a copy without them."""
 
 
 @dataclass
@@ -114,6 +122,8 @@ def _image(reference: str, programs: Path, root: Path) -> Image | None:
         root: folder of the unpacked Debian packages.
     """
     name = reference.rpartition("/")[2].partition(":")[0]
+    # Position-independent builds need the loader, even without libraries.
+    loader = {"lib64/ld-linux-x86-64.so.2": root / "lib/x86_64-linux-gnu/ld-linux-x86-64.so.2"}
     if name == "pause":
         files, links = {"bin/busybox": root / "usr/bin/busybox"}, {f"bin/{applet}": "busybox" for applet in APPLETS}
         return Image(reference, files, links, ("/bin/busybox", "sh", "-c", PAUSE, "pause"))
@@ -121,7 +131,8 @@ def _image(reference: str, programs: Path, root: Path) -> Image | None:
         tools = ("etcd", "etcdctl", "etcdutl")
         files = {f"usr/local/bin/{tool}": programs / tool for tool in tools if (programs / tool).exists()}
         debian = {f"usr/local/bin/{tool}": f"usr/bin/{tool}" for tool in tools[:2]}
-        return Image(reference, files or _with_libraries(root, debian))
+        library = {"lib/x86_64-linux-gnu/libc.so.6": root / "lib/x86_64-linux-gnu/libc.so.6"}  # for Debian's builds
+        return Image(reference, {**files, **loader, **library} if files else _with_libraries(root, debian))
     if name == "kube-proxy":
         filters = ["usr/sbin/xtables-legacy-multi", "usr/sbin/conntrack"]
         filters += [str(extension.relative_to(root)) for extension in (root / LIBRARIES / "xtables").glob("lib*.so")]
@@ -129,9 +140,13 @@ def _image(reference: str, programs: Path, root: Path) -> Image | None:
         return Image(reference, files, {f"usr/sbin/{tool}": "xtables-legacy-multi" for tool in IPTABLES})
     if name == "coredns":
         program = programs / name
-        return Image(reference, {name: program}, entrypoint=(f"/{name}",)) if program.exists() else None
-    # Position-independent builds need the loader, even without libraries.
-    loader = {"lib64/ld-linux-x86-64.so.2": root / "lib/x86_64-linux-gnu/ld-linux-x86-64.so.2"}
+        if not program.exists():
+            return None
+        if order(shell.output([program, "-version"])) >= (1, 10):
+            return Image(reference, {name: program}, entrypoint=(f"/{name}",))
+        files = {name: program, "bin/busybox": root / "usr/bin/busybox"}
+        links = {f"bin/{applet}": "busybox" for applet in ("mv", "sed", "sleep")}
+        return Image(reference, files, links, ("/bin/busybox", "sh", "-c", OLD_COREDNS, "start"))
     return Image(reference, {**loader, f"usr/local/bin/{name}": programs / name})
 
 
@@ -141,9 +156,10 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
 
     def build(target: Path, log: Path) -> None:
         root = cache.get(debian) / "root"
+        tag = etcd_tag(cache, releases)
         for release in releases:
             programs = cache.get(release.programs) / "bin"
-            for reference in list_images(programs, release.version):
+            for reference in list_images(programs, release.version, tag):
                 if image := _image(reference, programs, root):
                     image.write(target / f"{reference.rpartition('/')[2]}.tar")
             for program in programs.glob(OTHER_ETCD):

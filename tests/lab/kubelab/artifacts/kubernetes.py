@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kubernetes from Debian's source package: the tree with its compiler, and the programs with a CRI client."""
+"""Kubernetes from Debian's source package: the tree with its compiler, and the programs."""
 
 from __future__ import annotations
 
@@ -8,13 +8,9 @@ from pathlib import Path
 
 from .. import chroot, packages, shell
 from ..cache import Artifact, Cache
-from ..settings import LAB_SOURCES
 
 DEBIAN_VERSION = "1.20.2"
 """The only version of Kubernetes whose source is in Debian."""
-
-CRICTL_VERSION = "1.20.0"
-"""The version that the lab's own CRI client prints: the release of cri-tools for Kubernetes 1.20."""
 
 COMPILER = ("golang-go", "golang-github-modern-go-reflect2-dev", "make", "rsync", "jq", "dpkg-dev", "ca-certificates")
 SOURCE_PACKAGE = "kubernetes"
@@ -30,7 +26,6 @@ PROGRAMS = (
     "kube-scheduler",
     "kube-proxy",
 )
-CRICTL = LAB_SOURCES / "crictl"
 
 TREE = "/build/go/src/k8s.io/kubernetes"
 """The path of the source in the chroot. The Kubernetes makefile requires a path in a GOPATH."""
@@ -51,17 +46,9 @@ cp /usr/share/gocode/src/github.com/modern-go/reflect2/*.go /usr/share/gocode/sr
 apt-get clean
 """
 
-_PREPARE = f"""
+_COMPILE = f"""
 cd {TREE}
 export HOME=/tmp GOPATH=/build/go GOCACHE=/tmp/go-build CGO_ENABLED=0 GO111MODULE=off
-mkdir cmd/crictl
-cp /srv/*.go cmd/crictl/"""
-
-_COMPILE_CLIENT = f"""{_PREPARE}
-go build -ldflags "-s -w -X main.version=v$VERSION" -o /mnt/ ./cmd/crictl
-"""
-
-_COMPILE = f"""{_PREPARE}
 # The one generated file that the source package lacks: descriptions of the API's types.
 folders=$(ls -d vendor/k8s.io/*/ | grep -v 'kube-openapi\\|code-generator\\|sample-apiserver')
 types=$(grep -Rl --include='*.go' '+k8s:openapi-gen=' pkg $folders | xargs -n1 dirname | sort -u)
@@ -70,20 +57,24 @@ go run ./vendor/k8s.io/kube-openapi/cmd/openapi-gen --logtostderr --input-dirs "
   --output-package k8s.io/kubernetes/pkg/generated/openapi --output-file-base zz_generated.openapi \\
   --go-header-file vendor/k8s.io/code-generator/hack/boilerplate.go.txt --report-filename /tmp/report
 settings="gitVersion=v$VERSION gitMajor=1 gitMinor=$(echo $VERSION | cut -d. -f2) gitTreeState=clean"
-flags="-s -w -X main.version=v{CRICTL_VERSION}"
+flags="-s -w"
 for setting in $settings; do
   for package in client-go/pkg component-base; do
     flags="$flags -X k8s.io/kubernetes/vendor/k8s.io/$package/version.$setting"
   done
 done
-go build -ldflags "$flags" -o /mnt/ {" ".join(f"./cmd/{program}" for program in (*PROGRAMS, "crictl"))}
+go build -ldflags "$flags" -o /mnt/ {" ".join(f"./cmd/{program}" for program in PROGRAMS)}
 """
 
 
-def list_images(programs: Path, version: str) -> list[str]:
-    """The images that kubeadm of this version pulls, such as ``registry.k8s.io/pause:3.10.2``."""
+def list_images(programs: Path, version: str, etcd_tag: str = "") -> list[str]:
+    """The images that kubeadm of this version pulls, such as ``registry.k8s.io/pause:3.10.2``.
+
+    etcd_tag: ``etcd.local.imageTag``, if the configuration has it.
+    """
     listed = shell.output([programs / "kubeadm", "config", "images", "list", f"--kubernetes-version=v{version}"])
-    return [line for line in listed.splitlines() if "/" in line]
+    images = [line for line in listed.splitlines() if "/" in line]
+    return [f"{one.rpartition(':')[0]}:{etcd_tag}" if etcd_tag and "/etcd:" in one else one for one in images]
 
 
 def source(log: Path) -> Artifact:
@@ -98,16 +89,8 @@ def source(log: Path) -> Artifact:
     return Artifact("kubernetes-source", "Kubernetes's source and a Go compiler", build, {**versions, "script": _FETCH})
 
 
-def binaries(cache: Cache, log: Path, version: str = DEBIAN_VERSION) -> Artifact:
-    """The statically linked Kubernetes programs and the lab's own CRI client, in bin/.
-
-    They report the given version, regardless of the version of the source.
-    """
-    title = f"compile Kubernetes {version}, about 5 minutes on two cores"
-    return _compiled(cache, log, "kubernetes", title, _COMPILE, version)
-
-
-def _compiled(cache: Cache, log: Path, name: str, title: str, script: str, version: str) -> Artifact:
+def binaries(cache: Cache, log: Path) -> Artifact:
+    """The statically linked Kubernetes programs, in bin/."""
     tree = source(log)
 
     def build(target: Path, log: Path) -> None:
@@ -116,25 +99,14 @@ def _compiled(cache: Cache, log: Path, name: str, title: str, script: str, versi
         (scratch / "tmp").mkdir(parents=True)
         chroot.run(
             cache.get(tree) / "root",
-            script,
+            _COMPILE,
             log,
             read_only=True,
             writable={"/mnt": results, "/tmp": scratch / "tmp"},
-            readable={"/srv": CRICTL},
             overlaid={TREE: scratch / "tree"},
-            variables={"VERSION": version},
+            variables={"VERSION": DEBIAN_VERSION},
         )
         shutil.rmtree(scratch)
 
-    return Artifact(
-        name,
-        title,
-        build,
-        {"source": tree.key, "script": script, "version": version},
-        recipe=tuple(sorted(CRICTL.glob("*.go"))),
-    )
-
-
-def client(cache: Cache, log: Path) -> Artifact:
-    """Only the lab's own CRI client, in bin/."""
-    return _compiled(cache, log, "crictl", "compile a CRI client", _COMPILE_CLIENT, CRICTL_VERSION)
+    title = f"compile Kubernetes {DEBIAN_VERSION}, about 5 minutes on two cores"
+    return Artifact("kubernetes", title, build, {"source": tree.key, "script": _COMPILE, "version": DEBIAN_VERSION})

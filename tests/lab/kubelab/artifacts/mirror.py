@@ -12,11 +12,12 @@ from pathlib import Path
 from .. import shell
 from ..cache import Artifact, Cache
 from ..releases import Release, order
-from ..settings import CNI_VERSION
+from ..settings import CNI_VERSION, LAB_SOURCES
 from . import apt_repository
 from .parts import parts
 
 PLATFORM = "linux-amd64"
+OWN_CRICTL = LAB_SOURCES / "crictl.py"
 
 
 def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
@@ -26,7 +27,7 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
     def build(target: Path, log: Path) -> None:
         network = cache.get(debian) / "root/usr/lib/cni"
         plugins = target / "cni-plugins" / f"v{CNI_VERSION}" / f"cni-plugins-{PLATFORM}-v{CNI_VERSION}.tgz"
-        _pack(plugins, sorted(network.iterdir()), prefix="./")
+        _pack(plugins, {f"./{file.name}": file for file in sorted(network.iterdir())})
         _write_checksum(plugins, with_name=True)
         series: dict[str, dict[tuple[str, str], apt_repository.Package]] = {}
         for release in sorted(releases, key=lambda release: order(release.version)):
@@ -36,9 +37,9 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
             for name in ("kubeadm", "kubelet", "kubectl"):
                 shutil.copy2(programs / name, folder / name)
                 _write_checksum(folder / name)
-            crictl = (programs / "crictl", crictl_version(programs / "crictl"))
+            crictl = (_crictl(programs), crictl_version(programs))
             archive = target / "cri-tools" / f"v{crictl[1]}/crictl-v{crictl[1]}-{PLATFORM}.tar.gz"
-            _pack(archive, [crictl[0]], prefix="")
+            _pack(archive, {"crictl": crictl[0]})
             _write_checksum(archive)
             (target / "release" / f"stable-1.{release.minor}.txt").write_text(f"v{release.version}\n")
             packages = apt_repository.catalogue(release.version, folder, crictl, network, CNI_VERSION)
@@ -51,19 +52,25 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
         "programs": " ".join(release.programs.key for release in releases),
         "parts": debian.key,
     }
-    return Artifact("mirror", "the mirror's tree", build, ingredients, (Path(__file__), Path(apt_repository.__file__)))
+    recipe = (Path(__file__), Path(apt_repository.__file__), OWN_CRICTL)
+    return Artifact("mirror", "the mirror's tree", build, ingredients, recipe)
 
 
-def crictl_version(program: Path) -> str:
-    """The version that a CRI client prints, without a leading v."""
-    return shell.output([program, "--version"]).split()[-1].removeprefix("v")
+def _crictl(programs: Path) -> Path:
+    """The CRI client of a release, or else the lab's own. The collection always installs one."""
+    return programs / "crictl" if (programs / "crictl").exists() else OWN_CRICTL
 
 
-def _pack(archive: Path, files: list[Path], prefix: str) -> None:
+def crictl_version(programs: Path) -> str:
+    """The version that the CRI client of a release prints, without a leading v."""
+    return shell.output([_crictl(programs), "--version"]).split()[-1].removeprefix("v")
+
+
+def _pack(archive: Path, files: dict[str, Path]) -> None:
     archive.parent.mkdir(parents=True, exist_ok=True)
     with tarfile.open(archive, "w:gz", compresslevel=1) as tar:
-        for file in files:
-            tar.add(file.resolve(), f"{prefix}{file.name}")
+        for name, file in files.items():
+            tar.add(file.resolve(), name)
 
 
 def _write_checksum(file: Path, *, with_name: bool = False) -> None:

@@ -21,3 +21,13 @@ def parts(log: Path) -> Artifact:
 
     ingredients = {**packages.candidates(PACKAGES, log), **PINNED}
     return Artifact("parts", "etcd, busybox, iptables and network plugins", build, ingredients)
+
+
+def etcd(suite: str) -> Artifact:
+    """The etcd of another Debian release with its libraries. This machine's apt cannot look up its version."""
+
+    def build(target: Path, log: Path) -> None:
+        chroot.make(target / "root", log, "extract", ["etcd-server", "etcd-client"], suite=suite)
+
+    sources = "\n".join(packages.debian_sources(suite))
+    return Artifact(f"etcd-{suite}", f"etcd of Debian's {suite}", build, {"sources": sources, "with": "etcd-client"})

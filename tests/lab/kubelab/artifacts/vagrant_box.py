@@ -28,6 +28,7 @@ PACKAGES = (
     "python3",
     "python3-apt",
     "ca-certificates",
+    "curl",
     "iproute2",
     "ifupdown",
     "isc-dhcp-client",

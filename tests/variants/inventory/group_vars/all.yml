@@ -34,8 +34,7 @@ cluster_configuration:
     extraArgs:
       terminated-pod-gc-threshold: 100
   etcd:
-    local:
-      dataDir: /var/lib/etcd/variants
+    local: "{{ lab_etcd | combine({'dataDir': '/var/lib/etcd/variants'}) }}"
 cluster_init_configuration: &node
   nodeRegistration:
     kubeletExtraArgs:
