@@ -12,7 +12,7 @@ LAB := tests/lab/lab
 TOPOLOGY ?= stacked
 INVENTORY := .lab/inventory
 
-# Both are optional: folders with Kubernetes programs (DIR or DIR:DIR), and the version of new clusters.
+# Both are optional: folders with Kubernetes programs (DIR or DIR:DIR), and the versions of the lab (1.34 or 1.33:1.34).
 export KUBERNETES_PROGRAMS KUBERNETES_VERSION
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
@@ -62,6 +62,11 @@ lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and d
 	ansible-lint --offline --strict # includes yamllint
 	antsibull-docs lint-collection-docs --plugin-docs --skip-rstcheck .collections/ansible_collections/kubeadm/ha
 
+.PHONY: types
+types: $(VENV)/installed ## check the types of all source files, except those in .config/untyped.txt
+	git ls-files --cached --others --exclude-standard 'plugins/*.py' 'roles/*.py' 'tests/lab/*.py' \
+		| grep -vxFf .config/untyped.txt | sed 's,^plugins/,.collections/ansible_collections/kubeadm/ha/&,' | xargs mypy
+
 .PHONY: sanity
 sanity: $(VENV)/installed ## run the sanity tests of ansible-test
 	python tests/sanity/run.py
@@ -107,7 +112,7 @@ networks: $(VENV)/installed ## test common pod networks; needs their images in N
 	pytest tests/networks
 
 .PHONY: upgrade
-upgrade: $(VENV)/installed ## test an upgrade while a client writes; needs KUBERNETES_PROGRAMS=OLDER:NEWER
+upgrade: $(VENV)/installed ## test an upgrade while a client writes; needs KUBERNETES_VERSION=OLDER:NEWER
 	pytest tests/upgrade
 
 .PHONY: operations
@@ -127,7 +132,7 @@ test-chaos: $(VENV)/installed ## interrupt runs at every point; continues after 
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/chaos/run.py
 
 .PHONY: test
-test: $(VENV)/installed ## run the tests of CI; takes 30 to 60 minutes
+test: $(VENV)/installed ## run the tests of CI
 	tests/run
 
 .PHONY: test-all

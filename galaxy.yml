@@ -35,6 +35,7 @@ build_ignore:
   - inventories/lab*
   - kubeconfig*
   - molecule
+  - mypy.ini
   - pytest.ini
   - ruff.toml
   - site.yml
