@@ -364,7 +364,7 @@ def test_readme_names_only_existing_variables(role: str) -> None:
     text = role_file(role, "README.md").read_text(encoding="utf-8")
     assert text.startswith(f"# kubeadm.ha.{role}\n")
     assert "(meta/argument_specs.yml)" in text
-    assert "## Tested" in text
+    assert "(../../docs/tested.md" in text
     named = set(re.findall(r"`((?:cluster|" + "|".join(ROLES) + r")_\w+)`", text))
     known = {option for other in ROLES for option in options(other)} | set(described_variables()) | set(ROLES)
     assert {name for name in named if name not in known} == set()
