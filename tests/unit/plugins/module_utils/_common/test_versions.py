@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from pathlib import Path
 
 import pytest
@@ -50,7 +51,7 @@ def test_any_text_is_a_version_or_an_error(text: str) -> None:
         assert str(versions.parse(text)) == text.strip().removeprefix("v")
 
 
-@pytest.mark.parametrize("page", ["README.md", "docs/variables.md"])
+@pytest.mark.parametrize("page", ["README.md", "docs/tested.md"])
 def test_documentation_lists_the_proven_versions(page: str) -> None:
     """After a change of ``versions.MINORS``, update the sentence on both pages."""
     proven = [f"1.{number}" for number, status in versions.MINORS.items() if status == versions.PROVEN]
@@ -59,6 +60,19 @@ def test_documentation_lists_the_proven_versions(page: str) -> None:
         f"1.{versions.OLDEST_MINOR} to 1.{versions.NEWEST_MINOR}."
     )
     assert expected in " ".join((ROOT / page).read_text(encoding="utf-8").split())
+
+
+def test_matrix_of_tests_has_a_build_with_each_proven_version_and_no_other() -> None:
+    lines = (ROOT / "docs/tested.md").read_text(encoding="utf-8").splitlines()
+    titles, builds = (
+        next(line.split("|") for line in lines if line.startswith(start)) for start in ("| Operation |", "| Build |")
+    )
+    built: set[int] = set()
+    for title, cell in zip(titles, builds):
+        if cell.strip() == "✓":
+            named = [int(number) for number in re.findall(r"1\.(\d+)", title)]  # one version, or a range
+            built.update(range(named[0], named[-1] + 1))
+    assert built == {number for number, status in versions.MINORS.items() if status == versions.PROVEN}
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The documents are a manual of the present product. Commits hold the history."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+README = ROOT / "README.md"
+DOCUMENTS = sorted(
+    [
+        *(path for path in ROOT.glob("*.md") if path.name != "CHANGELOG.md"),  # it has the dates of releases
+        *ROOT.glob("changelogs/fragments/*.y*ml"),
+        *(
+            path
+            for folder in ("docs", "extensions", "inventories", "molecule", "roles", "tests")
+            for path in (ROOT / folder).rglob("*.md")
+        ),
+    ]
+)
+MONTHS = "January|February|March|April|June|July|August|September|October|November|December"
+SHORT_MONTHS = "Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sept?|Oct|Nov|Dec"  # only beside a number, because "May" is also a verb
+DATE = re.compile(
+    rf"\b(?:{MONTHS})\b|\b\d+\s+(?:{SHORT_MONTHS})\b|\b(?:{SHORT_MONTHS})\.?\s+\d+\b|\b20\d\d-\d\d-\d\d\b"
+)
+SECTION_TESTED = re.compile(r"^#{2,} +(?:What (?:is|was) )?tested *$", re.MULTILINE | re.IGNORECASE)
+
+by_document = pytest.mark.parametrize("path", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT)))
+
+
+@pytest.mark.parametrize(
+    ("text", "is_date"),
+    [
+        ("On 26 December 2026, it ran.", True),
+        ("It passed in November.", True),
+        ("It passed on 3\nMay.", True),
+        ("It passed on Dec 26.", True),
+        ("| make test | 2026-12-26 |", True),
+        ("May the host reboot?", False),
+        ("/var/lib/etcd-before-20260102T030405Z", False),
+        ("Kubernetes 1.36.2 on Ubuntu 24.04", False),
+    ],
+)
+def test_search_finds_dates_and_nothing_else(text: str, is_date: bool) -> None:
+    assert bool(DATE.search(text)) == is_date
+
+
+@by_document
+def test_document_has_no_date_of_a_run(path: Path) -> None:
+    assert DATE.findall(path.read_text(encoding="utf-8")) == []
+
+
+@by_document
+def test_document_has_no_section_tested(path: Path) -> None:
+    """docs/tested.md is the only record of tests. Other pages link to it."""
+    assert SECTION_TESTED.findall(path.read_text(encoding="utf-8")) == []
+
+
+def test_readme_is_short_and_begins_with_the_commands() -> None:
+    lines = README.read_text(encoding="utf-8").splitlines()
+    assert len(lines) <= 130
+    commands = [line[2:] for line in lines[:45] if line.startswith(("$ ", "# "))]
+    expected = ("ansible-galaxy collection install", "make cluster", "make check", "make test")
+    assert [start for start in expected if not any(command.startswith(start) for command in commands)] == []
