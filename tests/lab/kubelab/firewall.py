@@ -35,7 +35,7 @@ _RULES = (
 )
 """Table, chain, rule."""
 
-_REFUSALS = (
+_REFUSALS: tuple[tuple[str, ...], ...] = (
     ("!", "-s", SUBNET, "-j", "DROP"),  # a rejection is an answer, too
     ("-p", "tcp", "-j", "REJECT", "--reject-with", "tcp-reset"),
     ("-j", "REJECT"),
