@@ -26,7 +26,8 @@ from ansible_test._internal.constants import SUPPORTED_PYTHON_VERSIONS
 from ansible_test._internal.python_requirements import get_venv_packages
 
 CLONE = Path(__file__).resolve().parents[2]
-HOME = Path(os.environ.get("SANITY_CACHE") or "/var/cache/kubeadm-ha-sanity").absolute()
+CACHES = Path.home() / ".cache" if os.geteuid() else Path("/var/cache")
+HOME = Path(os.environ.get("SANITY_CACHE") or CACHES / "kubeadm-ha-sanity").absolute()
 PYTHON = ".".join(platform.python_version_tuple()[:2])
 # The collection's symbolic link points to the clone. In the copy, the link would be broken.
 LEFT_OUT = (".collections/",)
