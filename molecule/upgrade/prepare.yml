@@ -6,7 +6,7 @@
     - name: Check that it has a newer version
       ansible.builtin.assert:
         that: cluster_kubernetes_version != lab_versions | last
-        fail_msg: Set KUBERNETES_PROGRAMS=OLDER:NEWER, and KUBERNETES_VERSION to the older version.
+        fail_msg: Set KUBERNETES_VERSION=OLDER:NEWER.
 
 - name: Build a cluster
   ansible.builtin.import_playbook: kubeadm.ha.site

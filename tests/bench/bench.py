@@ -164,7 +164,7 @@ def upgrade() -> list[Figure]:
     lab("up")
     target = newest()
     if target == RELEASE.version:
-        say("no upgrade: set KUBERNETES_PROGRAMS=OLDER:NEWER and KUBERNETES_VERSION to the older")
+        say("no upgrade: set KUBERNETES_VERSION=OLDER:NEWER")
         return []
     build_bare("stacked")
     say(f"upgrading from {RELEASE.version} to {target} with plain commands ...")

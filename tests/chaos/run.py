@@ -42,7 +42,7 @@ def choose(only: str, folders: str) -> list[Scenario]:
     found = [SCENARIOS[first]] if first in SCENARIOS else [*SCENARIOS.values()]
     left_out = [kind for kind in found if issubclass(kind, Upgrade) and ":" not in folders]
     if left_out:
-        print("Left out: upgrades. They need two versions: KUBERNETES_PROGRAMS=OLDER:NEWER KUBERNETES_VERSION=1.x.y.")
+        print("Left out: upgrades. They need two versions: KUBERNETES_VERSION=OLDER:NEWER.")
     return [kind() for kind in found if kind not in left_out]
 
 
