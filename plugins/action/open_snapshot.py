@@ -14,7 +14,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, decryption, format1, pem_keys
 
 
 def chosen(src: str, cluster_id: str) -> str:
@@ -34,24 +34,33 @@ def chosen(src: str, cluster_id: str) -> str:
     return found[0]
 
 
-def look(src: str, private_key: str, cluster_id: str) -> tuple[dict[str, Any], bytes]:
+def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> tuple[dict[str, Any], bytes]:
     """The manifest of a snapshot, and the key of the file.
 
     Args:
         src: path of the snapshot.
         private_key: path of the private key.
         cluster_id: the expected one. Empty accepts any cluster.
+        passphrase: of a private key in PEM.
 
     Raises:
-        AgeError: this is not an age file, or not one for this private key.
+        AgeError: this is not a snapshot, or not one for this private key.
         Refusal: it is a snapshot of another cluster.
         OSError: a file cannot be read.
     """
     with open(private_key, encoding="utf-8", errors="replace") as file:
         identity = file.read()
-    with open(src, "rb") as file:
-        file_key = age.decrypt_header(age.read_header(file), identity)
-        manifest = archive.manifest_of(age.decrypt(file, file_key))
+    if old := format1.read_header(src):
+        file_key = format1.file_key(src, old, pem_keys.private_key(identity, passphrase))
+        manifest = format1.manifest(old)
+    else:
+        with open(src, "rb") as file:
+            header = age.read_header(file)
+            if "-----BEGIN " in identity:
+                file_key = pem_keys.decrypt_header(header, pem_keys.private_key(identity, passphrase))
+            else:
+                file_key = age.decrypt_header(header, identity)
+            manifest = archive.manifest_of(age.decrypt(file, file_key))
     if cluster_id not in ("", manifest["cluster_id"]):
         subject, found, action = f"{src}: cluster ID", manifest["cluster_id"], "Use a snapshot of this cluster."
         raise Refusal([Problem("controller", subject, found, cluster_id, action, "ForeignCluster")])
@@ -69,6 +78,7 @@ class ActionModule(ActionBase):
         if age.IMPORT_ERROR:
             raise AnsibleActionFail(NO_CRYPTOGRAPHY)
         options = dict(self._task.args)
+        passphrase = str(options.pop("passphrase", None) or "")  # it must not reach the host
         # The first call checks the options and creates the host's key. The second one decrypts the snapshot.
         request = self._execute_module(module_args={**options}, task_vars=task_vars)
         public_key = request.pop("_public_key", "")
@@ -77,13 +87,13 @@ class ActionModule(ActionBase):
         cluster_id = request.get("cluster_id") or options.get("cluster_id") or ""
         try:
             src = chosen(options["src"], cluster_id)
-            manifest, file_key = look(src, os.path.expanduser(options["private_key"]), cluster_id)
+            manifest, file_key = look(src, os.path.expanduser(options["private_key"]), cluster_id, passphrase)
         except (age.AgeError, Refusal, OSError) as error:
             raise AnsibleActionFail(str(error)) from None
         if self._task.check_mode:
             return {**result, **request, "file": src, "manifest": manifest}
         copy = self._transfer_file(src, self._connection._shell.join_path(self._connection._shell.tmpdir, "snapshot"))
-        header = age.encrypt_header(file_key, public_key).decode()
+        header = decryption.header_for(public_key, src, file_key)
         done = self._execute_module(module_args={**options, "src": copy, "header": header}, task_vars=task_vars)
         done.pop("_public_key", None)
         return {**result, **done, "file": src, "manifest": manifest}

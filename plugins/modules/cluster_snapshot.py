@@ -34,7 +34,9 @@ options:
     type: path
     required: true
   public_key:
-    description: The public key C(age1…) of the recipient, as C(age-keygen) prints it.
+    description:
+      - The public key C(age1…) of the recipient, as C(age-keygen) prints it.
+      - An X25519 or RSA key in PEM also works, but is deprecated.
     type: str
     required: true
   timeout_seconds:
@@ -88,6 +90,12 @@ size_bytes:
   description: The size of the snapshot.
   returned: success, not in check mode
   type: int
+header:
+  description:
+    - Deprecated. The values of RV(manifest), and C(files), C(bytes), C(prefix), C(kube_system_uid) and C(sealed_for).
+      C(etcd) also has C(bytes) and C(keys).
+  returned: success, not in check mode
+  type: dict
 """
 
 import base64
@@ -102,14 +110,14 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants, old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, replacing
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, database, stream
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, contents, database, pem_keys, stream
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.archive import ApiServer
 
 # The login user fetches the snapshot, but cannot list the folder.
@@ -184,7 +192,11 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         OSError: the file cannot be written.
     """
     host, dest, timeout = socket.gethostname(), options["dest"], float(options["timeout_seconds"])
-    age.check_recipient(options["public_key"])
+    recipient, is_pem = options["public_key"], pem_keys.is_public(options["public_key"])
+    if not is_pem:
+        age.check_recipient(recipient)
+    elif not age.IMPORT_ERROR:
+        recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
     own = look(host)
     context = etcd.client_context(*own.server.client)
     source = stream.choose(own.server.endpoints, context, timeout)
@@ -220,15 +232,28 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         "taken_at": datetime.datetime.now(datetime.timezone.utc).strftime(TIME),
         "etcd": {"version": source.version, "revision": source.revision},
     }
+    uid = contents.uid(stored(contents.KUBE_SYSTEM))
+    everything = {"key": "AA==", "range_end": "AA==", "count_only": True, "serializable": True}
+    keys = int(etcd.call(source.endpoint, context, "/kv/range", timeout, everything).get("count", 0))
     with replacing(dest, FOLDER_MODE) as file:
-        writer = age.Writer(file, options["public_key"])
-        archive.write(writer, manifest, own.files, *stream.receive(source, context, timeout))
+        writer = age.Writer(file, options["public_key"], pem_keys.encrypt_header if is_pem else age.encrypt_header)
+        etcd_bytes, pieces = stream.receive(source, context, timeout)
+        archive.write(writer, manifest, own.files, etcd_bytes, pieces)
         writer.finish()
         size = file.tell()
         if os.environ.get("SUDO_UID", "").isdigit():
             os.fchown(file.fileno(), int(os.environ["SUDO_UID"]), -1)
     name = archive.name(str(manifest["cluster_name"]), own.cluster_id, str(manifest["taken_at"]))
-    return {**result, "name": name, "manifest": manifest, "size_bytes": size}, own.warnings
+    header = {
+        **manifest,
+        "etcd": {"version": source.version, "revision": source.revision, "bytes": etcd_bytes, "keys": keys},
+        "files": sorted(own.files),
+        "bytes": size,
+        "prefix": own.server.prefix,
+        "kube_system_uid": uid,
+        "sealed_for": recipient,
+    }
+    return {**result, "name": name, "manifest": manifest, "header": header, "size_bytes": size}, own.warnings
 
 
 def setting(config: bytes, name: bytes) -> str:
@@ -251,6 +276,8 @@ def main() -> None:
     before = "a file" if os.path.lexists(dest) else ""
     with reported(module):
         result, warnings = take(module.params, check_mode=module.check_mode)
+    if pem_keys.is_public(module.params["public_key"]):
+        module.warn(old_names.warning("public key in PEM", "a key from age-keygen"))
     for warning in warnings:
         module.warn(str(warning))
     for path in result["missing"]:

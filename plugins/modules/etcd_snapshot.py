@@ -71,8 +71,25 @@ size_bytes:
   description: The size of the snapshot.
   returned: success, not in check mode
   type: int
+sha256:
+  description: The checksum of the database.
+  returned: success, not in check mode
+  type: str
+keys:
+  description: The number of keys in the snapshot.
+  returned: success, not in check mode
+  type: int
+cluster_id:
+  description: The ID of the cluster. It is empty if the snapshot does not show it.
+  returned: success, not in check mode
+  type: str
+kube_system_uid:
+  description: The UID of the namespace kube-system. It is empty if the snapshot does not show it.
+  returned: success, not in check mode
+  type: str
 """
 
+import contextlib
 import os
 from typing import Any
 
@@ -81,10 +98,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import replacing
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import cluster as etcd_cluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import stream
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import contents, stream
 
 
 def take(options: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
@@ -105,6 +122,9 @@ def take(options: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     with replacing(dest) as file:
         size, pieces = stream.receive(source, context, timeout)
         file.writelines(pieces)
+    with contextlib.suppress(Refusal):  # the checksum is right, so an unknown format must not stop a recovery
+        found, _values = contents.read(dest)
+        result |= {name: found[name] for name in ("sha256", "keys", "cluster_id", "kube_system_uid")}
     return {**result, "size_bytes": size}
 
 

@@ -33,9 +33,14 @@ options:
     type: path
     required: true
   private_key:
-    description: The path of the private key on the controller, as C(age-keygen) writes it.
+    description:
+      - The path of the private key on the controller, as C(age-keygen) writes it.
+      - It can also be an X25519 or RSA key in PEM. Snapshots of format 1, from release 0.1, need such a key.
     type: path
     required: true
+  passphrase:
+    description: The passphrase of a private key in PEM. It stays on the controller.
+    type: str
   cluster_id:
     description: The expected ID of the cluster. Snapshots of other clusters are refused.
     type: str
@@ -98,6 +103,7 @@ def main() -> None:
         argument_spec={
             "src": {"type": "path", "required": True},
             "private_key": {"type": "path", "required": True, "no_log": False},
+            "passphrase": {"type": "str", "no_log": True},
             "cluster_id": {"type": "str", "default": ""},
             "dest": {"type": "path", "required": True},
             "files_dest": {"type": "path"},

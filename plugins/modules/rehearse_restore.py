@@ -36,9 +36,14 @@ options:
     type: path
     required: true
   private_key:
-    description: The path of the private key on the controller, as C(age-keygen) writes it.
+    description:
+      - The path of the private key on the controller, as C(age-keygen) writes it.
+      - It can also be an X25519 or RSA key in PEM. Snapshots of format 1, from release 0.1, need such a key.
     type: path
     required: true
+  passphrase:
+    description: The passphrase of a private key in PEM. It stays on the controller.
+    type: str
   timeout_seconds:
     description: How long to wait for each program to start, and for each answer of an API server.
     type: int
@@ -123,6 +128,7 @@ def main() -> None:
         argument_spec={
             "src": {"type": "path", "required": True},
             "private_key": {"type": "path", "required": True, "no_log": False},
+            "passphrase": {"type": "str", "no_log": True},
             "timeout_seconds": {"type": "int", "default": 300},
             # The action plugin calls the module twice, and the second time with this option.
             "header": {"type": "str"},

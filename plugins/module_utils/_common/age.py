@@ -19,7 +19,7 @@ import hmac
 import os
 import re
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import BinaryIO
 
 try:
@@ -52,6 +52,16 @@ class AgeError(ValueError):
 def new_identity() -> str:
     """A new private key, ``AGE-SECRET-KEY-1…``."""
     return _to_text(_IDENTITY, os.urandom(32)).upper()
+
+
+def identity_from(key: bytes) -> str:
+    """The text of a private X25519 key."""
+    return _to_text(_IDENTITY, key).upper()
+
+
+def recipient_from(key: bytes) -> str:
+    """The text of a public X25519 key."""
+    return _to_text(_RECIPIENT, key)
 
 
 def recipient_of(identity: str) -> str:
@@ -90,8 +100,30 @@ def encrypt_header(file_key: bytes, recipient: str) -> bytes:
         raise AgeError(_wrong_key("recipient", "a key that does not encrypt", "age1…")) from error
     cipher = ChaCha20Poly1305(_derive(secret, share + public, _VERSION + b"/X25519"))
     wrapped = cipher.encrypt(bytes(12), file_key, None)
-    header = b"%s\n-> X25519 %s\n%s\n---" % (_VERSION, _encode(share), _encode(wrapped))
+    return signed_header(file_key, b"-> X25519 %s\n%s" % (_encode(share), _encode(wrapped)))
+
+
+def signed_header(file_key: bytes, stanza: bytes) -> bytes:
+    """A header with these lines for one recipient."""
+    header = b"%s\n%s\n---" % (_VERSION, stanza)
     return b"%s %s\n" % (header, _encode(_mac(file_key, header)))
+
+
+def check_header(header: bytes, file_key: bytes) -> None:
+    """Refuse a header that was not written with this file key.
+
+    Raises:
+        AgeError: it was changed.
+    """
+    signed, _end, mac = header.rpartition(b" ")
+    if not hmac.compare_digest(_encode(_mac(file_key, signed)), mac.strip()):
+        raise AgeError("header: found a changed one, expected the original [SnapshotChecksum]. Use another copy.")
+
+
+def is_encrypted(path: str) -> bool:
+    """Whether a file begins as an age file."""
+    with open(path, "rb") as file:
+        return file.read(len(_VERSION)) == _VERSION
 
 
 def read_header(file: BinaryIO) -> bytes:
@@ -122,16 +154,14 @@ def decrypt_header(header: bytes, identity: str) -> bytes:
     """
     private = _private(identity)
     public = _public(private.public_key())
-    signed, _end, mac = header.rpartition(b" ")
-    for share, wrapped in ((_decode(one), _decode(other)) for one, other in _X25519.findall(signed)):
+    for share, wrapped in ((_decode(one), _decode(other)) for one, other in _X25519.findall(header)):
         try:
             secret = private.exchange(X25519PublicKey.from_public_bytes(share))
             cipher = ChaCha20Poly1305(_derive(secret, share + public, _VERSION + b"/X25519"))
             file_key = cipher.decrypt(bytes(12), wrapped, None)
         except (InvalidTag, ValueError):
             continue  # it is for another recipient
-        if not hmac.compare_digest(_encode(_mac(file_key, signed)), mac.strip()):
-            raise AgeError("header: found a changed one, expected the original [SnapshotChecksum]. Use another copy.")
+        check_header(header, file_key)
         return file_key
     raise AgeError(
         f"private key: found the one of {recipient_of(identity)}, expected that of a recipient of this file "
@@ -142,13 +172,13 @@ def decrypt_header(header: bytes, identity: str) -> bytes:
 class Writer:
     """Encrypts what is written to it. Only ``finish`` completes the file."""
 
-    def __init__(self, file: BinaryIO, recipient: str) -> None:
+    def __init__(self, file: BinaryIO, recipient: str, header: Callable[[bytes, str], bytes] = encrypt_header) -> None:
         """
         Raises:
             AgeError: see ``encrypt_header``.
         """
         file_key, nonce = os.urandom(_FILE_KEY_BYTES), os.urandom(_NONCE_BYTES)
-        file.write(encrypt_header(file_key, recipient) + nonce)
+        file.write(header(file_key, recipient) + nonce)
         self._file, self._cipher = file, ChaCha20Poly1305(_derive(file_key, nonce, b"payload"))
         self._waiting, self._chunks = bytearray(), 0
 

@@ -26,6 +26,7 @@ from .._pki import files as pki
 
 MANIFEST, ETCD = "manifest.json", "etcd.db"
 SUFFIX = ".tar.age"
+_SUFFIXES = "|".join(map(re.escape, (SUFFIX, ".snapshot")))  # the second one is that of format 1
 
 _IN_NAMES = re.compile(r"[^A-Za-z0-9._-]")
 
@@ -110,7 +111,7 @@ def name(cluster_name: str, cluster_id: str, taken_at: str) -> str:
 
 def newest_first(names: Iterable[str], cluster_id: str) -> list[str]:
     """The file names that ``name`` makes for this cluster, the latest time first. All others are left out."""
-    own = re.compile(rf"[A-Za-z0-9_-][A-Za-z0-9._-]*-{re.escape(cluster_id)}-(\d{{8}}T\d{{6}}Z){re.escape(SUFFIX)}")
+    own = re.compile(rf"[A-Za-z0-9_-][A-Za-z0-9._-]*-{re.escape(cluster_id)}-(\d{{8}}T\d{{6}}Z)(?:{_SUFFIXES})")
     times = {one: found[1] for one in names if (found := own.fullmatch(one))}
     return sorted(times, key=lambda one: (times[one], one), reverse=True)
 

@@ -8,16 +8,50 @@ from __future__ import annotations
 import filecmp
 import os
 import socket
-from collections.abc import Mapping
+import tarfile
+from collections.abc import Iterator, Mapping
+from typing import IO, Any, BinaryIO
 
 from .._common import age
 from .._common.files import partial, replacing, write_atomic
 from .._common.problems import Problem, refuse
 from .._pki import sealing
-from . import archive, database, stream
+from . import archive, contents, database, format1, stream
 
 # With systemd, /run is in memory.
 KEY = "/run/kubeadm-ha-snapshot.key"
+# The key of format 1 is too long for a header of age, so it is sent as a sealed file.
+_PURPOSE = {"key of": "snapshot"}
+
+
+def header_for(public_key: str, src: str, file_key: bytes) -> str:
+    """On the controller: the ``header`` for ``unpack`` on the host with this public key."""
+    if format1.read_header(src):
+        return sealing.seal({"key": file_key.hex()}, public_key, _PURPOSE)
+    return age.encrypt_header(file_key, public_key).decode()
+
+
+def described(src: str, header: str, identity: str) -> dict[str, Any]:
+    """The header of a snapshot of format 1, or the manifest of format 2. For the arguments, see ``unpack``."""
+    if old := format1.read_header(src):
+        return format1.shown(old)  # unpack checks it
+    with open(src, "rb") as file:
+        age.read_header(file)
+        return archive.manifest_of(age.decrypt(file, age.decrypt_header(header.encode(), identity)))
+
+
+def _entries(file: BinaryIO, header: str, identity: str) -> Iterator[tuple[tarfile.TarInfo, IO[bytes]]]:
+    if old := format1.read_header(file.name):
+        return format1.entries(file, old, bytes.fromhex(sealing.unseal(header, identity, _PURPOSE)["key"]))
+    age.read_header(file)
+    return archive.entries(age.decrypt(file, age.decrypt_header(header.encode(), identity)))
+
+
+def _configuration(etcd: str, prefix: str) -> bytes:
+    """kubeadm's configuration in etcd's data. Release 0.1 wrote it beside the files of a snapshot."""
+    key = f"{prefix.rstrip('/')}/configmaps/kube-system/kubeadm-config"
+    data = contents.config_map(contents.read(etcd, prefix, [key])[1].get(key, b""))
+    return "---\n".join(data[name] for name in sorted(data)).encode()
 
 
 def missing(files: Mapping[str, tuple[int, bytes]]) -> list[str]:
@@ -39,7 +73,7 @@ def missing(files: Mapping[str, tuple[int, bytes]]) -> list[str]:
     return found
 
 
-def unpack(src: str, header: str, dest: str, folder: str | None) -> list[str]:
+def unpack(src: str, header: str, dest: str, folder: str | None, identity: str = "") -> list[str]:
     """Decrypt a snapshot.
 
     Args:
@@ -47,6 +81,7 @@ def unpack(src: str, header: str, dest: str, folder: str | None) -> list[str]:
         header: its header, encrypted for this host.
         dest: where to write etcd's data.
         folder: for the other files; None does not write them.
+        identity: the key of this host, if the caller has taken it.
 
     Returns:
         The files that were written and did not exist before.
@@ -56,20 +91,22 @@ def unpack(src: str, header: str, dest: str, folder: str | None) -> list[str]:
         Refusal: there are other files in their place, there is not enough space, or etcd's data are damaged.
         OSError: a file cannot be read or written.
     """
-    file_key = age.decrypt_header(header.encode(), sealing.take(KEY))
+    identity = identity or sealing.take(KEY)
     refuse(stream.space_problems(dest, os.path.getsize(src)))
     files: dict[str, tuple[int, bytes]] = {}
     with open(src, "rb") as file, replacing(dest) as target:
-        age.read_header(file)
-        for entry, data in archive.entries(age.decrypt(file, file_key)):
+        for entry, data in _entries(file, header, identity):
             if entry.name == archive.ETCD:
                 target.writelines(database.checked(database.pieces_of(data), src))
             elif folder and entry.name != archive.MANIFEST:
                 # The normalized path cannot lead out of the folder.
                 path = os.path.join(folder, os.path.normpath(f"/{entry.name}").lstrip("/"))
                 files[path] = (entry.mode, data.read())
-        written = missing(files)
         target.flush()
+        if folder and (old := format1.read_header(src)):
+            configuration = _configuration(partial(dest), old["prefix"])
+            files[os.path.join(folder, "etc/kubernetes/kubeadm-config.yaml")] = (0o600, configuration)
+        written = missing(files)
         if not os.path.exists(dest) or not filecmp.cmp(partial(dest), dest, shallow=False):
             written.append(dest)
     for path in written:

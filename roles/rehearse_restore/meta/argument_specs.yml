@@ -9,9 +9,14 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       rehearse_restore_private_key:
-        description: The path of the private key on the controller, as C(age-keygen) writes it. It is required.
+        description: The path of the private key on the controller, as C(age-keygen) writes it, or in PEM. It is required.
         type: path
         default: ""
+      rehearse_restore_passphrase_secret:
+        description: The passphrase of a private key in PEM.
+        type: str
+        default: ""
+        no_log: true
       rehearse_restore_directory:
         description:
           - A folder on the controller. Its newest snapshot of this cluster is used.

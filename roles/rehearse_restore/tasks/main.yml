@@ -8,6 +8,7 @@
   kubeadm.ha.rehearse_restore:
     src: "{{ rehearse_restore_snapshot | default(rehearse_restore_directory, true) }}"
     private_key: "{{ rehearse_restore_private_key }}"
+    passphrase: "{{ rehearse_restore_passphrase_secret }}"
     timeout_seconds: "{{ rehearse_restore_timeout_seconds }}"
   register: rehearse_restore_made
 

@@ -9,7 +9,9 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       snapshot_public_key:
-        description: The public key C(age1…) of the recipient, as C(age-keygen) prints it. It is required.
+        description:
+          - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
+          - An X25519 or RSA key in PEM also works, but is deprecated.
         type: str
         default: ""
       snapshot_directory:
@@ -40,7 +42,9 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       snapshot_public_key:
-        description: The public key C(age1…) of the recipient, as C(age-keygen) prints it. It is required.
+        description:
+          - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
+          - An X25519 or RSA key in PEM also works, but is deprecated.
         type: str
         default: ""
       snapshot_keep:

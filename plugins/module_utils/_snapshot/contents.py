@@ -1,0 +1,159 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the keys in etcd's database, for the return values of release 0.1.
+
+The database is a B+tree of pages. Pages 0 and 1 have the last two transactions. Branch pages point to other pages. Leaf
+pages have keys and values, and a value can be a bucket with a tree of its own. Only little-endian files are supported.
+
+Sources: internal/common of go.etcd.io/bbolt; server/storage/schema and server/storage/mvcc of etcd.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import mmap
+import os
+import socket
+import struct
+from collections.abc import Collection, Iterator
+from typing import Any
+
+from .._common.problems import Problem, Refusal
+from .._etcd import protobuf
+from . import database
+
+KUBE_SYSTEM = "/namespaces/kube-system"
+CLIENT_CA = "/configmaps/kube-system/extension-apiserver-authentication"
+
+_MAGIC, _BRANCH, _LEAF = 0xED0CDAED, 1, 2
+_HEAD_BYTES = 16  # of a page, of an element in a page, and of a bucket
+_DELETED = b"t"
+
+
+def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tuple[dict[str, Any], dict[str, bytes]]:
+    """What ``cluster_snapshot_info`` returns for a file that is not encrypted, and the values of these keys.
+
+    Args:
+        path: of a snapshot, or of the database of a member that does not run. That one has no checksum.
+        prefix: of the API server's keys.
+        keys: those that do not exist are left out.
+
+    Raises:
+        Refusal: the file is damaged, or not a database of etcd.
+        OSError: it cannot be read.
+    """
+    size, digest = os.path.getsize(path), hashlib.sha256()
+    namespace, client_ca = prefix.rstrip("/") + KUBE_SYSTEM, prefix.rstrip("/") + CLIENT_CA
+    try:
+        with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
+            end = size - size % 512
+            for start in range(0, end, database.PIECE_BYTES):
+                digest.update(data[start : min(end, start + database.PIECE_BYTES)])
+            if data[end:] not in (b"", digest.digest()):
+                raise ValueError("wrong checksum")
+            found, values = _sweep(_Tree(data), {*keys, namespace, client_ca})
+            found |= {"path": path, "size_bytes": size, "sha256": digest.hexdigest(), "digest": data[end:].hex()}
+    except (ValueError, LookupError, struct.error, RecursionError) as error:
+        what, action = f"a damaged file or another one ({error})", "Use another copy."
+        raise Refusal(
+            [Problem(socket.gethostname(), path, what, "a database of etcd", action, "SnapshotChecksum")]
+        ) from None
+    found["cluster_id"] = min(database.cluster_ids(values.get(client_ca, b"")), default="")
+    found["kube_system_uid"] = uid(values.get(namespace, b""))
+    return found, {key: values[key] for key in keys if key in values}
+
+
+def uid(value: bytes) -> str:
+    """``metadata.uid`` of an object as etcd stores it. Empty if it is encrypted."""
+    with contextlib.suppress(ValueError, LookupError):
+        if value.startswith(b"{"):
+            return str(json.loads(value)["metadata"]["uid"])
+        return str(protobuf.message(protobuf.message(_object(value))[1])[5].decode())
+    return ""
+
+
+def config_map(value: bytes) -> dict[str, str]:
+    """The data of a ConfigMap as etcd stores it. Empty if it is encrypted."""
+    if value.startswith(b"{"):
+        return dict(json.loads(value).get("data") or {})
+    pairs = (protobuf.message(one) for number, one in protobuf.fields(_object(value)) if number == 2)
+    return {pair[1].decode(): pair.get(2, b"").decode() for pair in pairs}
+
+
+def _object(value: bytes) -> bytes:
+    return bytes(protobuf.message(value[4:]).get(2, b"")) if value.startswith(b"k8s\0") else b""
+
+
+def _sweep(tree: _Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[str, bytes]]:
+    alive: set[int] = set()  # hashes, because there can be a million keys
+    values: dict[str, bytes] = {}
+    revision, revisions = 1, 0
+    for change, stored in tree.bucket(b"key"):
+        fields = protobuf.message(stored)
+        key = fields[1].decode(errors="replace")
+        revision, revisions = int.from_bytes(change[:8], "big"), revisions + 1
+        if change[17:] == _DELETED:
+            alive.discard(hash(key))
+            values.pop(key, None)
+            continue
+        alive.add(hash(key))
+        if key in wanted:
+            values[key] = fields.get(5, b"")
+    meta = {name: int.from_bytes(value[:8], "big") for name, value in tree.bucket(b"meta")}
+    compacted = max(meta.get(b"finishedCompactRev", 0), meta.get(b"scheduledCompactRev", 0))
+    members = [
+        {
+            "id": str(one["id"]),
+            "name": one.get("name", ""),
+            "peer_urls": one.get("peerURLs") or [],
+            "client_urls": one.get("clientURLs") or [],
+            "learner": one.get("isLearner", False),
+        }
+        for one in (json.loads(value) for _id, value in tree.bucket(b"members"))
+    ]
+    found = {
+        "revision": max(revision, compacted),
+        "compacted_revision": compacted,
+        "keys": len(alive),
+        "revisions": revisions,
+        "members": sorted(members, key=lambda member: (member["name"], member["id"])),
+        "consistent_index": meta.get(b"consistent_index", 0),
+        "cluster_version": dict(tree.bucket(b"cluster")).get(b"clusterVersion", b"").decode(),
+    }
+    return found, values
+
+
+class _Tree:
+    """The buckets of the last transaction."""
+
+    def __init__(self, data: mmap.mmap) -> None:
+        magic, _version, self._page_bytes = struct.unpack_from("<III", data, _HEAD_BYTES)
+        if magic != _MAGIC:
+            raise ValueError("unknown format")
+        self._data = data
+        states = (struct.unpack_from("<32xQ16xQQ", data, start) for start in (0, self._page_bytes))
+        root, pages, _transaction = max(states, key=lambda state: state[2])
+        if pages * self._page_bytes > len(data):
+            raise ValueError("cut off")
+        self._buckets = dict(self._items(data, root * self._page_bytes))
+
+    def bucket(self, name: bytes) -> Iterator[tuple[bytes, bytes]]:
+        """Keys and values in their order. A small bucket has its page in its value."""
+        value = self._buckets[name]
+        (root,) = struct.unpack_from("<Q", value)
+        return self._items(self._data, root * self._page_bytes) if root else self._items(value, _HEAD_BYTES)
+
+    def _items(self, data: bytes | mmap.mmap, page: int) -> Iterator[tuple[bytes, bytes]]:
+        kind, count = struct.unpack_from("<8xHH", data, page)
+        if kind not in (_BRANCH, _LEAF):
+            raise ValueError("unknown page")
+        for element in range(page + _HEAD_BYTES, page + (count + 1) * _HEAD_BYTES, _HEAD_BYTES):
+            if kind == _BRANCH:
+                yield from self._items(data, struct.unpack_from("<8xQ", data, element)[0] * self._page_bytes)
+                continue
+            distance, key_bytes, value_bytes = struct.unpack_from("<4xIII", data, element)
+            value = element + distance + key_bytes
+            yield data[element + distance : value], data[value : value + value_bytes]
