@@ -16,6 +16,8 @@ action_groups:
     - cluster_node
     - cluster_plan
     - cluster_snapshot
+    - cluster_snapshot_info
+    - cluster_snapshot_open
     - container_runtime
     - control_plane_pods
     - control_plane_settings
@@ -33,6 +35,7 @@ action_groups:
     - interrupted_packages
     - join_credentials
     - kube_proxy_settings
+    - kubeadm_config
     - kubeadm_init
     - kubeadm_join
     - kubeadm_reset
@@ -58,8 +61,48 @@ action_groups:
     - remove_node_plan
     - reset_plan
     - service_config
+    - snapshot_key
     - static_pod_restart
     - upgrade_plan
     - user_access
     - verified_binaries
     - virtual_ip_info
+# Ansible requires a removal version. Old names stay in every release: see docs/compatibility.md.
+plugin_routing:
+  action:
+    recovery_plan:
+      redirect: kubeadm.ha.recover_plan
+    removal_plan:
+      redirect: kubeadm.ha.remove_node_plan
+  callback:
+    phases:
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.compact. No removal is planned.
+  modules:
+    cluster_snapshot_info:
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.open_snapshot in check mode. No removal is planned.
+    cluster_snapshot_open:
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
+    kubeadm_config:
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.kubeadm_init or kubeadm.ha.kubeadm_join. No removal is planned.
+    snapshot_key:
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
+    recovery_plan:
+      redirect: kubeadm.ha.recover_plan
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.recover_plan. No removal is planned.
+    removal_plan:
+      redirect: kubeadm.ha.remove_node_plan
+      deprecation:
+        removal_version: 99.0.0
+        warning_text: Use kubeadm.ha.remove_node_plan. No removal is planned.

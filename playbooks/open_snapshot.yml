@@ -13,12 +13,13 @@
         msg: "{{ missing | join('\n') }}"
       when: missing | length > 0
       vars:
+        needed: [open_snapshot_host, open_snapshot_file, open_snapshot_private_key]
         missing: >-
-          {{ ['open_snapshot_host', 'open_snapshot_file', 'open_snapshot_private_key'] | reject('in', vars)
-          | map('regex_replace', '(.+)', 'cluster: \\1: found none, expected a value [MissingVariable]. Set it with -e.') }}
+          {{ needed | zip(query('kubeadm.ha.renamed', *needed)) | rejectattr(1) | map('first')
+          | map('regex_replace', '(.+)', 'cluster: \1: found none, expected a value [MissingVariable]. Set it with -e.') }}
 
 - name: Open a snapshot
-  hosts: "{{ open_snapshot_host | default([]) }}"
+  hosts: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_host') or [] }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   roles:

@@ -223,8 +223,9 @@
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:
         data:
-          remove_node_result: >-
+          remove_node_result: &result >-
             {{ remove_node_made | combine({'pods': remove_node_pods, 'reset': remove_node_reset_result.removed | default([])}) }}
+          removal_made: *result # its name in release 0.1
 
     - name: Print the summary
       ansible.builtin.debug:

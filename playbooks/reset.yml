@@ -31,18 +31,21 @@
   hosts: control_plane:workers:etcd:load_balancers
   gather_facts: false
   vars:
-    reset_removed: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'reset_made') | map(attribute='removed'))) }}"
-    reset_summary: "{{ reset_removed.values() | map('join', ', ') | map('default', 'nothing', true) }}"
+    reset_by_host: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'reset_made') | map(attribute='removed'))) }}"
+    reset_summary: "{{ reset_by_host.values() | map('join', ', ') | map('default', 'nothing', true) }}"
   tasks:
     - name: Set statistics
       ansible.builtin.set_stats:
         data:
           reset_result:
             cluster_id: "{{ reset_plan_made.cluster_id }}"
-            removed: "{{ reset_removed }}"
+            removed: "{{ reset_by_host }}"
+          # Their names in release 0.1.
+          reset_cluster_id: "{{ reset_plan_made.cluster_id }}"
+          reset_removed: "{{ reset_by_host }}"
       run_once: true
 
     - name: Print the summary
       ansible.builtin.debug:
-        msg: "{{ ['Removed from cluster ' ~ reset_plan_made.cluster_id ~ ':'] + reset_removed.keys() | zip(reset_summary) | map('join', ': ') }}"
+        msg: "{{ ['Removed from cluster ' ~ reset_plan_made.cluster_id ~ ':'] + reset_by_host.keys() | zip(reset_summary) | map('join', ': ') }}"
       run_once: true

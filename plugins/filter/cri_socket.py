@@ -17,6 +17,7 @@ options:
     description: The container runtime, as in C(cluster_container_runtime).
     type: str
     required: true
+    choices: [containerd, crio, docker]
   version:
     description: The Kubernetes version.
     type: str

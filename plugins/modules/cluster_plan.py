@@ -21,6 +21,7 @@ extends_documentation_fragment:
   - kubeadm.ha._attributes
   - kubeadm.ha._attributes.reader
   - kubeadm.ha._plan
+  - kubeadm.ha._old_plan
 options:
   observation:
     description: Name of the variable with the registered result of M(kubeadm.ha.node_info) for each host in O(scope).
@@ -163,4 +164,16 @@ hosts:
       new text of C(kubeadm-flags.env). C(kubelet_configuration) is the changed configuration of the kubelet, or empty.
   returned: when a plan was made
   type: dict
+anchor:
+  description: Deprecated. The same as RV(api_host).
+  returned: when a plan was made
+  type: str
+carriers:
+  description: Deprecated. The same as RV(virtual_ip_hosts).
+  returned: success
+  type: dict
+saw_all:
+  description: Deprecated. The same as RV(is_complete).
+  returned: when a plan was made
+  type: bool
 """

@@ -106,12 +106,17 @@ key_count:
   description: The number of keys in the restored data.
   returned: when changed, and not in check mode
   type: int
+keys:
+  description: Deprecated. The same as RV(key_count).
+  returned: when changed, and not in check mode
+  type: int
 """
 
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
@@ -166,7 +171,7 @@ def main() -> None:
     )
     with reported(module), alone(module.check_mode):
         result = restore(module)
-    module.exit_json(**result)
+    module.exit_json(**old_names.with_old_keys("etcd_restore", result))
 
 
 if __name__ == "__main__":

@@ -283,6 +283,11 @@ virtual_ip:
       configured C(peers), by inventory name.
   returned: success
   type: dict
+traces:
+  description: Deprecated. The same as RV(kubeadm_files).
+  returned: success
+  type: list
+  elements: str
 """
 
 import os
@@ -293,7 +298,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     download_check,
@@ -385,8 +390,7 @@ def main() -> None:
         machine=kind,
         preparation=prepared,
         unavailable={} if is_unchanged else _unavailable(options),
-        **found,
-        **programs.collect(),
+        **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
     )
 
 

@@ -23,6 +23,7 @@ extends_documentation_fragment:
   - kubeadm.ha._attributes
   - kubeadm.ha._attributes.reader
   - kubeadm.ha._plan
+  - kubeadm.ha._old_plan
 options:
   observation:
     description: Name of the variable with the registered result of M(kubeadm.ha.node_info) for each host in O(scope).
@@ -162,6 +163,19 @@ refusals:
   elements: str
 warnings_found:
   description: Warnings for the user.
+  returned: success
+  type: list
+  elements: str
+anchor:
+  description: Deprecated. The same as RV(api_host).
+  returned: success
+  type: str
+speaker:
+  description: Deprecated. The same as RV(etcd_host).
+  returned: success
+  type: str
+passed_over:
+  description: Deprecated. The same as RV(skipped_hosts).
   returned: success
   type: list
   elements: str

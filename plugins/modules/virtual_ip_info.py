@@ -54,6 +54,10 @@ answered_by:
   returned: success
   type: list
   elements: str
+carries:
+  description: Deprecated. The same as RV(has_address).
+  returned: success
+  type: bool
 """
 
 import socket
@@ -62,6 +66,7 @@ from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import virtual_ip_probe
@@ -156,7 +161,8 @@ def main() -> None:
                 "allow VRRP (IP protocol 112) between the load balancers."
             )
         module.fail_json(msg=f"{address}: {problem}")
-    module.exit_json(has_address=seen.has_address, answered_by=list(seen.answered_by))
+    result = {"has_address": seen.has_address, "answered_by": list(seen.answered_by)}
+    module.exit_json(**old_names.with_old_keys("virtual_ip_info", result))
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from jinja2 import nodes
 
+from ansible_collections.kubeadm.ha.plugins.lookup.renamed import ROLES as FORWARDING
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import variables as users_variables
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -293,7 +294,8 @@ def test_options_with_secrets_have_no_log(role: str) -> None:
 
 @by_role
 def test_variables_have_the_prefix_of_the_role(role: str) -> None:
-    prefixes = (f"{role}_", f"__{role}_")
+    # The old name of a role exchanges variables with the current one.
+    prefixes = (f"{role}_", f"__{role}_", f"{FORWARDING.get(role, role)}_")
     read = {name for path in working_files(role) for name in names_read(path)} - MAGIC
     others = {name for name in read if not name.startswith((*prefixes, "cluster_", "ansible_"))}
     assert others == set()
@@ -339,7 +341,7 @@ def test_playbooks_use_existing_options_and_all_required_ones() -> None:
     known = {name for role in ROLES for name in options(role)}
     passed = {name for playbook in PLAYBOOKS for _role, names, _entry in calls_in(load(playbook)) for name in names}
     assert passed - known == set()
-    assert {name for role in ROLES for name in required(role)} - passed == set()
+    assert {name for role in ROLES if role not in FORWARDING for name in required(role)} - passed == set()
 
 
 @by_playbook

@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
@@ -18,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
-from . import etcd_settings, installation, machine_checks, subnets, variables, virtual_ip
+from . import etcd_settings, installation, machine_checks, old_plans, subnets, variables, virtual_ip
 from . import input as cluster_input
 from .inventory import GROUPS, Inventory
 from .state import Observation, Wanted
@@ -49,8 +50,11 @@ class PlanAction(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(argument_spec=self.OPTIONS)
-        return {**result, **self.plan(options, task_vars or {})}
+        module, called = (name.rpartition(".")[2] for name in (type(self).__module__, self._task.action))
+        _validated, options = self.validate_argument_spec({**self.OPTIONS, **old_plans.OPTIONS.get(module, {})})
+        for warning in old_plans.warnings(module, called, self._task.args):
+            Display().warning(warning)
+        return {**result, **old_plans.result(module, called, self.plan(options, task_vars or {}))}
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         """Print the plan, and return the values that the module documents.

@@ -16,7 +16,7 @@ from ansible.vars.manager import VariableManager
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 
-from . import etcd_settings, installation, kubeadm_input, variables, virtual_ip
+from . import etcd_settings, installation, kubeadm_input, old_plans, variables, virtual_ip
 from . import input as cluster_input
 
 # Of ansible-core from 2.19 on. Older versions return the text of the variable "omit".
@@ -45,6 +45,7 @@ class Inventory:
         """From the options of an action: ``scope``, and the hosts of each group. The templar is that of the action."""
         self._hostvars = task_vars["hostvars"]
         self._of_play = _of_play(task_vars)
+        self._options = options
         self._templar = templar
         self._templars: dict[str, Templar] = {}
         self._values: dict[tuple[str, str], Any] = {}
@@ -77,6 +78,7 @@ class Inventory:
             # hostvars[host] would resolve them without "hostvars", which many templates use.
             of_host = {"ansible_host": host, **self._hostvars.raw_get(host)}
             variables = {**of_host, **self._of_play, "hostvars": self._hostvars}
+            variables |= old_plans.variables(self._options, host)
             self._templars[host] = self._templar.copy_with_new_env(available_variables=variables)
         return self._templars[host]
 

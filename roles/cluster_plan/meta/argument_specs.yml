@@ -41,6 +41,38 @@ argument_specs:
           - How long to wait for an SSH connection to a host outside this run. After this time, the host counts as down.
         type: int
         default: 5
+      cluster_plan_variables:
+        description:
+          - Deprecated. C(cluster_*) variables by name, for all hosts. Set them in the inventory instead.
+        type: dict
+        default: {}
+      cluster_plan_labels:
+        description:
+          - Deprecated. Labels by host. Set C(cluster_node_labels) instead.
+        type: dict
+        default: {}
+      cluster_plan_taints:
+        description:
+          - Deprecated. Taints by host. Set C(cluster_node_taints) instead.
+        type: dict
+        default: {}
+      cluster_plan_schedulable:
+        description:
+          - Deprecated. Whether a control plane accepts workloads, by host.
+            Set C(cluster_control_plane_schedulable) instead.
+        type: dict
+        default: {}
+      cluster_plan_external_etcd:
+        description:
+          - Deprecated. V(true) plans for external etcd. Set C(cluster_etcd_topology) instead.
+        type: bool
+        default: false
+      cluster_plan_skip_phases:
+        description:
+          - Deprecated. Phases that kubeadm init skips. Set C(cluster_kubeadm_skip_phases) instead.
+        type: list
+        elements: str
+        default: []
   look:
     short_description: Collect information about all hosts
     description:
@@ -80,3 +112,24 @@ argument_specs:
           - How long to wait for an SSH connection to a host outside this run. After this time, the host counts as down.
         type: int
         default: 5
+      cluster_plan_variables:
+        description:
+          - Deprecated. C(cluster_*) variables by name, for all hosts. Set them in the inventory instead.
+        type: dict
+        default: {}
+      cluster_plan_labels:
+        description:
+          - Deprecated. Labels by host. Set C(cluster_node_labels) instead.
+        type: dict
+        default: {}
+      cluster_plan_taints:
+        description:
+          - Deprecated. Taints by host. Set C(cluster_node_taints) instead.
+        type: dict
+        default: {}
+      cluster_plan_schedulable:
+        description:
+          - Deprecated. Whether a control plane accepts workloads, by host.
+            Set C(cluster_control_plane_schedulable) instead.
+        type: dict
+        default: {}

@@ -6,14 +6,18 @@
     load_balancers: "{{ cluster_plan_load_balancers }}"
     etcd: "{{ cluster_plan_etcd }}"
     scope: "{{ ansible_play_hosts_all }}"
+    variables: "{{ cluster_plan_variables or omit }}"
+    labels: "{{ cluster_plan_labels or omit }}"
+    taints: "{{ cluster_plan_taints or omit }}"
+    schedulable: "{{ cluster_plan_schedulable or omit }}"
   delegate_to: localhost # a host's own connection variables can have undefined names
   run_once: true
   register: cluster_plan_check
 
 - name: Look at every host
   kubeadm.ha.node_info:
-    endpoint: "{{ cluster_control_plane_endpoint }}"
-    version: "{{ cluster_kubernetes_version }}"
+    endpoint: "{{ cluster_plan_variables.cluster_control_plane_endpoint | default(cluster_control_plane_endpoint) }}"
+    version: "{{ cluster_plan_variables.cluster_kubernetes_version | default(cluster_kubernetes_version) }}"
     node_name: "{{ cluster_node_name | default(omit, true) }}"
     address: "{{ cluster_node_address | default(omit, true) }}"
     etcd_data_dir: "{{ cluster_etcd_data_dir | default(omit, true) }}"
@@ -36,8 +40,8 @@
 
 - name: Read the state of control planes and other hosts outside this run
   kubeadm.ha.node_info:
-    endpoint: "{{ cluster_control_plane_endpoint }}"
-    version: "{{ cluster_kubernetes_version }}"
+    endpoint: "{{ cluster_plan_variables.cluster_control_plane_endpoint | default(cluster_control_plane_endpoint) }}"
+    version: "{{ cluster_plan_variables.cluster_kubernetes_version | default(cluster_kubernetes_version) }}"
     node_name: "{{ hostvars[item].cluster_node_name | default(omit, true) }}"
     address: "{{ hostvars[item].cluster_node_address | default(omit, true) }}"
     etcd_data_dir: "{{ hostvars[item].cluster_etcd_data_dir | default(omit, true) }}"

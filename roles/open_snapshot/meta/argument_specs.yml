@@ -13,9 +13,14 @@ argument_specs:
         type: path
         default: ""
       open_snapshot_private_key:
-        description: The path of the private key on the controller, as C(age-keygen) writes it. It is required.
+        description: The path of the private key on the controller, as C(age-keygen) writes it, or in PEM. It is required.
         type: path
         default: ""
+      open_snapshot_passphrase_secret:
+        description: The passphrase of a private key in PEM.
+        type: str
+        default: ""
+        no_log: true
       open_snapshot_dest:
         description: Where to write etcd's data on this host.
         type: path

@@ -2,7 +2,7 @@
 - name: library | Install the encryption library
   ansible.builtin.package:
     name: python3-cryptography
-    use: "{{ open_snapshot_package_manager }}"
+    use: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_package_manager') }}"
   module_defaults:
     ansible.builtin.apt:
       cache_valid_time: 86400
