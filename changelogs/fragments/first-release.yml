@@ -18,7 +18,3 @@ major_changes:
   - reset - removes a cluster from its hosts.
   - extensions/patterns - creates job templates, surveys, workflows and schedules for all playbooks in AWX.
   - inventories/vagrant - creates machines with Vagrant, to try a cluster on one computer.
-known_issues:
-  - open_snapshot - snapshots from development versions before the age format do not open. In a clone, run
-    ``git checkout 9cf9d815``, and then ``ansible-playbook playbooks/open_snapshot.yml`` as ``docs/operations/snapshot.md``
-    of that commit shows.
