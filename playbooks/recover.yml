@@ -54,7 +54,9 @@
       vars: &restore
         etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
         etcd_restore_source: "{{ recover_made.source }}"
-        etcd_restore_snapshot: "{{ '/var/backups/kubeadm.ha/recover.db' if recover_private_key is defined else recover_snapshot | default('', true) }}"
+        etcd_restore_snapshot: >-
+          {{ '/var/backups/kubeadm.ha/recover.db' if inventory_hostname in groups.recover_open_snapshot | default([])
+          else recover_snapshot | default('', true) }}
         etcd_restore_data_dir: "{{ recover_made.places[inventory_hostname].data_dir }}"
 
 - name: Stop API servers that have old data

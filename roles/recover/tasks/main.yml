@@ -12,7 +12,7 @@
     apply: "{{ recover_apply }}"
     confirm: "{{ recover_confirm | default('', true) }}"
     snapshot: "{{ recover_snapshot is truthy }}"
-    private_key: "{{ recover_private_key | length > 0 }}"
+    private_key: "{{ recover_private_key is truthy }}"
     survivor: "{{ recover_survivor | default('', true) }}"
     forget: "{{ recover_forget | default([], true) }}"
   run_once: true

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The actions of recover.yml that need a cluster, for test_recover.py, which installs this file under their names.
+
+Variables: ``fake_restores`` is the host that restores etcd, and ``fake_fails`` the action that fails.
+"""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.action import ActionBase  # type: ignore[import-untyped]
+
+from ansible_collections.kubeadm.ha.plugins.action import real_recover_plan  # type: ignore[import-not-found]
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, Wanted
+
+
+def _plan(options: dict[str, Any], restores: str | None) -> dict[str, Any]:
+    wanted = Wanted(versions.parse("1.36.2"), "192.0.2.10:6443", frozenset(options["control_plane"]))
+    seen = {host: Observation(host, "192.0.2.11") for host in wanted.control_plane}
+    actions = [recover.Action(recover.RESTORE, restores, "", restores)] if restores else []
+    ask = recover.Ask(snapshot=options["snapshot"], private_key=options["private_key"])
+    made = recover.Recovery(actions=actions, restores=restores)
+    return dict(real_recover_plan.answer(wanted, seen, made, ask, apply=options["apply"]))
+
+
+class ActionModule(ActionBase):  # type: ignore[misc]
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        variables, options = task_vars or {}, self._task.args
+        name = self._task.action.rpartition(".")[2] + ("_check" if self._task.check_mode else "")
+        if name == variables.get("fake_fails"):
+            return {"failed": True, "msg": f"{name} has failed"}
+        if name == "cluster_plan":
+            return {"checked_at": time.time(), "network_objects": []}
+        if name == "recover_plan":
+            return _plan(options, variables.get("fake_restores"))
+        if name == "open_snapshot":
+            Path(options["dest"]).write_text(f"decrypted {options['src']}")
+        if name == "etcd_restore" and options["source"] == recover.FROM_SNAPSHOT:
+            return {"restored": Path(options["snapshot"]).read_text()}
+        return {}

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The plays of recover.yml on this machine, in a copy of the collection whose actions need no cluster."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+from support import JOBS, ROOT, Run, playbook, succeed
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import SNAPSHOTS
+
+FAKED = ("cluster_plan", "recover_plan", "open_snapshot", "etcd_restore", "control_plane_pods", "kubelet_restart")
+LOOK = "- {kubeadm.ha.cluster_plan: {}, register: cluster_plan_check, run_once: true}"
+
+
+@dataclass(frozen=True)
+class Copy:
+    """A copy of the collection that has its folder of snapshots in ``snapshots``."""
+
+    folder: Path
+
+    @property
+    def collection(self) -> Path:
+        return self.folder / "ansible_collections/kubeadm/ha"
+
+    @property
+    def snapshots(self) -> Path:
+        return self.folder / "snapshots"
+
+    def run(self, groups: str = "[control_plane]\ncp1", book: str = "playbooks", **variables: Any) -> Run:
+        inventory = self.folder / "hosts.ini"
+        inventory.write_text(
+            f"{groups}\n[all:vars]\nansible_connection=local\nansible_python_interpreter={sys.executable}\n"
+            "cluster_control_plane_endpoint=192.0.2.10:6443\n"
+        )
+        return playbook(
+            "-e",
+            json.dumps(variables),
+            inventory=inventory,
+            book=str(self.collection / book / "recover.yml"),
+            env={"ANSIBLE_COLLECTIONS_PATH": str(self.folder)},
+            searched=False,
+        )
+
+    def restore(self, **variables: Any) -> Run:
+        return self.run(recover_apply=True, fake_restores="cp1", **variables)
+
+
+@pytest.fixture
+def copy(tmp_path: Path) -> Copy:
+    made = Copy(tmp_path)
+    made.snapshots.mkdir()
+    for name in ("extensions", "meta", "playbooks", "plugins", "roles"):
+        shutil.copytree(ROOT / name, made.collection / name)
+    for path in made.collection.rglob("*.yml"):
+        path.write_text(path.read_text().replace(SNAPSHOTS, str(made.snapshots)))
+    actions = made.collection / "plugins/action"
+    shutil.copy(actions / "recover_plan.py", actions / "real_recover_plan.py")
+    for name in FAKED:
+        shutil.copy(Path(__file__).with_name("fake_recovery.py"), actions / f"{name}.py")
+    (made.collection / "roles/cluster_plan/tasks/look.yml").write_text(LOOK)
+    (made.collection / "roles/open_snapshot/tasks/library.yml").write_text("[]")
+    (made.collection / "playbooks/site.yml").write_text("- {hosts: '!all', gather_facts: false}")
+    return made
+
+
+def restored(run: Run) -> list[str]:
+    return [line["result"]["restored"] for line in run.tasks if "restored" in line["result"]]
+
+
+@pytest.mark.parametrize("key", ["", None])
+def test_blank_private_key_restores_the_named_snapshot(copy: Copy, key: str | None) -> None:
+    (copy.snapshots / "recover.db").write_text("older data")
+    named = copy.snapshots / "named.db"
+    named.write_text("wanted data")
+    assert restored(succeed(copy.restore(recover_snapshot=str(named), recover_private_key=key))) == ["wanted data"]
+    assert named.exists()
