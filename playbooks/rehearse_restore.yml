@@ -13,7 +13,7 @@
         msg: >-
           cluster: rehearse_restore_private_key: found none, expected the path of a private key [MissingVariable].
           Set it with -e.
-      when: rehearse_restore_private_key is not defined
+      when: rehearse_restore_private_key | default('') is falsy
 
 - name: Rehearse the restore of a snapshot
   hosts: "{{ rehearse_restore_host | default((groups.control_plane | default([]) | reject('in', groups.cluster_dead | default([])) | list)[:1], true) }}"

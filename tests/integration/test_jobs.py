@@ -51,3 +51,11 @@ def test_blank_answers_are_the_same_as_none(inventory: Path, book: str) -> None:
     expected = failures({})
     for blank in ("", None):
         assert failures(dict.fromkeys(OPTIONAL_TEXTS[book], blank)) == expected
+
+
+@pytest.mark.parametrize("blank", ["", None])
+def test_rehearsal_refuses_a_blank_private_key_before_it_contacts_a_host(inventory: Path, blank: str | None) -> None:
+    answers = json.dumps({"rehearse_restore_private_key": blank})
+    run = playbook("-e", answers, inventory=inventory, book="playbooks/rehearse_restore.yml", searched=False)
+    assert "[MissingVariable]" in run.output
+    assert run.contacted == set()
