@@ -30,6 +30,14 @@
         recover_looked_since: "{{ cluster_plan_check.checked_at }}"
         recover_network_objects: "{{ cluster_plan_check.network_objects }}"
 
+- name: Delete snapshots that earlier runs have decrypted
+  hosts: control_plane:etcd:!cluster_dead
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Delete the decrypted snapshot
+      ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
+
 - name: Decrypt the snapshot
   hosts: recover_open_snapshot
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
@@ -47,17 +55,26 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Check the host and the data
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd_restore
-        tasks_from: verify
-      vars: &restore
-        etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
-        etcd_restore_source: "{{ recover_made.source }}"
-        etcd_restore_snapshot: >-
-          {{ '/var/backups/kubeadm.ha/recover.db' if inventory_hostname in groups.recover_open_snapshot | default([])
-          else recover_snapshot | default('', true) }}
-        etcd_restore_data_dir: "{{ recover_made.places[inventory_hostname].data_dir }}"
+    - name: Check, and leave no decrypted snapshot after an error
+      block:
+        - name: Check the host and the data
+          ansible.builtin.import_role:
+            name: kubeadm.ha.etcd_restore
+            tasks_from: verify
+          vars: &restore
+            etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
+            etcd_restore_source: "{{ recover_made.source }}"
+            etcd_restore_snapshot: >-
+              {{ '/var/backups/kubeadm.ha/recover.db' if inventory_hostname in groups.recover_open_snapshot | default([])
+              else recover_snapshot | default('', true) }}
+            etcd_restore_data_dir: "{{ recover_made.places[inventory_hostname].data_dir }}"
+      rescue:
+        - name: Delete the decrypted snapshot
+          ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
+
+        - name: End the run with the error of the check
+          ansible.builtin.fail:
+            msg: "{{ ansible_failed_result.msg }}"
 
 - name: Stop API servers that have old data
   hosts: recover_stop_api_server
@@ -109,11 +126,16 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Restore etcd with a single member
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd_restore
-        tasks_from: begin
-      vars: *restore
+    - name: Restore, and leave no decrypted snapshot
+      block:
+        - name: Restore etcd with a single member
+          ansible.builtin.import_role:
+            name: kubeadm.ha.etcd_restore
+            tasks_from: begin
+          vars: *restore
+      always:
+        - name: Delete the decrypted snapshot # a repeated run decrypts it again
+          ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
 
 # With etcd on the same host, restoring or joining etcd also starts the API server.
 - name: Start API servers on hosts without an etcd member

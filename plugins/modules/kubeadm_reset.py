@@ -88,6 +88,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     WRITTEN,
+    partial,
     read_each,
     read_text,
     write_atomic,
@@ -171,6 +172,7 @@ class Reset:
             self._links,
             self._cni,
             self._kubeconfigs,
+            self._decrypted,
             self._folders,
             self._own_files,
         )
@@ -405,6 +407,13 @@ class Reset:
                 yield from _file(path)
             elif found & self._ids:
                 self.left.append(f"{path}: also has other clusters")
+
+    def _decrypted(self) -> Iterator[Change]:
+        """Snapshots that an interrupted restore or rehearsal has decrypted. They have all Secrets."""
+        restored = f"{constants.SNAPSHOTS}/recover.db"
+        yield from _file(restored)
+        yield from _file(partial(restored))
+        yield from _tree(f"{constants.SNAPSHOTS}-rehearsal")
 
     def _folders(self) -> Iterator[Change]:
         flags = static_pods.flags_of(_manifest(constants.ETCD_MANIFEST))

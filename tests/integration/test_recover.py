@@ -81,3 +81,45 @@ def test_blank_private_key_restores_the_named_snapshot(copy: Copy, key: str | No
     named.write_text("wanted data")
     assert restored(succeed(copy.restore(recover_snapshot=str(named), recover_private_key=key))) == ["wanted data"]
     assert named.exists()
+
+
+def left(copy: Copy) -> set[str]:
+    return {path.name for path in copy.snapshots.iterdir()}
+
+
+ENCRYPTED = {"recover_snapshot": "new.age", "recover_private_key": "key.txt"}
+
+
+def test_decrypted_snapshot_is_deleted_after_the_restore(copy: Copy) -> None:
+    assert restored(succeed(copy.restore(**ENCRYPTED))) == ["decrypted new.age"]
+    assert left(copy) == set()
+
+
+@pytest.mark.parametrize("action", ["etcd_restore_check", "etcd_restore"])
+def test_failed_restore_deletes_the_decrypted_snapshot_and_stops_the_run(copy: Copy, action: str) -> None:
+    failed = copy.restore(groups="[control_plane]\ncp1\ncp2", fake_fails=action, **ENCRYPTED)
+    assert failed.code != 0
+    assert f"{action} has failed" in failed.output
+    assert left(copy) == set()
+    later = "Stop the API server" if action == "etcd_restore_check" else "Set the statistic"
+    assert [line["task"] for line in failed.tasks if later in line["task"]] == []
+    assert restored(succeed(copy.restore(**ENCRYPTED))) == ["decrypted new.age"]
+
+
+def test_repair_deletes_what_earlier_runs_have_decrypted_and_a_diagnosis_does_not(copy: Copy) -> None:
+    names = {"recover.db", ".recover.db.part", "etcd.db"}
+    for name in names:
+        (copy.snapshots / name).write_text("older data")
+    succeed(copy.run())
+    assert left(copy) == names
+    succeed(copy.run(recover_apply=True))
+    assert left(copy) == {"etcd.db"}
+    assert succeed(copy.run(recover_apply=True)).changes == set()
+
+
+@pytest.mark.parametrize("name", ["snapshots/recover.db", "link.db"])
+def test_snapshot_that_the_user_names_stays(copy: Copy, name: str) -> None:
+    (copy.snapshots / "recover.db").write_text("wanted data")
+    (copy.folder / "link.db").symlink_to(copy.snapshots / "recover.db")
+    assert restored(succeed(copy.restore(recover_snapshot=str(copy.folder / name)))) == ["wanted data"]
+    assert left(copy) == {"recover.db"}

@@ -45,6 +45,7 @@ pytestmark = pytest.mark.on_demand
 BOOK = "playbooks/recover.yml"
 SURVIVOR, WIPED, DEAD = CONTROL_PLANES
 MANIFESTS = "/etc/kubernetes/manifests"
+DECRYPTED = "/var/backups/kubeadm.ha/recover.db"
 
 
 def cluster_id() -> str:
@@ -161,7 +162,9 @@ def test_restores_the_quorum_from_the_data_of_one_member(snapshot: str, folder: 
     destroy_member(WIPED)
     eventually(lambda: not answers(), "the API does not answer without a quorum")
     interrupt_restore()
+    host(SURVIVOR).check_output(f"umask 077 && mkdir -p {os.path.dirname(DECRYPTED)} && echo older > {DECRYPTED}")
     run = succeed(playbook(*arguments(), book=BOOK))
+    assert not host(SURVIVOR).file(DECRYPTED).exists
     assert not writer.lost() and is_there("after-the-snapshot")
     assert set(members(SURVIVOR)) == {SURVIVOR, WIPED}
     assert {name for name, found in manifests(SURVIVOR).items() if found != before.get(name)} <= {"etcd.yaml"}
@@ -185,6 +188,7 @@ def test_restores_the_quorum_from_a_snapshot_and_all_members_join(snapshot: str,
     run = succeed(playbook(*arguments(**given), book=BOOK))
     assert is_there("before-the-snapshot")
     assert not is_there("after-the-snapshot")
+    assert not host(SURVIVOR).file(DECRYPTED).exists
     assert set(members(SURVIVOR)) == set(CONTROL_PLANES), run.output
     assert all(started(name) != before for name, before in since.items())
     eventually(lambda: all(node_is_ready(name) for name in NODES), "all nodes are Ready")
