@@ -182,7 +182,9 @@
     - name: Set the statistic recover_made
       ansible.builtin.set_stats:
         data:
-          recover_result: "{{ first_host.recover_made | combine({'seconds': now().strftime('%s') | int - started | int}) }}"
+          recover_result: "{{ made | combine({'seconds': now().strftime('%s') | int - started | int}) }}"
       vars:
-        first_host: "{{ hostvars[(groups.control_plane + groups.workers | default([])) | first] }}"
-        started: "{{ first_host.cluster_plan_check.checked_at }}"
+        # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
+        nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
+        made: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
+        started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"

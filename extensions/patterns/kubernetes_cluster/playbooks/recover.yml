@@ -12,5 +12,5 @@
       ansible.builtin.fail:
         msg: "cluster: diagnosis: found the problems above, expected none [NeedsAttention]. Do what the diagnosis advises."
       vars:
-        made: "{{ hostvars[groups.control_plane | first].recover_made }}"
+        made: "{{ groups.all | map('extract', hostvars, 'recover_made') | select('defined') | first }}" # not of cluster_dead
       when: not recover_apply | default(false) | bool and (made.cases + made.refusals) is truthy
