@@ -129,6 +129,7 @@
 - &restore
   name: Restore the load balancers if the host stays
   hosts: remove_node_restore
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
   roles:

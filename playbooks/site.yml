@@ -220,6 +220,7 @@
 
 - name: Copy the shared certificates to joining control planes, encrypted
   hosts: plan_receive
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
   tasks:
