@@ -69,7 +69,7 @@ def has_proxy(task: Task) -> bool:
     return bool(re.search(r"cluster_proxy\b.*\| kubeadm\.ha\.proxy_environment", task.get("environment", ""), re.S))
 
 
-@pytest.mark.parametrize("path", [one for one in PLAYBOOKS if one.stem != "upgrade"], ids=lambda path: path.name)
+@pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.name)
 def test_each_download_uses_the_proxy(path: Path) -> None:
     lacking = [chain for chain in of_playbook(path) if not any(map(has_proxy, chain))]
     assert [f"{chain[0]['name']}: {chain[-1]['name']}" for chain in lacking] == []

@@ -22,6 +22,9 @@
     timeout: 10
   loop: "{{ __upgrade_way.between }}"
   delegate_to: "{{ __upgrade_way.api_host | default(inventory_hostname, true) }}"
+  environment: >-
+    {{ hostvars[__upgrade_way.api_host | default(inventory_hostname, true)].cluster_proxy
+    | default(cluster_proxy | default({}, true), true) | kubeadm.ha.proxy_environment }}
   run_once: true
   check_mode: false # it changes nothing
   register: __upgrade_newest
