@@ -22,9 +22,12 @@ issues: https://example.com/kubeadm.ha/issues
 build_ignore:
   - .ansible
   - ".[!a]*" # Galaxy's checks read .ansible-lint
+  - "*.kubeconfig"
   - "*.spdx"
   - "*.tar.gz"
   - "*/.*"
+  - "*/key.txt"
+  - "*/kubeconfig"
   - CONTRIBUTING.md
   - Makefile
   - changelogs/config.yaml
@@ -33,6 +36,7 @@ build_ignore:
   - docs/docsite
   - inventories/*/kubeconfig*
   - inventories/lab*
+  - key.txt
   - kubeconfig*
   - molecule
   - pytest.ini
