@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import certificates, recover, settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import certificates, recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -59,6 +59,7 @@ class ActionModule(PlanAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
         wanted, seen = cluster_state(inventory, options, task_vars, _left_out(options))
+        wanted = dataclasses.replace(wanted, details=inventory.details(task_vars["groups"]))
         looks = registered(options, task_vars)
         ask = recover.Ask(
             forget=frozenset(map(str.strip, options["forget"])),
@@ -69,11 +70,9 @@ class ActionModule(PlanAction):
             names=inventory.node_names(),
             silence={host: _why(look) for host, look in looks.items() if look.get("unreachable")},
         )
-        expired, _expiring = certificates.check_looks(looks)
+        expired, expiring = certificates.check_looks(looks)
         seconds = time.time() - (options["looked_since"] or time.time())
-        made = recover.diagnose(wanted, seen, ask, seconds, expired=expired)
-        # Otherwise, the run would repair etcd, and fail before the hosts join.
-        made.refusals.extend(settings.rejected_flags(wanted.version, filter(None, seen.values())))
+        made = recover.diagnose(wanted, seen, ask, seconds, expired=expired, expiring=expiring)
         Display().display(recover.text(wanted, made, apply=options["apply"]))
         refuse(made.refusals if options["apply"] else ())
         return answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)

@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase  # type: ignore[import-untyped]
 
-from ansible_collections.kubeadm.ha.plugins.action import real_recover_plan  # type: ignore[import-not-found]
+from ansible_collections.kubeadm.ha.plugins.action import real_recover_plan  # type: ignore[attr-defined]
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, Wanted

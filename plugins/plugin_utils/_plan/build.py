@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan of site.yml: what each host needs, and why; or errors, with which nothing changes.
+"""The step of each host in a run of site.yml, and why; or the error that leaves a host without one.
 
 Pure functions. Hosts are kept in sets, because their order in the inventory must not matter.
 """
@@ -12,16 +12,13 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
-    ETCD_MANIFEST,
     KUBERNETES,
     POD_MANIFESTS,
     SHARED_KEY,
     SUPER_ADMIN_CONF,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
@@ -29,27 +26,23 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
     lost_data_problem,
     quorum,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.users import ADMINS
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from . import (
     conflicts,
     etcd_hosts,
-    installation,
-    machine_checks,
     node_registration,
     pod_network,
     preparation,
     rolling,
-    subnets,
     virtual_ip,
 )
 from . import endpoint as endpoint_checks
+from .settings import Decision as ChangedSettings
 from .state import Observation, Wanted
 
 BALANCE = "balance"
@@ -59,7 +52,7 @@ WORKER = "worker"
 LOAD_BALANCER = "load balancer"
 ETCD_MEMBER = etcd_hosts.MEMBER
 
-_CONFS = ("admin", "controller-manager", "scheduler", "kubelet")
+CONFS = ("admin", "controller-manager", "scheduler", "kubelet")
 _MEANING = {
     phases.INITIALISE: "initialise the cluster",
     phases.RESUME: "finish initialising the cluster",
@@ -131,6 +124,10 @@ class Plan:
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
         cordoned: names of joining nodes that an interrupted run left cordoned.
+        unlisted: the addresses of control planes outside of the inventory, by node name.
+        settings: the settings of existing nodes that change.
+        labels: the labels and taints of existing nodes that change, by host.
+        groups: by host, the groups by which the plays of site.yml select it.
     """
 
     steps: dict[str, Step] = field(default_factory=dict)
@@ -148,36 +145,18 @@ class Plan:
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)
     cordoned: list[str] = field(default_factory=list)
+    unlisted: dict[str, str] = field(default_factory=dict)
+    settings: ChangedSettings = field(default_factory=ChangedSettings)
+    labels: dict[str, node_labels.Change] = field(default_factory=dict)
+    groups: dict[str, list[str]] = field(default_factory=dict)
 
 
-def make(wanted: Wanted, seen: Mapping[str, Observation | None], looked_for_seconds: float = 0.0) -> Plan:
-    """Plan a run.
-
-    Args:
-        wanted: the state that the user wants.
-        seen: observations by inventory name, of every host in scope, of every control plane, and of every etcd host if
-            ``etcd_hosts.are_asked``. None is a host that did not answer.
-        looked_for_seconds: time between the first and the last observation. Clocks may seem to differ by it.
-    """
-    plan = Plan()
-    nodes = {host: look for host, look in seen.items() if look and host in wanted.control_plane | wanted.workers}
-    etcd = {host: look for host, look in seen.items() if look and host in wanted.etcd}
-    plan.refusals += conflicts.unusable(wanted, seen)
-    plan.refusals += conflicts.duplicates({**nodes, **etcd})
-    plan.refusals += conflicts.wrong_addresses(wanted, nodes)
-    plan.refusals += conflicts.renamed(nodes)
-    plan.refusals += conflicts.other_runtimes(wanted, nodes)
-    split = [] if wanted.external_etcd else conflicts.split_etcd(nodes, wanted.control_plane)
-    plan.refusals += split or conflicts.empty_etcd(nodes)
-    authorities = conflicts.authorities(nodes, seen)
-    plan.refusals += conflicts.several_clusters(authorities, nodes) or conflicts.different_keys(
-        nodes, wanted.control_plane
-    )
+def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
+    """Fill in the steps, for hosts whose states do not contradict each other. See ``site.make`` for the arguments."""
+    nodes = nodes_of(wanted, seen)
     for host in sorted(wanted.load_balancers & wanted.scope - wanted.control_plane - wanted.workers - wanted.etcd):
         plan.steps[host] = Step(BALANCE, LOAD_BALANCER, f"it forwards {wanted.endpoint} to the control planes")
-    if plan.refusals:
-        return plan
-    plan.ca = next(iter(authorities), None)
+    plan.ca = next(iter(conflicts.authorities(nodes, seen)), None)
     plan.control_plane_addresses = _addresses(wanted, seen)
     plan.addresses = {**_registered(seen), **{look.node_name: look.address for look in seen.values() if look}}
     plan.addresses = {name: address for name, address in plan.addresses.items() if name and address}
@@ -191,26 +170,32 @@ def make(wanted: Wanted, seen: Mapping[str, Observation | None], looked_for_seco
     elif not etcd_hosts.concern_alone(wanted):
         _initialise(plan, wanted, seen, nodes)
     _add_etcd_hosts(plan, wanted, seen)
-    _check_external_etcd(plan, wanted, nodes)
     for host in _with_old_etcd_endpoints(plan, wanted, nodes):
         plan.steps[host] = replace(plan.steps[host], follows=True)
-    _check_machines(plan, wanted, seen, {**nodes, **etcd}, looked_for_seconds)
-    _check_networks(plan, wanted, seen)
-    _check_programs(plan, wanted, {**nodes, **etcd})
-    _take_over(plan, wanted, nodes)
-    _place_virtual_ip(plan, wanted, seen)
-    _check_dns(plan, wanted, nodes)
-    plan.warnings += endpoint_checks.of_one_host(wanted, nodes)
-    plan.warnings += _interrupted_packages(plan, seen)
-    plan.warnings += _expired_keys(plan, seen)
-    for host in wanted.load_balancers & plan.steps.keys() & (nodes.keys() | etcd.keys()):
-        plan.steps[host] = replace(plan.steps[host], balances=True)
-    if not wanted.external_etcd:
-        plan.warnings += _even_number(len(wanted.control_plane))
+    for host, step in plan.steps.items():
+        if host in wanted.load_balancers and step.role != LOAD_BALANCER:
+            plan.steps[host] = replace(step, balances=True)
+    plan.taken_over = sorted(host for host, look in joined(plan, nodes).items() if look.preparation is None)
+    plan.virtual_ip_hosts = virtual_ip.place(wanted, seen).hosts
+    if plan.api_host:
+        names = {nodes[host].node_name for host in joining(plan)}
+        plan.cordoned = [name for name in rolling.cordoned(nodes[plan.api_host]) if name in names]
+        plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns)
     _pass_over_prepared(plan, seen)
-    if plan.refusals:
-        plan.api_host = None
-    return plan
+
+
+def nodes_of(wanted: Wanted, seen: Mapping[str, Observation | None]) -> dict[str, Observation]:
+    """The control planes and workers that have answered."""
+    return {host: look for host, look in seen.items() if look and host in wanted.control_plane | wanted.workers}
+
+
+def joined(plan: Plan, nodes: Mapping[str, Observation]) -> dict[str, Observation]:
+    """Those of these nodes that are in the run, and already in the cluster."""
+    return {host: nodes[host] for host, step in plan.steps.items() if step.action == phases.NOTHING and host in nodes}
+
+
+def joining(plan: Plan) -> set[str]:
+    return {host for host, step in plan.steps.items() if step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)}
 
 
 def choose_api_host(nodes: Mapping[str, Observation], control_planes: Collection[str]) -> str | None:
@@ -236,16 +221,6 @@ def _pass_over_prepared(plan: Plan, seen: Mapping[str, Observation | None]) -> N
         plan.steps[host] = replace(step, prepared=not changes, reason=reason)
 
 
-def _even_number(control_planes: int) -> list[Problem]:
-    """With etcd on the control planes, the last of an even number of members does not help."""
-    if control_planes % 2:
-        return []
-    found = f"{control_planes}, of which {(control_planes - 1) // 2} can fail, as with {control_planes - 1}"
-    return [
-        Problem(CLUSTER, "control planes", found, "an odd number", "Add or remove a control plane.", "EtcdMemberCount")
-    ]
-
-
 def _add_etcd_hosts(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
     """Add the decision on etcd hosts, and the host that signs certificates for them and for the first control plane."""
     initialising = {host for host, step in plan.steps.items() if step.action in (phases.INITIALISE, phases.RESUME)}
@@ -254,34 +229,6 @@ def _add_etcd_hosts(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation |
         look = seen[host]
         if look:
             plan.steps[host] = Step(action, ETCD_MEMBER, reason, look.node_name, look.address)
-    plan.refusals += plan.etcd.refusals
-    plan.warnings += plan.etcd.warnings
-
-
-def _check_external_etcd(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation]) -> None:
-    """Check external etcd as control planes see it."""
-    looks = {host: look.external_etcd for host, look in nodes.items() if look.external_etcd}
-    if not wanted.foreign_etcd:
-        # The etcd hosts are in the inventory, and were checked before. This run creates the clients' files.
-        looks = {host: replace(look, missing=(), unfit=()) for host, look in looks.items() if look.answers}
-        plan.warnings += [
-            problem
-            for problems in external_etcd.judge(looks, wanted.version, endpoints=plan.etcd.endpoints)
-            for problem in problems
-        ]
-        return
-    steps = {host: step.action for host, step in plan.steps.items() if step.role == CONTROL_PLANE}
-    refusals, warnings = external_etcd.judge(
-        looks,
-        wanted.version,
-        endpoints=wanted.foreign_etcd["endpoints"],
-        new=[host for host, action in steps.items() if action in (phases.INITIALISE, phases.JOIN, phases.REJOIN)],
-        begins=phases.INITIALISE in steps.values(),
-    )
-    plan.refusals += refusals
-    plan.warnings += warnings
-    if plan.api_host and nodes[plan.api_host].etcd_record:
-        plan.refusals += external_etcd.check_record(wanted.foreign_etcd, nodes[plan.api_host].etcd_record)
 
 
 def _with_old_etcd_endpoints(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation]) -> list[str]:
@@ -303,164 +250,13 @@ def _with_old_etcd_endpoints(plan: Plan, wanted: Wanted, nodes: Mapping[str, Obs
     return sorted(old)
 
 
-def _new_hosts(plan: Plan, looks: Mapping[str, Observation | None]) -> set[str]:
-    """Hosts without any file of the node or etcd member that they will be."""
-    return {
-        host
-        for host, step in plan.steps.items()
-        if step.action in (phases.INITIALISE, phases.JOIN)
-        or (step.action in (phases.START, phases.ADD) and (look := looks.get(host)) and not etcd_hosts.has_begun(look))
-    }
-
-
-def _check_machines(
-    plan: Plan,
-    wanted: Wanted,
-    seen: Mapping[str, Observation | None],
-    nodes: Mapping[str, Observation],
-    looked_for_seconds: float,
-) -> None:
-    """Check the requirements for machines. A problem is an error on new hosts, and a warning on others."""
-    new = _new_hosts(plan, nodes)
-    looks = {host: look for host, look in nodes.items() if look.machine}
-    findings: list[machine_checks.Finding] = []
-    for host in sorted(looks.keys() & plan.steps.keys()):
-        candidate = machine_checks.Candidate(
-            host=host,
-            node_name=looks[host].node_name,
-            address=looks[host].address,
-            machine=looks[host].machine,
-            control_plane=host in wanted.control_plane,
-            etcd=wanted.etcd_of(host) if host in wanted.etcd else None,
-            joins=plan.steps[host].action != phases.INITIALISE,
-            is_only=wanted.control_plane == {host},
-        )
-        check = machine_checks.check_new_node if host in new else machine_checks.check_node
-        findings += check(candidate, wanted.version, wanted.needs)
-    machines = {host: look.machine for host, look in looks.items()}
-    findings += machine_checks.check_distinct(machines) + machine_checks.check_clocks(machines, looked_for_seconds)
-    port = wanted.needs.balancer_port or split_endpoint(wanted.endpoint)[1]
-    for host in sorted(wanted.load_balancers & wanted.scope):
-        if look := seen.get(host):
-            findings += machine_checks.check_load_balancer(host, look.machine, port, _vrrp_peers(wanted, seen, host))
-    refusals, warnings = machine_checks.sort_out(findings, new, wanted.needs)
-    plan.refusals += refusals
-    plan.warnings += warnings
-
-
-def _vrrp_peers(wanted: Wanted, seen: Mapping[str, Observation | None], host: str) -> list[str]:
-    """The IPv4 addresses of the other hosts whose keepalived shares the virtual IP with this host.
-
-    Those of IPv6 are left out, because the rules for them are not checked.
-    """
-    others = wanted.virtual_ip_hosts - {host} if wanted.virtual_ip and not wanted.virtual_ip.in_pods else ()
-    looks = (seen.get(other) for other in sorted(others))
-    return [address for look in looks if look and (address := look.virtual_ip.get("address")) and ":" not in address]
-
-
-def _check_networks(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
-    """Compare the cluster's subnets with the networks of hosts. An overlap is an error only on new nodes."""
-    new = {host for host, step in plan.steps.items() if step.action in (phases.INITIALISE, phases.JOIN)}
-    for host in sorted(new | ((wanted.load_balancers | wanted.etcd) & wanted.scope)):
-        look = seen[host]
-        if look is None:
-            continue
-        networks = look.machine.get("networks", [])
-        if networks is None:
-            found, action = "unknown, because the program ip is missing", "Install the package iproute2 (or iproute)."
-            problem = Problem(host, "networks", found, "addresses and routes of the host", action, "MissingProgram")
-            plan.warnings.append(problem)
-        refused, known = subnets.check_host(host, networks or [], wanted.pods, wanted.services)
-        (plan.refusals if host in new else plan.warnings).extend(refused)
-        plan.warnings += known
-        if host in new & wanted.control_plane:
-            plan.refusals += subnets.check_family(host, look.address, wanted.services)
-        if host in new:
-            refused, known = pod_network.check_configurations(host, wanted.network, look.machine.get("cni", ()))
-            plan.refusals += refused
-            plan.warnings += known
-            plan.refusals += subnets.check_endpoint(
-                wanted.endpoint, look.endpoint_addresses, wanted.pods, wanted.services
-            )
-
-
-def _place_virtual_ip(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
-    placed = virtual_ip.place(wanted, seen)
-    plan.virtual_ip_hosts = placed.hosts
-    plan.refusals += placed.refusals
-    plan.warnings += placed.warnings
-
-
-def _check_dns(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation]) -> None:
-    """Check cluster DNS, and decide whether the run has to spread its pods over the nodes."""
-    if plan.api_host is None:
-        return
-    dns, actions = nodes[plan.api_host].dns, {step.action for step in plan.steps.values()}
-    plan.warnings += cluster_dns.unavailable(dns) + cluster_dns.crowding(dns)
-    joins = bool(actions & {phases.JOIN, phases.REJOIN, phases.FINISH})
-    if actions & {phases.INITIALISE, phases.RESUME}:
+def _spreads_dns(plan: Plan, wanted: Wanted, dns: Mapping[str, Any]) -> bool:
+    """Whether the run has to spread the pods of cluster DNS over the nodes."""
+    joins = bool(joining(plan))
+    if any(step.action in (phases.INITIALISE, phases.RESUME) for step in plan.steps.values()):
         deployed = phases.first_missing_phase({*INIT_PHASES} - {"addon/coredns"}, wanted.skip_phases) is not None
-        plan.spreads_dns = joins and deployed and wanted.network != pod_network.NONE
-    else:
-        plan.spreads_dns = bool(dns.get("movable") or (joins and dns.get("crowded")))
-
-
-def _interrupted_packages(plan: Plan, seen: Mapping[str, Observation | None]) -> list[Problem]:
-    """Hosts with an interrupted installation of packages, which the run completes first."""
-    found, action = "an interrupted installation of packages", "This run completes it: `dpkg --configure -a`."
-    return [
-        Problem(host, "dpkg", found, "a completed one", action, "InterruptedPackages")
-        for host in sorted(plan.steps)
-        if (look := seen[host]) and look.packages_interrupted
-    ]
-
-
-def _expired_keys(plan: Plan, seen: Mapping[str, Observation | None]) -> list[Problem]:
-    """Hosts with expired repository keys, which the run renews before it installs packages."""
-    action = "This run downloads it again, and uses it if only its expiry date has changed."
-    return [
-        Problem(host, path, "an expired key", "a valid key", action, "ExpiredKey")
-        for host in sorted(plan.steps)
-        if (look := seen[host])
-        for path in look.expired_keys
-    ]
-
-
-def _check_programs(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation]) -> None:
-    """Check the installed kubeadm, kubelet and kubectl."""
-    for host, step in plan.steps.items():
-        if host not in nodes:
-            continue
-        look, method = nodes[host], wanted.installations.get(host, installation.Installation())
-        unit = etcd_hosts.kubelet_unit(look) if step.role == ETCD_MEMBER else look.kubelet_unit
-        if step.action not in (phases.NOTHING, BALANCE):
-            plan.refusals += installation.check_new_node(
-                host, method, wanted.version, look.programs, unit, look.package_manager
-            )
-        elif method.method == installation.EXISTING:
-            plan.warnings += installation.check_skew(host, wanted.version, look.programs)
-        else:
-            plan.refusals += installation.check_member(host, method, wanted.version, look.programs, unit)
-    if plan.api_host:
-        plan.warnings += installation.check_nodes(wanted.version, nodes[plan.api_host].nodes)
-        cordoned, joining = rolling.cordoned(nodes[plan.api_host]), {nodes[host].node_name for host in _joining(plan)}
-        plan.cordoned = [name for name in cordoned if name in joining]
-        plan.warnings += [_still_cordoned(name) for name in cordoned if name not in joining]
-
-
-def _take_over(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation]) -> None:
-    """Find the nodes that the collection did not create, and check that the run can prepare them."""
-    plan.taken_over = sorted(
-        host
-        for host, step in plan.steps.items()
-        if host in nodes and step.action == phases.NOTHING and nodes[host].preparation is None
-    )
-    for host in plan.taken_over:
-        look, method = nodes[host], wanted.installations.get(host, installation.Installation())
-        refusals, warnings = installation.check_taken_over(host, method, look.programs, look.kubelet_unit)
-        plan.refusals += refusals
-        plan.refusals += pod_network.check_taken_over(host, wanted.network, look.machine.get("cni", ()))
-        plan.warnings += warnings
+        return joins and deployed and wanted.network != pod_network.NONE
+    return bool(dns.get("movable") or (joins and dns.get("crowded")))
 
 
 def _addresses(wanted: Wanted, seen: Mapping[str, Observation | None]) -> dict[str, str]:
@@ -652,7 +448,7 @@ def _ca_without_key(wanted: Wanted, host: str, look: Observation) -> list[Proble
     if authority.public not in look.files or authority.private in look.files:
         return []
     signed = [path for leaf in pki.SIGNED_BY_CLUSTER_CA for path in leaf.paths]
-    signed += [f"{KUBERNETES}/{conf}.conf" for conf in _CONFS]
+    signed += [f"{KUBERNETES}/{conf}.conf" for conf in CONFS]
     missing = [path for path in signed if path not in look.files]
     joins = len(wanted.control_plane & wanted.scope) > 1
     if not missing and not joins:
@@ -672,156 +468,45 @@ def _extend(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], source
         nodes: observations of control planes and workers.
         source: the observation of ``plan.api_host``, here and in the functions below.
     """
-    cluster = source.nodes
-    plan.refusals += _other_version(wanted, cluster)
-    plan.refusals += etcd_hosts.check_record(wanted, plan.etcd, source.etcd_record)
-    plan.refusals += subnets.check_fixed(
-        {constants.POD_SUBNET: wanted.pods, constants.SERVICE_SUBNET: wanted.services}, source.subnets
-    )
     if wanted.network:
-        refused, known = pod_network.check_record(wanted.network, wanted.network_objects, source.network)
-        plan.refusals += refused
-        plan.warnings += known + network_policies.ignored(source.network)
         plan.applies_network = not source.network.get("applied")
-    if source.etcd_record and (source.etcd_record["topology"] == "external") != wanted.external_etcd:
-        return  # check_record refuses. The steps would be those of control planes that have lost their members.
-    if not wanted.external_etcd and not source.members:
-        plan.refusals.append(
-            Problem(
-                host=plan.api_host or CLUSTER,
-                subject="etcd",
-                found="no answer from this host's member, although its API server answers",
-                expected="the list of members",
-                action="See the log of etcd on this host.",
-                code="EtcdUnreachable",
-            )
-        )
+    if has_other_topology(wanted, source):
+        return  # etcd_hosts.check_record refuses. The steps would be those of control planes without their members.
     for host in sorted(wanted.scope & nodes.keys()):
         look = nodes[host]
         if host in wanted.control_plane:
             action, reason = _control_plane_step(plan, wanted, host, look, source)
             role = CONTROL_PLANE
         else:
-            action, reason = _worker_step(plan, host, look, cluster)
+            action, reason = _worker_step(plan, host, look, source.nodes)
             role = WORKER
         plan.steps[host] = Step(action, role, reason, look.node_name, look.address)
-    _check_registration(plan, wanted, nodes, cluster)
-    _check_members(plan, wanted, source)
-    plan.refusals += _missing_shared_keys(plan, wanted, source)
-    plan.refusals += _too_many_rejoins(plan, wanted, nodes, source)
-    _check_endpoint(plan, wanted, nodes, cluster)
-    plan.refusals += _broken_api_host(plan, wanted, source)
-    outside = sorted(cluster.keys() - {look.node_name for look in nodes.values()})
-    # A limited run does not check every host, so it cannot determine which nodes are missing from the inventory.
-    if outside and wanted.scope >= wanted.control_plane | wanted.workers:
-        plan.warnings.append(
-            Problem(
-                host=CLUSTER,
-                subject="nodes",
-                found=f"{', '.join(outside)} in the cluster, but not in the inventory",
-                expected="all nodes in the inventory",
-                action="They stay in the cluster. To remove them, run remove_node.yml.",
-                code="NotInInventory",
-            )
-        )
-
-
-def _broken_api_host(plan: Plan, wanted: Wanted, source: Observation) -> list[Problem]:
-    """The only control plane with an API server is not complete, so that other hosts cannot join it."""
-    host = plan.api_host or CLUSTER
-    if host in plan.steps and plan.steps[host].action in (phases.JOIN, phases.REJOIN):
-        return [
-            Problem(
-                host=host,
-                subject="API servers",
-                found="an answer from this host only, which has to join again",
-                expected="an answer from another control plane",
-                action="Start another control plane first.",
-                code="NoAPIServer",
-            )
-        ]
-    unfinished = _unfinished_init(wanted, source.node_name, source)
-    if not unfinished or host in wanted.scope:
-        return []
-    return [
-        Problem(
-            host=host,
-            subject="kubeadm init",
-            found=f"interrupted before {unfinished}",
-            expected="a complete control plane before other hosts join",
-            action="Include this host in the run, which then completes it.",
-            code="InterruptedInit",
-        )
-    ]
-
-
-def _check_registration(
-    plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], cluster: Mapping[str, Mapping[str, Any]]
-) -> None:
-    """Check the address of each node, and its routes to the pods on other nodes."""
-    members = {
-        host: nodes[host] for host, step in plan.steps.items() if step.action == phases.NOTHING and host in nodes
-    }
-    joining = {host: nodes[host] for host in _joining(plan)}
-    plan.refusals += node_registration.addresses_in_use(joining, cluster)
-    corrected, warnings = node_registration.wrong_addresses(members, nodes, cluster, wanted.addresses)
-    plan.warnings += warnings
-    for host in corrected:
+    for host in node_registration.wrong_addresses(joined(plan, nodes), nodes, source.nodes, wanted.addresses)[0]:
         plan.steps[host] = replace(plan.steps[host], changes_address=True)
-    if wanted.network == pod_network.BRIDGE:
-        for host, look in members.items():
-            plan.warnings += pod_routes.check(host, look.missing_routes)
-
-
-def _joining(plan: Plan) -> set[str]:
-    return {host for host, step in plan.steps.items() if step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)}
-
-
-def _check_endpoint(
-    plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], cluster: Mapping[str, Mapping[str, Any]]
-) -> None:
-    """Check that the endpoint leads to the cluster, and add control planes outside of the inventory as servers."""
-    joining = _joining(plan)
-    refusals, warnings = endpoint_checks.without_api_server(wanted, nodes, joining)
-    plan.refusals += refusals
-    plan.warnings += warnings + endpoint_checks.left_out(wanted, joining)
     silent = wanted.control_plane - nodes.keys()
     names = {look.node_name for look in nodes.values()} | {wanted.node_name(host) for host in silent}
-    unlisted = endpoint_checks.unlisted_members(cluster, plan.control_plane_addresses, names)
-    plan.control_plane_addresses.update(unlisted)
-    if unlisted and wanted.load_balancers & wanted.scope:
-        plan.warnings.append(endpoint_checks.unlisted(unlisted))
+    plan.unlisted = endpoint_checks.unlisted_members(source.nodes, plan.control_plane_addresses, names)
+    plan.control_plane_addresses.update(plan.unlisted)
 
 
-def _other_version(wanted: Wanted, cluster: Mapping[str, Mapping[str, Any]]) -> list[Problem]:
-    found = {node["kubelet"] for node in cluster.values() if node["control_plane"]} - {None, f"v{wanted.version}"}
-    if not found:
-        return []
-    return [
-        Problem(
-            host=CLUSTER,
-            subject="cluster_kubernetes_version",
-            found=f"v{wanted.version}",
-            expected=f"{', '.join(sorted(found))}, as on the control planes",
-            action="To upgrade the cluster, run upgrade.yml. Otherwise set the version of the cluster.",
-            code="FixedSetting",
-        )
-    ]
+def has_other_topology(wanted: Wanted, source: Observation) -> bool:
+    """Whether the cluster has etcd on its control planes and the inventory does not, or the other way round."""
+    return bool(source.etcd_record) and (source.etcd_record["topology"] == "external") != wanted.external_etcd
 
 
 def _control_plane_step(
     plan: Plan, wanted: Wanted, host: str, look: Observation, source: Observation
 ) -> tuple[str, str]:
     node = source.nodes.get(look.node_name)
-    member = None if wanted.external_etcd else _member(look, source)
+    member = None if wanted.external_etcd else member_of(look, source)
     if look.files <= pki.preinstalled(external_etcd=wanted.external_etcd):
         if member is not None:
             plan.refusals.append(lost_data_problem(host, member))
         return _new_node(plan, host, look, node)
-    if node is not None and SHARED_KEY not in look.files and not node["control_plane"]:
+    if is_worker(look, source):
         plan.refusals.append(_other_role(host, "a worker, without the keys of a control plane", "control_plane"))
         return phases.NOTHING, "a worker of the cluster"
-    unfinished = _unfinished_init(wanted, look.node_name, source) if host == plan.api_host else None
+    unfinished = unfinished_init(wanted, look.node_name, source) if host == plan.api_host else None
     if unfinished:
         return phases.RESUME, f"kubeadm init was interrupted before {unfinished}"
     if node is None and member is not None:
@@ -830,27 +515,13 @@ def _control_plane_step(
     if node is not None and member is None and source.members and not wanted.external_etcd and look.etcd.data:
         plan.refusals.append(_removed_member(host))
     votes = member is not None and member.started and not member.learner
-    step = phases.join_step(look.files, node, control_plane=True, votes=None if wanted.external_etcd else lambda: votes)
-    missing = [path for path in _control_plane_files(wanted) if path not in look.files]
-    if step[0] == phases.NOTHING and missing:
-        plan.warnings.append(
-            Problem(
-                host=host,
-                subject="files of kubeadm",
-                found=f"no {', '.join(missing)}",
-                expected="all files of a control plane",
-                action="Restore them, unless you removed them on purpose. The host stays a control plane.",
-                code="MissingFiles",
-            )
-        )
-    return step
+    return phases.join_step(look.files, node, control_plane=True, votes=None if wanted.external_etcd else lambda: votes)
 
 
-def _still_cordoned(name: str) -> Problem:
-    """A node that a run has cordoned. It may still work on this node."""
-    commands = f"kubectl uncordon {name}; kubectl annotate node {name} {constants.DRAINED}-"
-    action = f"If no other run is working on this node, uncordon it and remove the run's mark: `{commands}`."
-    return Problem(f"node {name}", "scheduling", "cordoned by a run", "schedulable", action, "CordonedNode")
+def is_worker(look: Observation, source: Observation) -> bool:
+    """Whether a host has joined as a worker, whatever its group is."""
+    node = source.nodes.get(look.node_name)
+    return node is not None and SHARED_KEY not in look.files and not node["control_plane"]
 
 
 def _removed_member(host: str) -> Problem:
@@ -899,76 +570,12 @@ def _new_node(plan: Plan, host: str, look: Observation, node: Mapping[str, Any] 
     return phases.JOIN, "reinstalled: the cluster has its old node"
 
 
-def _member(look: Observation, source: Observation) -> Member | None:
+def member_of(look: Observation, source: Observation) -> Member | None:
     """The etcd member on a control plane."""
     return membership.find(source.members, name=look.node_name, peer_urls=[membership.peer_url(look.address)])
 
 
-def _check_members(plan: Plan, wanted: Wanted, source: Observation) -> None:
-    """Warn of unhealthy etcd members on control planes. An alarm is an error if hosts have to join."""
-    if wanted.external_etcd:
-        return
-    voters = sorted((each for each in source.members if not each.learner), key=lambda each: (each.name, each.id))
-    (plan.refusals if _joining(plan) else plan.warnings).extend(conflicts.etcd_alarms(voters))
-    plan.warnings += [
-        Problem(
-            host=CLUSTER,
-            subject=f"etcd member {each.name or each.id}",
-            found=f"not healthy ({each.error or 'no answer'}, seen from {plan.api_host})",
-            expected="a healthy member",
-            action="See the log of etcd on its host. Until it is healthy, no control plane can join.",
-            code="EtcdMemberUnhealthy",
-        )
-        for each in voters
-        if not each.healthy and not conflicts.ALARM.search(each.error)
-    ]
-
-
-def _missing_shared_keys(plan: Plan, wanted: Wanted, source: Observation) -> list[Problem]:
-    """Keys that joining control planes need, and that ``plan.api_host`` does not have."""
-    if not any(
-        step.role == CONTROL_PLANE and step.action in (phases.JOIN, phases.REJOIN) for step in plan.steps.values()
-    ):
-        return []
-    client = pki.etcd_client_files(wanted.foreign_etcd)
-    pairs = pki.COMMON if wanted.external_etcd and not client else pki.shared_pairs(client)
-    given = set(client) - set(source.external_etcd.missing if source.external_etcd else client)
-    problems = pki.missing(pairs, dict.fromkeys({*source.files, *given}))
-    problems += conflicts.unfinished_ca({"": source})
-    return [replace(problem, host=plan.api_host or CLUSTER) for problem in problems]
-
-
-def _too_many_rejoins(
-    plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], source: Observation
-) -> list[Problem]:
-    """Control planes are reset in parallel, so that etcd may lose all of their members at the same time."""
-    if wanted.external_etcd:
-        return []
-    found = {
-        host: _member(nodes[host], source)
-        for host, step in plan.steps.items()
-        if step.action == phases.REJOIN and step.role == CONTROL_PLANE
-    }
-    leaving = {member.id for member in found.values() if member is not None and not member.learner}
-    voters = [member for member in source.members if not member.learner]
-    staying = [member for member in voters if member.id not in leaving]
-    healthy = sum(1 for member in staying if member.healthy)
-    # In the worst case the healthy members leave first, while the unhealthy ones still count.
-    unhealthy = sum(1 for member in voters if member.id in leaving and not member.healthy)
-    needed = quorum(len(staying) + unhealthy)
-    if len(leaving) < 2 or healthy >= needed:
-        return []
-    shown = f"{healthy} healthy voters while {', '.join(sorted(found))} join again"
-    action = "Join them one after the other, with --limit."
-    return [Problem(CLUSTER, "etcd quorum", shown, str(needed), action, "EtcdQuorum")]
-
-
-def _control_plane_files(wanted: Wanted) -> list[str]:
-    manifests = [*POD_MANIFESTS, *([] if wanted.external_etcd else [ETCD_MANIFEST])]
-    return manifests + [f"{KUBERNETES}/{conf}.conf" for conf in _CONFS]
-
-
-def _unfinished_init(wanted: Wanted, node_name: str, source: Observation) -> str | None:
+def unfinished_init(wanted: Wanted, node_name: str, source: Observation) -> str | None:
     """The first missing phase of kubeadm init, if the cluster has no other node.
 
     With other nodes, kubeadm init was complete, and the object was deleted since.
@@ -978,29 +585,3 @@ def _unfinished_init(wanted: Wanted, node_name: str, source: Observation) -> str
     return phases.first_missing_phase(source.init_phases, wanted.skip_phases) or (
         None if node_name in source.nodes else "the registration of its node"
     )
-
-
-def text(wanted: Wanted, plan: Plan) -> str:
-    """The printed plan: a line for each host with the reason, then warnings. With errors, there are no steps."""
-    kind = "external" if wanted.external_etcd else "stacked"
-    cluster = f", cluster {pki.cluster_id(plan.ca)}" if plan.ca else ""
-    version = versions.described(wanted.version)
-    lines = [f"Plan for Kubernetes {version}, {kind} etcd, endpoint {wanted.endpoint}{cluster}"]
-    if plan.refusals:
-        return "\n".join([*lines, *report(plan.warnings)])
-    if wanted.network in network_policies.IGNORED_BY:
-        lines.append(f"Pod network {wanted.network}, which ignores NetworkPolicy objects")
-    if wanted.pods and not plan.ca:
-        pods, services = (", ".join(map(str, networks)) for networks in (wanted.pods, wanted.services))
-        lines.append(f"Subnets {pods} for pods and {services} for services, which cannot change later")
-    if plan.taken_over:
-        lines += [
-            f"This run takes over nodes that kubeadm.ha did not create: {', '.join(plan.taken_over)}",
-            "  It installs missing packages, and configures the kernel and the container runtime.",
-            "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
-        ]
-    lines += rolling.uncordon_lines(plan.cordoned)
-    width = max((len(host) for host in plan.steps), default=0)
-    act = max((len(str(step)) for step in plan.steps.values()), default=0)
-    lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]
-    return "\n".join([*lines, *report(plan.warnings)])

@@ -16,8 +16,9 @@ from ansible.vars.manager import VariableManager
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 
-from . import etcd_settings, installation, kubeadm_input, variables, virtual_ip
+from . import etcd_settings, installation, kubeadm_input, proxied_registries, variables, virtual_ip
 from . import input as cluster_input
+from .state import APPLIED, Details
 
 # Of ansible-core from 2.19 on. Older versions return the text of the variable "omit".
 Omitted = getattr(errors, "AnsibleValueOmittedError", ())
@@ -203,9 +204,8 @@ class Inventory:
         They are those of one control plane, also if the run leaves it out. Other hosts can have other values, for
         example because of templates. They have no effect, so that every run compares the same values.
         """
-        names = ("cluster_configuration", "cluster_kubelet_configuration", "cluster_kube_proxy_configuration")
-        own = [self.values(host, names) for host in self._first_control_plane()]
-        return {name: own[0].get(name, {}) if own else {} for name in names}
+        own = [self.values(host, APPLIED) for host in self._first_control_plane()]
+        return {name: own[0].get(name, {}) if own else {} for name in APPLIED}
 
     @cached_property
     def runtimes(self) -> dict[str, dict[str, Any]]:
@@ -263,6 +263,53 @@ class Inventory:
             }
             for host in self.scope
         }
+
+    def unused_groups(self, groups: Mapping[str, Collection[str]]) -> tuple[list[Problem], list[Problem]]:
+        """The errors and warnings on those of Ansible's groups that no playbook uses."""
+        return cluster_input.unused_groups({**groups, **self.groups}, (*GROUPS, "cluster_dead"))
+
+    def details(self, groups: Mapping[str, Collection[str]]) -> Details:
+        """What the plan of site.yml reads besides ``wanted_of``. The groups are all that Ansible has."""
+        cluster, named = self.cluster, self.set_in_run(["cluster_name", "cluster_dns_domain"])
+        return Details(
+            applied=self.applied,
+            patches=self._by_host("cluster_patches", self.with_kubelet),
+            nodes=self.nodes,
+            runtimes={host: self.runtime(host) for host in self.scope},
+            packaged_runtimes=self.packaged_runtimes(),
+            hosts_entries=self.having("cluster_hosts_entries"),
+            name=cluster["cluster_name"] if "cluster_name" in named else "",
+            dns_domain=cluster["cluster_dns_domain"] if "cluster_dns_domain" in named else "",
+            sealed=cluster["cluster_certificate_distribution"] == "sealed",
+            warnings=(
+                *kubeadm_input.warnings(cluster),
+                *self.misspelt(),
+                *self.unused_groups(groups)[1],
+                *proxied_registries.check(cluster, self.host_names()),
+                *etcd_settings.unread(self.set_in_run(etcd_settings.VARIABLES), self.groups),
+            ),
+        )
+
+    def virtual_ip_hosts(self) -> dict[str, dict[str, Any]]:
+        """The virtual address and its router ID, by host that can have the address."""
+        virtual = virtual_ip.of(self.cluster)
+        if virtual is None:
+            return {}
+        hosts = self.groups["control_plane" if virtual.in_pods else "load_balancers"]
+        return {host: {"address": virtual.address, "router_id": virtual.router_id} for host in hosts}
+
+    def outside(self) -> list[str]:
+        """The hosts outside this run whose state the plan needs, control planes first.
+
+        Control planes and etcd hosts need the state of all etcd hosts. The same applies to hosts with a virtual IP.
+        """
+        scope, groups, virtual = frozenset(self.scope), self.groups, frozenset(self.virtual_ip_hosts())
+        found = [groups["control_plane"]]
+        if scope & (groups["control_plane"] | groups["etcd"]):
+            found.append(groups["etcd"])
+        if scope & virtual:
+            found.append(virtual)
+        return list(dict.fromkeys(host for hosts in found for host in sorted(hosts - scope)))
 
     def virtual_ip(self, address: str) -> list[Problem]:
         """Conflicts of hosts with the virtual IP. The password is in no message."""

@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from . import build, conflicts, etcd_hosts, host_changes, machine_checks
+from . import build, conflicts, etcd_hosts, host_changes, machine_checks, settings, site
 from .state import EtcdLook, Observation, Wanted
 
 # Kinds of problems; see docs/operations/recover.md.
@@ -254,6 +254,7 @@ def diagnose(
     looked_for_seconds: float = 0.0,
     *,
     expired: Sequence[Problem] = (),
+    expiring: Sequence[Problem] = (),
 ) -> Recovery:
     """Find the problems of a cluster, and plan the repair.
 
@@ -261,11 +262,14 @@ def diagnose(
         wanted: the state that the user wants, with all hosts of the inventory in its scope.
         seen: observations of all hosts by inventory name; None is a host that did not answer.
         ask: the user's options.
-        looked_for_seconds: see ``build.make``.
+        looked_for_seconds: see ``site.make``.
         expired: certificates, see ``certificates.check``. site.yml refuses to run with them.
+        expiring: the warnings of that check.
     """
     made = Recovery()
-    nodes = {host: look for host, look in seen.items() if look and host in wanted.control_plane | wanted.workers}
+    # A restore has no preview of site.yml. With these flags, it would fail before the hosts join.
+    made.refusals += settings.rejected_flags(wanted.version, filter(None, seen.values()))
+    nodes = build.nodes_of(wanted, seen)
     authorities = conflicts.authorities(nodes, seen)
     made.ca = next(iter(authorities), None) if len(authorities) == 1 else None
     looks = {host: look for host in member_hosts(wanted) if (look := seen.get(host))}
@@ -277,9 +281,8 @@ def diagnose(
     if lost_quorum and len(authorities) == 2 and conflicts.unfinished_ca(nodes):
         # certificates.yml was interrupted, and needs an API server to continue. All hosts trust both CAs.
         made.ca = next((nodes[host].ca for host in sorted(wanted.control_plane & nodes.keys())), None)
-    else:
-        made.refusals += conflicts.several_clusters(authorities, nodes)
-    if made.refusals:
+    elif several := conflicts.several_clusters(authorities, nodes):
+        made.refusals += several
         return made
     is_down = lost_quorum or not made.api_host
     problems = [*expired, *host_changes.check(wanted, seen)]
@@ -315,12 +318,11 @@ def diagnose(
             _check_member(diagnosis, host, look)
     _check_load_balancers(diagnosis)
     _check_unlisted(diagnosis)
-    made.refusals += expired
     if ask.snapshot:
         evidence, remedy = "etcd has a quorum and its data", "The run does not restore the snapshot."
         diagnosis.report(UNUSED_SNAPSHOT, "etcd", evidence, remedy, repaired=False)
     _plan_actions(diagnosis)
-    _plan_build(diagnosis, looked_for_seconds)
+    _plan_build(diagnosis, looked_for_seconds, expired, expiring)
     return made
 
 
@@ -633,13 +635,15 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
     made.actions.append(Action(BUILD, "", "", ""))
 
 
-def _plan_build(diagnosis: _Diagnosis, looked_for_seconds: float) -> None:
+def _plan_build(
+    diagnosis: _Diagnosis, looked_for_seconds: float, expired: Sequence[Problem], expiring: Sequence[Problem]
+) -> None:
     """Plan site.yml for the state after the repair, to report its errors before anything changes."""
     made, dead = diagnosis.made, frozenset(diagnosis.made.skipped_hosts)
     groups = ("control_plane", "workers", "load_balancers", "etcd", "scope")
     wanted = replace(diagnosis.wanted, **{group: getattr(diagnosis.wanted, group) - dead for group in groups})
     seen = {host: _repaired(diagnosis, host, look) for host, look in diagnosis.seen.items() if host not in dead}
-    made.after = build.make(wanted, seen, looked_for_seconds)
+    made.after = site.make(wanted, seen, looked_for_seconds, expired=expired, expiring=expiring)
     # That plan has no dead hosts, so it would advise to remove their nodes. The diagnosis names unlisted nodes itself.
     made.after.warnings = [one for one in made.after.warnings if (one.subject, one.code) != ("nodes", "NotInInventory")]
     made.refusals += made.after.refusals
@@ -822,8 +826,8 @@ def text(wanted: Wanted, made: Recovery, *, apply: bool = True) -> str:
         lines.append("Actions")
         lines += [f"  {number}. {action}" for number, action in enumerate(made.actions, start=1)]
     if made.after:
-        lines.append(build.text(wanted, made.after))
-    lines += report((), set(made.refusals) - set(made.after.refusals if made.after else ()))
+        lines.append(site.text(wanted, made.after))
+    lines += report((), made.refusals)
     if len(made.actions) > 1 and not apply:
         lines.append("This run has changed nothing. To repair the cluster, add -e recover_apply=true.")
     return "\n".join(lines)

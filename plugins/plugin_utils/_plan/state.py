@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Look
@@ -219,6 +220,38 @@ class VirtualIp:
     in_pods: bool = False
 
 
+APPLIED = ("cluster_configuration", "cluster_kubelet_configuration", "cluster_kube_proxy_configuration")
+
+
+@dataclass(frozen=True)
+class Details:
+    """The variables that only the plan of site.yml reads. The defaults are those of an inventory without them.
+
+    Attributes:
+        applied: see ``Inventory.applied``.
+        patches: ``cluster_patches`` by host.
+        nodes: see ``Inventory.nodes``.
+        runtimes: the container runtime by host.
+        packaged_runtimes: see ``Inventory.packaged_runtimes``.
+        hosts_entries: the hosts with ``cluster_hosts_entries``.
+        name: of the cluster; empty if the inventory has none.
+        dns_domain: empty if the inventory has none.
+        sealed: control planes that join get the certificates sealed, and not through the API.
+        warnings: those that follow from the inventory alone.
+    """
+
+    applied: Mapping[str, Mapping[str, Any]] = field(default_factory=lambda: {name: {} for name in APPLIED})
+    patches: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    runtimes: Mapping[str, str] = field(default_factory=dict)
+    packaged_runtimes: Mapping[str, str] = field(default_factory=dict)
+    hosts_entries: frozenset[str] = frozenset()
+    name: str = ""
+    dns_domain: str = ""
+    sealed: bool = False
+    warnings: tuple[Problem, ...] = ()
+
+
 @dataclass(frozen=True)
 class Wanted:
     """What the inventory and its variables ask for. All hosts are inventory names.
@@ -245,6 +278,7 @@ class Wanted:
         installations: how programs are installed, by host.
         virtual_ip: the virtual IP of the endpoint.
         node_names: node names from the inventory, by host.
+        details: see ``Inventory.details``. ``site.make`` needs them.
     """
 
     version: Version
@@ -268,6 +302,7 @@ class Wanted:
     installations: Mapping[str, Installation] = field(default_factory=dict)
     virtual_ip: VirtualIp | None = None
     node_names: Mapping[str, str] = field(default_factory=dict)
+    details: Details = field(default_factory=Details)
 
     def node_name(self, host: str) -> str:
         """The node name of a host that did not answer, from the inventory."""

@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init, kubeadm_join
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 
 ENDPOINT = "192.0.2.10:6443"
 VERSION = versions.parse("1.20.2")
@@ -216,7 +216,7 @@ class SimulatedCluster:
         return {name: self.look(name) for name in self.control_plane | set(everything if scope is None else scope)}
 
     def plan(self, scope: Collection[str] | None = None, **changes: Any) -> build.Plan:
-        return build.make(self.wanted(scope, **changes), self.looks(scope))
+        return site.make(self.wanted(scope, **changes), self.looks(scope))
 
     # The runs.
 

@@ -19,7 +19,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.etcd_settings import EtcdSettings
 
 VERSION = versions.parse("1.20.2")
@@ -224,7 +224,7 @@ class SimulatedEtcdHosts:
         )
 
     def plan(self, scope: Collection[str] | None = None) -> build.Plan:
-        return build.make(self.wanted(scope), {name: self.look(name) for name in (CONTROL_PLANE, *self.hosts)})
+        return site.make(self.wanted(scope), {name: self.look(name) for name in (CONTROL_PLANE, *self.hosts)})
 
     # The runs.
 

@@ -24,7 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, machine_checks, subnets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, machine_checks, site, subnets
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     ADMIN_CONF,
     ENDPOINT,
@@ -59,7 +59,7 @@ class Situation:
     seen: Mapping[str, build.Observation | None]
 
     def make(self) -> build.Plan:
-        return build.make(self.wanted, self.seen)
+        return site.make(self.wanted, self.seen)
 
     @property
     def nodes(self) -> dict[str, build.Observation]:
@@ -239,7 +239,8 @@ def said(made: build.Plan, wanted: build.Wanted) -> tuple[Any, ...]:
         describe(made.refusals),
         made.warnings,
         made.control_plane_addresses,
-        build.text(wanted, made),
+        site.text(wanted, made),
+        made.groups,
     )
 
 
@@ -257,12 +258,12 @@ def test_order_of_input_does_not_matter(situation: Situation, seed: int) -> None
 
 
 HASHED = """
-from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster, build
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster, site
 for cluster in (SimulatedCluster(5, 2), SimulatedCluster(5, 2).converge()):
     for looks in (cluster.looks(), {**cluster.looks(), "cp2": None, "w1": None}):
-        made = build.make(cluster.wanted(), looks)
+        made = site.make(cluster.wanted(), looks)
         print(made.api_host, made.control_plane_addresses, made.warnings)
-        print(build.text(cluster.wanted(), made))
+        print(site.text(cluster.wanted(), made))
 """
 
 
@@ -299,7 +300,7 @@ def test_initialises_only_without_a_cluster(situation: Situation) -> None:
 def test_empty_hosts_are_initialised(wanted: build.Wanted) -> None:
     assume(wanted.control_plane & wanted.scope)
     bare = {name: build.Observation(name, address_of(name)) for name in wanted.control_plane | wanted.scope}
-    made = build.make(wanted, bare)
+    made = site.make(wanted, bare)
     assert not made.refusals
     assert made.steps[str(made.api_host)].action == phases.INITIALISE
     assert {step.action for step in made.steps.values()} <= {phases.INITIALISE, phases.JOIN, build.BALANCE}
@@ -361,7 +362,7 @@ def fates(kinds: list[str]) -> tuple[build.Plan, tuple[Member, ...], dict[str, s
         for host, kind in of.items()
     }
     scope = frozenset(host for host, kind in of.items() if kind != "dead")
-    return build.make(build.Wanted(VERSION, ENDPOINT, frozenset(of), scope=scope), seen), etcd, of
+    return site.make(build.Wanted(VERSION, ENDPOINT, frozenset(of), scope=scope), seen), etcd, of
 
 
 def agree(voters: list[Member]) -> bool:
@@ -408,6 +409,15 @@ def test_each_host_in_scope_has_one_step(situation: Situation) -> None:
 
 
 @given(situations())
+def test_only_a_plan_without_errors_puts_hosts_into_groups(situation: Situation) -> None:
+    made = situation.make()
+    assert made.groups.keys() == (set() if made.refusals else situation.wanted.scope)
+    for host, groups in made.groups.items():
+        assert ("plan_initialise" in groups) == (made.steps[host].action in STARTS)
+        assert ("plan_join" in groups) == (made.steps[host].action in (phases.JOIN, phases.REJOIN, phases.FINISH))
+
+
+@given(situations())
 def test_unreachable_host_in_scope_is_an_error(situation: Situation) -> None:
     silent = {host for host in situation.wanted.scope if situation.seen.get(host) is None}
     told = {problem.host for problem in situation.make().refusals if problem.code == "Unreachable"} - {CLUSTER}
@@ -433,7 +443,7 @@ def test_unreachable_control_plane_outside_scope_is_no_error_in_a_running_cluste
     assume(scope - down)
     cluster = SimulatedCluster(3, 1).converge()
     looks = {**cluster.looks(), **dict.fromkeys(down)}
-    made = build.make(cluster.wanted(scope - down), looks)
+    made = site.make(cluster.wanted(scope - down), looks)
     assert not made.refusals
     assert {step.action for step in made.steps.values()} == {phases.NOTHING}
 
@@ -441,7 +451,7 @@ def test_unreachable_control_plane_outside_scope_is_no_error_in_a_running_cluste
 @pytest.mark.parametrize("unknown", ["cp1", "cp2", "cp3"])
 def test_unreachable_control_plane_outside_scope_prevents_initialisation(unknown: str) -> None:
     cluster = SimulatedCluster(3, 0)
-    made = build.make(cluster.wanted(cluster.control_plane - {unknown}), {**cluster.looks(), unknown: None})
+    made = site.make(cluster.wanted(cluster.control_plane - {unknown}), {**cluster.looks(), unknown: None})
     assert [problem.code for problem in made.refusals] == ["Unreachable"]
     assert f"no answer from {unknown}" in made.refusals[0].found
 
@@ -483,7 +493,7 @@ def test_interrupted_init_is_resumed_on_its_host() -> None:
 )
 def test_sign_of_a_cluster_on_a_worker_prevents_initialisation(evidence_of_one: dict[str, Any]) -> None:
     cluster = SimulatedCluster(3, 1)
-    made = build.make(cluster.wanted(), altered(cluster, "w1", **evidence_of_one))
+    made = site.make(cluster.wanted(), altered(cluster, "w1", **evidence_of_one))
     assert made.refusals
     assert "w1" in describe(made.refusals)
 
@@ -493,28 +503,28 @@ def test_endpoint_that_answers_a_load_balancer_prevents_initialisation(sign: dic
     cluster = SimulatedCluster(3, 0)
     scope = {*cluster.control_plane, "lb1"}
     looks = {**cluster.looks(), "lb1": build.Observation("lb1", "10.0.1.1", **sign)}
-    made = build.make(cluster.wanted(scope, load_balancers=frozenset(("lb1",))), looks)
+    made = site.make(cluster.wanted(scope, load_balancers=frozenset(("lb1",))), looks)
     assert made.refusals
     assert "lb1" in describe(made.refusals)
 
 
 def test_interrupted_packages_are_a_warning() -> None:
     cluster = SimulatedCluster(1, 1)
-    made = build.make(cluster.wanted(), altered(cluster, "w1", packages_interrupted=True))
+    made = site.make(cluster.wanted(), altered(cluster, "w1", packages_interrupted=True))
     assert not made.refusals
     assert [(warning.host, warning.code) for warning in made.warnings] == [("w1", "InterruptedPackages")]
 
 
 def test_expired_keys_are_a_warning() -> None:
     cluster = SimulatedCluster(1, 1)
-    made = build.make(cluster.wanted(), altered(cluster, "w1", expired_keys=("/k.asc",)))
+    made = site.make(cluster.wanted(), altered(cluster, "w1", expired_keys=("/k.asc",)))
     assert not made.refusals
     assert [(warning.host, warning.subject) for warning in made.warnings] == [("w1", "/k.asc")]
 
 
 def test_other_cluster_at_the_endpoint_is_an_error() -> None:
     cluster = SimulatedCluster(3, 0)
-    problem = only(build.make(cluster.wanted(), altered(cluster, "cp2", endpoint_answers=True)).refusals)
+    problem = only(site.make(cluster.wanted(), altered(cluster, "cp2", endpoint_answers=True)).refusals)
     assert (problem.subject, problem.code) == (f"control plane endpoint {ENDPOINT}", "ForeignCluster")
     assert "seen from cp2" in problem.found
 
@@ -525,7 +535,7 @@ def test_api_servers_that_hang_have_their_reasons_in_the_error() -> None:
     why = "GET https://10.0.0.11:6443/api/v1/nodes: timed out"
     hang = {name: look and dataclasses.replace(look, api_answers=False, api_error=why if look.files else "")
             for name, look in cluster.looks().items()}  # fmt: skip
-    problem = only(build.make(cluster.wanted(), hang).refusals)
+    problem = only(site.make(cluster.wanted(), hang).refusals)
     assert problem.code == "NoAPIServer"
     assert f"one at {ENDPOINT} (seen from cp1, cp2, cp3, w1)" in problem.found
     assert "cp1, cp2, cp3: timed out; etcd runs on cp1, cp2, cp3: 3 of 3 voters, quorum 2" in problem.found
@@ -545,14 +555,14 @@ def test_missing_admin_permissions_are_an_error() -> None:
 def test_recovery_is_suggested_only_if_there_is_a_cluster(exists: bool) -> None:
     cluster = SimulatedCluster(3, 0)
     looks = {**(cluster.converge() if exists else cluster).looks(), "cp2": None}
-    (problem,) = (one for one in build.make(cluster.wanted(), looks).refusals if one.host == "cp2")
+    (problem,) = (one for one in site.make(cluster.wanted(), looks).refusals if one.host == "cp2")
     assert ("recover.yml" in problem.action) == exists
 
 
 def test_unreachable_control_plane_may_be_the_one_at_the_endpoint() -> None:
     cluster = SimulatedCluster(3, 0)
     looks = {**altered(cluster, "cp2", endpoint_answers=True), "cp3": None}
-    problem = only(build.make(cluster.wanted(("cp1", "cp2")), looks).refusals)
+    problem = only(site.make(cluster.wanted(("cp1", "cp2")), looks).refusals)
     assert problem.code == "Unreachable"
     assert problem.found.startswith(f"no answer from cp3, and an API server at {ENDPOINT}")
 
@@ -572,7 +582,7 @@ def sick(cluster: SimulatedCluster, name: str, error: str) -> dict[str, build.Ob
 
 def test_unhealthy_member_is_a_warning_with_its_error() -> None:
     cluster = SimulatedCluster(3, 1).converge()
-    made = build.make(cluster.wanted(), sick(cluster, "cp2", "no answer"))
+    made = site.make(cluster.wanted(), sick(cluster, "cp2", "no answer"))
     assert made.refusals == []
     problem = only(made.warnings)
     assert (problem.subject, problem.found) == ("etcd member cp2", "not healthy (no answer, seen from cp1)")
@@ -586,7 +596,7 @@ def test_etcd_without_space_prevents_joins(joins: bool, refused: bool) -> None:
         cluster.reset(cluster.hosts["w1"])
         cluster.pass_time()
     looks = sick(cluster, "cp2", f"memberID:{cluster.members[0].id} alarm:NOSPACE")
-    made = build.make(cluster.wanted(), looks)
+    made = site.make(cluster.wanted(), looks)
     problem = only(made.refusals if refused else made.warnings)
     assert (problem.subject, problem.found) == ("etcd alarm", f"NOSPACE of member {cluster.members[0].host.name}")
 
@@ -595,7 +605,7 @@ def test_stopped_cluster_is_not_initialised_again() -> None:
     cluster = SimulatedCluster(3, 0).converge()
     silent = {name: look and dataclasses.replace(look, api_answers=False, endpoint_answers=False, endpoint_ca=None)
               for name, look in cluster.looks().items()}  # fmt: skip
-    problem = only(build.make(cluster.wanted(), silent).refusals)
+    problem = only(site.make(cluster.wanted(), silent).refusals)
     assert problem.code == "NoAPIServer"
     assert "cp1, cp2, cp3 belong to a cluster" in problem.found
 
@@ -623,7 +633,7 @@ def test_leftover_files_outside_scope_are_an_error() -> None:
 
 def test_host_with_another_ca_has_an_error_of_its_own() -> None:
     cluster = SimulatedCluster(3, 1).converge()
-    made = build.make(cluster.wanted(), altered(cluster, "w1", ca=FOREIGN_CA))
+    made = site.make(cluster.wanted(), altered(cluster, "w1", ca=FOREIGN_CA))
     problem, own = made.refusals
     assert (own.host, own.subject) == ("w1", constants.CLUSTER_CA)
     assert own.code == problem.code == "ForeignCluster"
@@ -634,7 +644,7 @@ def test_host_with_another_ca_has_an_error_of_its_own() -> None:
 def test_ca_in_kubelet_conf_shows_a_node_of_another_cluster() -> None:
     cluster = SimulatedCluster(3, 1).converge()
     looks = altered(cluster, "w1", ca=FOREIGN_CA, files=frozenset((constants.KUBELET_CONF,)))
-    own = next(problem for problem in build.make(cluster.wanted(), looks).refusals if problem.host == "w1")
+    own = next(problem for problem in site.make(cluster.wanted(), looks).refusals if problem.host == "w1")
     assert own.subject == constants.KUBELET_CONF
     assert "of another cluster" in own.found
 
@@ -642,7 +652,7 @@ def test_ca_in_kubelet_conf_shows_a_node_of_another_cluster() -> None:
 def test_other_ca_at_the_endpoint_is_an_error() -> None:
     cluster = SimulatedCluster(3, 0).converge()
     looks = altered(cluster, "cp2", endpoint_answers=True, endpoint_ca=FOREIGN_CA)
-    problem = only(build.make(cluster.wanted(), looks).refusals)
+    problem = only(site.make(cluster.wanted(), looks).refusals)
     assert "the endpoint (seen from cp2)" in problem.found
 
 
@@ -656,13 +666,13 @@ def test_unreadable_file_is_an_error() -> None:
         "UnreadableFile",
     )
     looks = altered(cluster, "cp2", unusable=(cut,))
-    problem = only(build.make(cluster.wanted(), looks).refusals)
+    problem = only(site.make(cluster.wanted(), looks).refusals)
     assert problem == Problem("cp2", *cut)
 
 
 def test_all_unreachable_hosts_are_reported_at_once() -> None:
     cluster = SimulatedCluster(3, 1)
-    made = build.make(cluster.wanted(), {**cluster.looks(), "cp1": None, "w1": None})
+    made = site.make(cluster.wanted(), {**cluster.looks(), "cp1": None, "w1": None})
     assert sorted(problem.host for problem in made.refusals) == ["cp1", "w1"]
     assert "--limit 'all:!w1'" in describe(made.refusals)
 
@@ -670,7 +680,7 @@ def test_all_unreachable_hosts_are_reported_at_once() -> None:
 @pytest.mark.parametrize(("field", "value"), [("node_name", "cp1"), ("address", "10.0.0.11")])
 def test_duplicate_names_and_addresses_are_errors(field: str, value: str) -> None:
     cluster = SimulatedCluster(3, 0)
-    made = build.make(cluster.wanted(), altered(cluster, "cp3", **{field: value}))
+    made = site.make(cluster.wanted(), altered(cluster, "cp3", **{field: value}))
     assert sorted((problem.host, problem.subject) for problem in made.refusals) == [
         ("cp1", field.replace("_", " ")),
         ("cp3", field.replace("_", " ")),
@@ -680,7 +690,7 @@ def test_duplicate_names_and_addresses_are_errors(field: str, value: str) -> Non
 
 def test_renamed_node_is_an_error() -> None:
     cluster = SimulatedCluster(3, 1).converge()
-    problem = only(build.make(cluster.wanted(), altered(cluster, "w1", identity="worker-one")).refusals)
+    problem = only(site.make(cluster.wanted(), altered(cluster, "w1", identity="worker-one")).refusals)
     assert (problem.host, problem.subject, problem.expected) == ("w1", "node name", "w1")
     assert problem.found.startswith("worker-one,")
 
@@ -691,7 +701,7 @@ def test_renamed_node_is_an_error() -> None:
 def balanced(cluster: SimulatedCluster, looks: Mapping[str, build.Observation | None], **changes: Any) -> build.Plan:
     """The plan of a run that is limited to a load balancer."""
     wanted = cluster.wanted({"lb1"}, load_balancers=frozenset(("lb1",)), **changes)
-    return build.make(wanted, {**looks, "lb1": build.Observation("lb1", "10.1.0.1")})
+    return site.make(wanted, {**looks, "lb1": build.Observation("lb1", "10.1.0.1")})
 
 
 def test_load_balancer_on_a_control_plane_joins() -> None:
@@ -738,7 +748,7 @@ def test_control_plane_without_an_address_is_an_error_for_load_balancers() -> No
 def test_control_plane_without_an_address_is_no_error_without_load_balancers() -> None:
     cluster = SimulatedCluster(3, 1).converge()
     del cluster.nodes["cp2"]
-    assert not build.make(cluster.wanted({"w1"}), {**cluster.looks(), "cp2": None}).refusals
+    assert not site.make(cluster.wanted({"w1"}), {**cluster.looks(), "cp2": None}).refusals
 
 
 def test_different_answers_of_api_servers_give_one_address() -> None:
@@ -766,7 +776,7 @@ def behind_nat(cluster: SimulatedCluster, scope: Collection[str] | None = None) 
 def test_same_address_on_all_hosts_is_an_error_for_each() -> None:
     cluster = SimulatedCluster(3, 1)
     looks = {host: look and dataclasses.replace(look, address=NAT) for host, look in cluster.looks().items()}
-    refused = build.make(cluster.wanted(), looks).refusals
+    refused = site.make(cluster.wanted(), looks).refusals
     assert {(problem.host, problem.subject) for problem in refused} == {(host, "address") for host in cluster.hosts}
     assert all("cluster_node_address" in problem.action for problem in refused)
 
@@ -776,18 +786,18 @@ def test_address_that_the_host_does_not_have_is_an_error() -> None:
     looks = behind_nat(cluster)
     assert looks["cp2"]
     looks["cp2"] = dataclasses.replace(looks["cp2"], address="192.0.2.99")
-    problem = only(build.make(cluster.wanted(), looks).refusals)
+    problem = only(site.make(cluster.wanted(), looks).refusals)
     assert (problem.host, problem.expected) == ("cp2", f"one of {NAT}, {cluster.hosts['cp2'].address}")
     ignoring = machine_checks.Needs(ignored=frozenset(["advertiseaddress"]))
-    assert build.make(cluster.wanted(needs=ignoring), looks).refusals == []
+    assert site.make(cluster.wanted(needs=ignoring), looks).refusals == []
 
 
 def test_wrong_node_address_is_corrected_also_with_limit() -> None:
     cluster = SimulatedCluster(3, 2).converge()
-    assert not any(step.changes_address for step in build.make(cluster.wanted(), behind_nat(cluster)).steps.values())
+    assert not any(step.changes_address for step in site.make(cluster.wanted(), behind_nat(cluster)).steps.values())
     cluster.nodes["w2"]["address"] = NAT
     for scope in (None, {"w2"}):
-        made = build.make(cluster.wanted(scope), behind_nat(cluster, scope))
+        made = site.make(cluster.wanted(scope), behind_nat(cluster, scope))
         assert not made.refusals
         assert [str(step) for host, step in made.steps.items() if host == "w2"] == [
             "already joined, correct the address of the node"
@@ -870,7 +880,7 @@ def test_rejoin_that_costs_the_quorum_is_an_error() -> None:
     del cluster.nodes["cp3"]
     cluster.hosts["cp2"].up = False
     looks = {**cluster.looks(), "cp2": None}
-    problem = only(build.make(cluster.wanted({"cp1", "cp3"}), looks).refusals)
+    problem = only(site.make(cluster.wanted({"cp1", "cp3"}), looks).refusals)
     assert (problem.host, problem.subject) == ("cp3", "etcd quorum")
     assert problem.found == "1 healthy of 2 voters after the removal of cp3"
     assert problem.expected == "at least 2"
@@ -878,7 +888,7 @@ def test_rejoin_that_costs_the_quorum_is_an_error() -> None:
 
 def test_silent_etcd_causes_no_rejoin() -> None:
     cluster = SimulatedCluster(3, 0).converge()
-    made = build.make(cluster.wanted(), altered(cluster, "cp1", members=()))
+    made = site.make(cluster.wanted(), altered(cluster, "cp1", members=()))
     assert made.refusals or {step.action for step in made.steps.values()} == {phases.NOTHING}
 
 
@@ -900,7 +910,7 @@ def test_control_plane_whose_member_was_removed_does_not_finish_a_join() -> None
         others = tuple(one for one in look.members if one.name != "cp3")
         own = dataclasses.replace(look.etcd, data=True)
         seen[host] = dataclasses.replace(look, members=others, etcd=own)
-    problem = only(build.make(cluster.wanted(), seen).refusals)
+    problem = only(site.make(cluster.wanted(), seen).refusals)
     assert (problem.host, problem.code) == ("cp3", "RemovedMember")
 
 
@@ -914,7 +924,7 @@ def test_only_joining_nodes_are_uncordoned(joins: bool) -> None:
     seen = altered(cluster, "cp1", nodes=nodes)
     if joins:
         seen["w2"] = dataclasses.replace(cluster.looks()["w2"], files=frozenset((constants.CLUSTER_CA,)))
-    made = build.make(cluster.wanted(), seen)
+    made = site.make(cluster.wanted(), seen)
     assert made.cordoned == (["w2"] if joins else [])
     assert [problem.code for problem in made.warnings if problem.host == "node w2"] == (
         [] if joins else ["CordonedNode"]
@@ -945,7 +955,7 @@ def test_control_plane_in_the_group_workers_is_reported() -> None:
 
 def test_api_host_has_an_api_server_that_answers() -> None:
     cluster = SimulatedCluster(3, 0).converge()
-    made = build.make(cluster.wanted({"cp3"}), altered(cluster, "cp1", api_answers=False))
+    made = site.make(cluster.wanted({"cp3"}), altered(cluster, "cp1", api_answers=False))
     assert made.api_host in ("cp2", "cp3")
     assert made.ca == cluster.hosts["cp1"].ca
 
@@ -1019,7 +1029,7 @@ def test_lost_file_of_a_control_plane_is_a_warning() -> None:
 def test_text_has_each_step_with_its_reason() -> None:
     cluster = SimulatedCluster(2, 1)
     wanted = cluster.wanted()
-    shown = build.text(wanted, cluster.plan())
+    shown = site.text(wanted, cluster.plan())
     assert shown.splitlines()[0] == f"Plan for Kubernetes 1.20.2 (proven), stacked etcd, endpoint {ENDPOINT}"
     assert re.search(r"^  cp1  initialise the cluster  there is no cluster yet", shown, re.MULTILINE)
     assert re.search(r"^  w1   join as worker          after cp1 has initialised the cluster", shown, re.MULTILINE)
@@ -1029,7 +1039,7 @@ def test_text_has_each_step_with_its_reason() -> None:
 @pytest.mark.parametrize(("network", "ignores"), [("bridge", True), ("flannel", True), ("calico", False)])
 def test_text_says_if_the_network_ignores_policies(network: str, ignores: bool) -> None:
     cluster = SimulatedCluster(1, 0)
-    shown = build.text(cluster.wanted(network=network), cluster.plan())
+    shown = site.text(cluster.wanted(network=network), cluster.plan())
     assert (f"Pod network {network}, which ignores NetworkPolicy objects" in shown) is ignores
 
 
@@ -1037,15 +1047,15 @@ def test_text_for_a_new_cluster_has_its_subnets() -> None:
     """A variable that is empty by mistake has its default."""
     cluster = SimulatedCluster(1, 0)
     wanted = cluster.wanted(pods=subnets.parse("10.50.0.0/16"), services=subnets.parse("10.60.0.0/16"))
-    assert "Subnets 10.50.0.0/16 for pods and 10.60.0.0/16 for services" in build.text(wanted, cluster.plan())
-    assert "Subnets" not in build.text(wanted, build.Plan(ca=f"sha256:{'0' * 64}"))
+    assert "Subnets 10.50.0.0/16 for pods and 10.60.0.0/16 for services" in site.text(wanted, cluster.plan())
+    assert "Subnets" not in site.text(wanted, build.Plan(ca=f"sha256:{'0' * 64}"))
 
 
 def test_text_has_each_warning_once() -> None:
     cluster = SimulatedCluster(3, 0)
-    made = build.make(cluster.wanted(), {**cluster.looks(), "cp1": None})
+    made = site.make(cluster.wanted(), {**cluster.looks(), "cp1": None})
     made.warnings = made.refusals * 2
-    assert build.text(cluster.wanted(), made).count("Warning: cp1: connection: found no answer") == 1
+    assert site.text(cluster.wanted(), made).count("Warning: cp1: connection: found no answer") == 1
 
 
 @pytest.mark.parametrize(
@@ -1133,14 +1143,14 @@ def test_machine_problems_are_errors_on_new_nodes_only() -> None:
         }
 
     wanted = cluster.wanted()
-    refused = build.make(wanted, seen())
+    refused = site.make(wanted, seen())
     assert {(problem.host, problem.code) for problem in refused.refusals} == {
         ("cp1", "NumCPU"),
         ("cp1", "MachineID"),
         ("w1", "MachineID"),
     }
     cluster.converge()
-    told = build.make(wanted, seen())
+    told = site.make(wanted, seen())
     assert told.refusals == []
     assert {problem.code for problem in told.warnings} >= {"MachineID"}
 
@@ -1151,7 +1161,7 @@ def test_host_cannot_join_through_its_own_api_server() -> None:
     looks = {
         host: look and dataclasses.replace(look, api_answers=host == "cp3") for host, look in cluster.looks().items()
     }
-    made = build.make(cluster.wanted(), looks)
+    made = site.make(cluster.wanted(), looks)
     assert [(problem.host, problem.code) for problem in made.refusals] == [("cp3", "NoAPIServer")]
 
 
@@ -1161,7 +1171,7 @@ def test_addresses_include_all_known_nodes(silent: set[str], built: bool) -> Non
     if built:
         cluster.converge()
     looks = {host: None if host in silent else look for host, look in cluster.looks().items()}
-    made = build.make(dataclasses.replace(cluster.wanted(), scope=frozenset(looks.keys() - silent)), looks)
+    made = site.make(dataclasses.replace(cluster.wanted(), scope=frozenset(looks.keys() - silent)), looks)
     seen = {look.node_name: look.address for look in looks.values() if look}
     known = {name: node["address"] for look in looks.values() if look for name, node in look.nodes.items()}
     assert made.addresses == {**known, **seen}
@@ -1175,9 +1185,10 @@ def test_ignored_check_is_a_warning() -> None:
     machine = {"cpus": 1, "memory_mb": 8000, "time": 0.0, "machine_id": None, "product_uuid": None, "mac": None}
     looks = {host: look and dataclasses.replace(look, machine=machine) for host, look in cluster.looks().items()}
     needs = machine_checks.Needs.of({machine_checks.IGNORE_VARIABLE: ["NumCPU"]}, external_etcd=False)
-    refused = build.make(cluster.wanted(), looks)
-    lifted = build.make(dataclasses.replace(cluster.wanted(), needs=needs), looks)
+    refused = site.make(cluster.wanted(), looks)
+    lifted = site.make(dataclasses.replace(cluster.wanted(), needs=needs), looks)
     codes = {(problem.host, problem.code) for problem in refused.refusals}
     assert codes == {(host, "NumCPU") for host in ("cp1", "cp2", "cp3")}
     assert lifted.refusals == []
-    assert codes <= {(problem.host, problem.code) for problem in lifted.warnings}
+    (warning,) = [problem for problem in lifted.warnings if problem.code == "NumCPU"]
+    assert (warning.host, warning.found) == (CLUSTER, f"{refused.refusals[0].found} on cp1, cp2, cp3")

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import FOREIGN_CA, SimulatedCluster
 
@@ -26,7 +26,7 @@ def make(cluster: SimulatedCluster, **changes: dict[str, Any]) -> build.Plan:
         look = looks[name]
         assert look
         looks[name] = dataclasses.replace(look, **values)
-    return build.make(cluster.wanted(), looks)
+    return site.make(cluster.wanted(), looks)
 
 
 def subjects(problems: list[Problem]) -> set[tuple[str, str]]:

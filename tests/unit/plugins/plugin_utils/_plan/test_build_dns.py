@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 POD = {"namespace": "kube-system", "name": "coredns-a", "uid": "a"}
@@ -27,7 +27,7 @@ CROWDED = {**ALONE, "free": True, "movable": POD}
 
 def made(cluster: SimulatedCluster, dns: dict[str, Any]) -> build.Plan:
     looks = {host: look and dataclasses.replace(look, dns=dns) for host, look in cluster.looks().items()}
-    return build.make(cluster.wanted(), looks)
+    return site.make(cluster.wanted(), looks)
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer, Look
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import ENDPOINT, VERSION
 
 HOSTS = ("cp1", "cp2", "cp3")
@@ -77,13 +77,13 @@ def grown(look: Look = HOLDS, newcomer: Look = HOLDS_NONE) -> dict[str, build.Ob
 
 
 def refused(seen: dict[str, Any], wanted: build.Wanted = WANTED) -> str:
-    return describe(build.make(wanted, seen).refusals)
+    return describe(site.make(wanted, seen).refusals)
 
 
 @given(st.frozensets(st.sampled_from(HOSTS)), st.frozensets(st.sampled_from(HOSTS), min_size=1))
 def test_initialises_on_a_host_with_the_client_files(holding: frozenset[str], scope: frozenset[str]) -> None:
     seen = {name: bare(name, HOLDS if name in holding else HOLDS_NONE) for name in HOSTS}
-    made = build.make(replace(WANTED, scope=scope), seen)
+    made = site.make(replace(WANTED, scope=scope), seen)
     if holding & scope:
         assert made.refusals == []
         assert made.api_host == min(holding & scope)
@@ -100,7 +100,7 @@ def test_etcd_with_another_cluster_is_an_error() -> None:
     assert "cluster: etcd: found 812 keys" in refused(seen)
     # The keys are from an interrupted kubeadm init.
     seen["cp2"] = bare("cp2", used, files=frozenset((constants.CLUSTER_CA, str(pki.CLUSTER_CA.private))), ca=OUR_CA)
-    made = build.make(WANTED, seen)
+    made = site.make(WANTED, seen)
     assert made.refusals == []
     assert made.steps["cp2"].action == phases.RESUME
 
@@ -122,7 +122,7 @@ def test_joining_control_plane_must_reach_etcd() -> None:
 
 def test_lost_member_is_a_warning_in_a_running_cluster() -> None:
     look = Look(answers={**WHOLE, URLS[2]: Answer(external_etcd.NO_CONNECTION, "Connection refused")})
-    made = build.make(WANTED, {name: member(name, look=look) for name in HOSTS})
+    made = site.make(WANTED, {name: member(name, look=look) for name in HOSTS})
     assert made.refusals == []
     assert f"etcd endpoint {URLS[2]}: found Connection refused, seen from cp1, cp2, cp3" in describe(made.warnings)
 
@@ -130,7 +130,7 @@ def test_lost_member_is_a_warning_in_a_running_cluster() -> None:
 @pytest.mark.parametrize("lagging", [("cp2",), ("cp1", "cp3"), HOSTS])
 def test_api_servers_with_old_endpoints_are_updated(lagging: tuple[str, ...]) -> None:
     seen = {name: member(name, etcd_servers=URLS[:2] if name in lagging else URLS[::-1]) for name in HOSTS}
-    made = build.make(WANTED, seen)
+    made = site.make(WANTED, seen)
     assert made.refusals == []
     assert tuple(name for name, step in made.steps.items() if step.follows) == lagging
     assert str(made.steps[lagging[0]]) == "already joined, update the etcd endpoints"
@@ -138,15 +138,15 @@ def test_api_servers_with_old_endpoints_are_updated(lagging: tuple[str, ...]) ->
 
 def test_one_host_updates_the_recorded_endpoints() -> None:
     seen = {name: member(name, etcd_record={**RECORD, "endpoints": URLS[:1]}) for name in HOSTS}
-    followers = [name for name, step in build.make(WANTED, seen).steps.items() if step.follows]
+    followers = [name for name, step in site.make(WANTED, seen).steps.items() if step.follows]
     assert followers == ["cp1"]
-    limited = build.make(replace(WANTED, scope=frozenset(("cp2", "cp3"))), seen)
+    limited = site.make(replace(WANTED, scope=frozenset(("cp2", "cp3"))), seen)
     assert [name for name, step in limited.steps.items() if step.follows] == ["cp2"]
 
 
 def test_current_endpoints_are_not_updated() -> None:
-    whole = build.make(WANTED, {name: member(name) for name in HOSTS})
-    for made in (whole, build.make(WANTED, grown()), build.make(WANTED, {name: bare(name) for name in HOSTS})):
+    whole = site.make(WANTED, {name: member(name) for name in HOSTS})
+    for made in (whole, site.make(WANTED, grown()), site.make(WANTED, {name: bare(name) for name in HOSTS})):
         assert made.refusals == []
         assert not any(step.follows for step in made.steps.values())
 
@@ -160,7 +160,7 @@ def test_endpoints_of_another_etcd_are_an_error() -> None:
 
 def test_other_paths_of_client_files_are_an_error() -> None:
     wanted = replace(WANTED, foreign_etcd={**FOREIGN, "keyFile": "/etc/e/other.key"})
-    (problem,) = build.make(wanted, {name: member(name) for name in HOSTS}).refusals
+    (problem,) = site.make(wanted, {name: member(name) for name in HOSTS}).refusals
     assert (problem.subject, problem.code) == ("cluster_etcd_key_file", "FixedSetting")
     assert (problem.found, problem.expected) == ("/etc/e/other.key", "/etc/e/client.key")
 
@@ -168,6 +168,6 @@ def test_other_paths_of_client_files_are_an_error() -> None:
 @given(st.permutations(HOSTS), st.frozensets(st.sampled_from(HOSTS)))
 def test_order_of_endpoints_does_not_matter(order: list[str], lagging: frozenset[str]) -> None:
     seen = {name: member(name, etcd_servers=URLS[:1] if name in lagging else URLS) for name in HOSTS}
-    one, other = build.make(WANTED, seen), build.make(WANTED, {name: seen[name] for name in order})
-    assert build.text(WANTED, one) == build.text(WANTED, other)
+    one, other = site.make(WANTED, seen), site.make(WANTED, {name: seen[name] for name in order})
+    assert site.text(WANTED, one) == site.text(WANTED, other)
     assert one.steps == other.steps

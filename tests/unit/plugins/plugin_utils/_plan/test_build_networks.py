@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, machine_checks, pod_network, subnets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, machine_checks, pod_network, site, subnets
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import ENDPOINT, SimulatedCluster
 
 ADDRESS = {"network": "10.244.0.0/24", "device": "eth0", "kind": "address", "protocol": ""}
@@ -36,7 +36,7 @@ def decide(cluster: SimulatedCluster, seen: dict[str, dict[str, Any]], **asked: 
         look = looks.get(host)
         assert look is not None
         looks[host] = dataclasses.replace(look, **more)
-    return build.make(cluster.wanted(**{**ASKED, **asked}), looks)
+    return site.make(cluster.wanted(**{**ASKED, **asked}), looks)
 
 
 def networks(*found: dict[str, str], cni: tuple[str, ...] = ()) -> dict[str, Any]:
@@ -70,7 +70,7 @@ def test_overlap_on_a_load_balancer_is_a_warning() -> None:
     cluster = SimulatedCluster(1, 0)
     looks = {**cluster.looks(), "lb1": build.Observation("lb1", "10.0.0.9", **networks(ADDRESS))}
     wanted = cluster.wanted(**ASKED, load_balancers=frozenset(("lb1",)), scope=frozenset(("cp1", "lb1")))
-    made = build.make(wanted, looks)
+    made = site.make(wanted, looks)
     assert made.refusals == []
     assert ("lb1", "address 10.244.0.0/24 on eth0") in subjects(made.warnings)
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, installation, machine_checks
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, installation, machine_checks, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 PREPARED = {"differences": [], "plan": []}
@@ -27,7 +27,7 @@ def plan(
     methods = dict.fromkeys(looks, installation.Installation(method))
     external = {"external_etcd": True, "foreign_etcd": etcd} if etcd else {}
     wanted = cluster.wanted(installations=methods, network=network, **external)
-    return wanted, build.make(wanted, looks)
+    return wanted, site.make(wanted, looks)
 
 
 def kubelet(folder: str) -> dict[str, dict[str, Any]]:
@@ -41,15 +41,15 @@ def refused(made: build.Plan) -> set[tuple[str, str]]:
 def test_plan_names_the_nodes_only_before_a_run_has_prepared_them() -> None:
     wanted, made = plan(kubelet_unit=PACKAGED)
     assert (made.taken_over, made.refusals) == (["cp1", "w1"], [])
-    assert "takes over nodes that kubeadm.ha did not create: cp1, w1\n" in build.text(wanted, made)
+    assert "takes over nodes that kubeadm.ha did not create: cp1, w1\n" in site.text(wanted, made)
     wanted, made = plan(kubelet_unit=PACKAGED, preparation=PREPARED)
     assert made.taken_over == []
-    assert "takes over" not in build.text(wanted, made)
+    assert "takes over" not in site.text(wanted, made)
 
 
 def test_new_hosts_are_not_taken_over() -> None:
     cluster = SimulatedCluster(1, 1)
-    assert build.make(cluster.wanted(), cluster.looks()).taken_over == []
+    assert site.make(cluster.wanted(), cluster.looks()).taken_over == []
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_installation_method_must_be_that_of_the_nodes(method: str, folder: str,
 def test_plan_warns_before_it_replaces_a_unit() -> None:
     _wanted, made = plan("binaries", programs=kubelet("/usr/local/bin"), kubelet_unit=BY_HAND)
     warned = {(one.host, one.found) for one in made.warnings if one.code == "KubeletUnit"}
-    assert warned == {("cp1", BY_HAND["path"]), ("w1", BY_HAND["path"])}
+    assert warned == {("cluster", BY_HAND["path"])}  # one warning for all hosts
     _wanted, made = plan("existing", programs=kubelet("/usr/local/bin"), kubelet_unit=BY_HAND)
     assert not [one for one in made.warnings if one.code == "KubeletUnit"]
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, conflicts
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, conflicts, site
 
 CONTAINERD, DOCKERSHIM = "/run/containerd/containerd.sock", "/var/run/dockershim.sock"
 HOSTS = ("cp1", "cp2", "w1")
@@ -54,7 +54,7 @@ def test_change_of_a_nodes_runtime_is_an_error(socket: str) -> None:
         scope=frozenset({"cp1"}),
         cri_sockets={"cp1": CONTAINERD},
     )
-    made = build.make(wanted, {"cp1": build.Observation("cp1", "192.0.2.1", cri_socket=socket)})
+    made = site.make(wanted, {"cp1": build.Observation("cp1", "192.0.2.1", cri_socket=socket)})
     shown = [problem for problem in made.refusals if problem.subject == "container runtime"]
     assert [problem.expected for problem in shown] == (
         [f"{socket}, which the node uses"] if socket != CONTAINERD else []

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import VirtualIp
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     ENDPOINT,
@@ -34,7 +34,7 @@ def planned(cluster: SimulatedCluster, seen: dict[str, dict[str, Any]] | None = 
         look = looks[host]
         assert look
         looks[host] = dataclasses.replace(look, **changes)
-    return build.make(cluster.wanted(scope, **wanted), looks)
+    return site.make(cluster.wanted(scope, **wanted), looks)
 
 
 def told(problems: list[build.Problem]) -> list[str]:
@@ -161,7 +161,7 @@ def test_endpoint_error_outside_scope_is_ignored() -> None:
     look = looks["cp3"]
     assert look
     looks["cp3"] = dataclasses.replace(look, endpoint_error=LOST)
-    assert not build.make(cluster.wanted({"cp1", "cp2"}), looks).refusals
+    assert not site.make(cluster.wanted({"cp1", "cp2"}), looks).refusals
 
 
 def test_control_plane_is_one_server_also_with_other_names_and_addresses() -> None:

@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, etcd_hosts
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, etcd_hosts, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.etcd_settings import EtcdSettings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.machine_checks import Needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook, Observation
@@ -55,7 +55,7 @@ def changed(seen: Looks, host: str, **values: Any) -> Looks:
 
 
 def decide(simulated: SimulatedEtcdHosts, seen: Looks, **wanted: Any) -> build.Plan:
-    return build.make(dataclasses.replace(simulated.wanted(), **wanted), seen)
+    return site.make(dataclasses.replace(simulated.wanted(), **wanted), seen)
 
 
 def only(made: build.Plan, code: str, subject: str | None = None) -> Problem:
@@ -180,7 +180,7 @@ def said(made: build.Plan, wanted: build.Wanted) -> tuple[Any, ...]:
     """The whole result."""
     etcd = made.etcd
     told = (etcd.authority, etcd.clients, etcd.external(), etcd.places, etcd.initial_cluster)
-    return (made.steps, made.api_host, describe(made.refusals), describe(made.warnings), build.text(wanted, made), told)
+    return (made.steps, made.api_host, describe(made.refusals), describe(made.warnings), site.text(wanted, made), told)
 
 
 @given(situations(), st.integers())
@@ -197,13 +197,13 @@ def test_order_of_input_does_not_matter(situation: tuple[build.Wanted, Looks], s
         for name in ("etcd", "scope")
     }
     mixed = dataclasses.replace(wanted, **names)
-    assert said(build.make(wanted, seen), wanted) == said(build.make(mixed, other), mixed)
+    assert said(site.make(wanted, seen), wanted) == said(site.make(mixed, other), mixed)
 
 
 @given(situations())
 def test_first_start_needs_all_hosts_and_no_old_cluster(situation: tuple[build.Wanted, Looks]) -> None:
     wanted, seen = situation
-    made = build.make(wanted, seen)
+    made = site.make(wanted, seen)
     starts = {host for host, action in actions(made).items() if action == phases.START}
     if made.refusals or not starts:
         return
@@ -219,7 +219,7 @@ def test_first_start_needs_all_hosts_and_no_old_cluster(situation: tuple[build.W
 @given(situations())
 def test_members_are_added_only_with_a_quorum(situation: tuple[build.Wanted, Looks]) -> None:
     wanted, seen = situation
-    made = build.make(wanted, seen)
+    made = site.make(wanted, seen)
     adds = {host for host, action in actions(made).items() if action == phases.ADD}
     if made.refusals or not adds:
         return
@@ -237,7 +237,7 @@ def test_members_are_added_only_with_a_quorum(situation: tuple[build.Wanted, Loo
 @given(situations())
 def test_authority_has_the_key_or_creates_it(situation: tuple[build.Wanted, Looks]) -> None:
     wanted, seen = situation
-    made = build.make(wanted, seen)
+    made = site.make(wanted, seen)
     authority = made.etcd.authority
     if made.refusals or authority is None:
         return
@@ -691,7 +691,7 @@ def test_run_for_workers_ignores_etcd() -> None:
 def test_text_has_a_line_for_each_etcd_host() -> None:
     etcd = built()
     etcd.grow()
-    text = build.text(etcd.wanted(), etcd.plan())
+    text = site.text(etcd.wanted(), etcd.plan())
     assert "external etcd" in text
     assert "etcd1  already joined" in text
     assert "etcd4  join etcd" in text

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, installation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, installation, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.installation import (
     BINARIES,
     EXISTING,
@@ -247,7 +247,7 @@ def plan_with(cluster: SimulatedCluster, host: str, method: str, there: dict[str
         and dataclasses.replace(look, programs=there if name == host else {}, kubelet_unit=UNIT, preparation=PREPARED)
         for name, look in cluster.looks().items()
     }
-    return build.make(cluster.wanted(installations={host: Installation(method)}), seen)
+    return site.make(cluster.wanted(installations={host: Installation(method)}), seen)
 
 
 def test_plan_refuses_unsupported_programs_on_a_new_node() -> None:

@@ -19,8 +19,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, recover
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, recover, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Details, EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     ETCD_DATA,
     Failed,
@@ -260,6 +260,31 @@ def test_restore_needs_the_cluster_id(cluster: Damaged, said: str) -> None:
     assert made.refusals
 
 
+FAULTS = (
+    {"unavailable": {"kubeadm": "https://mirror.example.com"}},
+    {"package_manager": "dnf"},
+    {"settings": {"cluster": "networking: {dnsDomain: example.org}"}},
+    {},
+)
+
+
+@given(damaged(), st.sampled_from(FAULTS))
+def test_diagnosis_has_the_errors_of_site_yml_after_the_repair(cluster: Damaged, fault: dict[str, Any]) -> None:
+    def state() -> tuple[build.Wanted, dict[str, build.Observation | None]]:
+        details = Details(packaged_runtimes=dict.fromkeys(cluster.hosts, "containerd"), dns_domain="cluster.local")
+        seen = {name: look and dataclasses.replace(look, **fault) for name, look in cluster.looks().items()}
+        return cluster.wanted(details=details), seen
+
+    cluster.pass_time()
+    assume(cluster.has_quorum and cluster.works)
+    made = recover.diagnose(*state(), recover.Ask())
+    for action in made.actions:
+        cluster._act(action)
+    cluster.given_up = frozenset(made.skipped_hosts)
+    assert describe(made.refusals) == describe(site.make(*state()).refusals)
+    assert bool(made.refusals) == bool(fault)
+
+
 # Examples.
 
 
@@ -421,7 +446,7 @@ def test_member_with_a_cluster_of_its_own_is_replaced() -> None:
     assert (made.api_host, made.etcd_host, made.refusals) == ("cp2", "cp2", [])
     assert steps(made)[:3] == [recover.STOP, recover.SNAPSHOT, recover.REMOVE_MEMBER]
     assert made.subjects(recover.WIPE) == ["cp1"]
-    refused = build.make(cluster.wanted(), seen)
+    refused = site.make(cluster.wanted(), seen)
     assert [(problem.host, problem.code) for problem in refused.refusals] == [("cp1", "EtcdDataLost")]
     assert refused.steps == {}
 
@@ -519,7 +544,7 @@ def with_empty_etcd(cluster: Damaged) -> dict[str, build.Observation | None]:
 def test_single_member_without_data_needs_a_snapshot() -> None:
     cluster = built(1)
     wanted, seen = cluster.wanted(), with_empty_etcd(cluster)
-    assert {problem.code for problem in build.make(wanted, seen).refusals} == {"EtcdDataLost"}
+    assert {problem.code for problem in site.make(wanted, seen).refusals} == {"EtcdDataLost"}
     for ask in (recover.Ask(), recover.Ask(confirm=ID), recover.Ask(snapshot=True, confirm="0" * 11)):
         made = recover.diagnose(wanted, seen, ask)
         assert (kinds(made), codes(made), made.actions) == ({"etcd": recover.DATA_LOST}, {"EtcdDataLost"}, [])
@@ -814,3 +839,28 @@ def test_no_api_server_is_an_error() -> None:
     assert problem.code == "NoAPIServer"
     assert "etcd has a quorum (seen from etcd" in problem.found
     assert problem.action.startswith(build.WAIT)
+
+
+def test_repair_is_refused_if_a_reinstalled_host_cannot_download() -> None:
+    """Otherwise, the run would remove its member and its node, and then site.yml would refuse."""
+    cluster = built()
+    cluster.reinstall("cp1")
+    seen = cluster.looks()
+    look = seen["cp1"]
+    assert look
+    seen["cp1"] = dataclasses.replace(look, unavailable={"kubeadm": "https://mirror.example.com"})
+    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    assert codes(made) == {"PackageRepository"}
+    assert recover.text(cluster.wanted(), made, apply=False).count("[PackageRepository]") == 1
+
+
+def test_rejected_flags_stop_a_restore() -> None:
+    cluster = built()
+    cluster.die("cp1")
+    cluster.die("cp2")
+    seen = cluster.looks()
+    look = seen["cp3"]
+    assert look
+    assert codes(recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == set()
+    seen["cp3"] = dataclasses.replace(look, control_plane={"rejected": {"kube-apiserver": "unknown flag: --x"}})
+    assert codes(recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == {"UnsupportedSetting"}

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, describe
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, virtual_ip
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site, virtual_ip
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, VirtualIp
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
@@ -334,7 +334,7 @@ def test_firewall_that_blocks_vrrp_is_reported(in_pods: bool, peer: str, warned:
     balancers["lb1"] = dataclasses.replace(balancers["lb1"], machine={"services": ["ufw"], "blocked": ["VRRP"]})
     of_peer = {**balancers["lb2"].virtual_ip, "address": peer}
     balancers["lb2"] = dataclasses.replace(balancers["lb2"], virtual_ip=of_peer)
-    made = build.make(
+    made = site.make(
         wanted("lb1", "lb2", virtual_ip=VirtualIp(ADDRESS, 32, 10, in_pods)), {**cluster.looks(), **balancers}
     )
     problems = [problem for problem in made.warnings if problem.code == "Firewalld"]
