@@ -14,6 +14,7 @@ import pytest
 from support import JOBS, ROOT, Run, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import SNAPSHOTS
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import IS_OLD
 
 FAKED = ("cluster_plan", "recover_plan", "open_snapshot", "etcd_restore", "control_plane_pods", "kubelet_restart")
 LOOK = "- {kubeadm.ha.cluster_plan: {}, register: cluster_plan_check, run_once: true}"
@@ -79,7 +80,12 @@ def test_blank_private_key_restores_the_named_snapshot(copy: Copy, key: str | No
     (copy.snapshots / "recover.db").write_text("older data")
     named = copy.snapshots / "named.db"
     named.write_text("wanted data")
-    assert restored(succeed(copy.restore(recover_snapshot=str(named), recover_private_key=key))) == ["wanted data"]
+    run = copy.restore(recover_snapshot=str(named), recover_private_key=key)
+    if key is None and IS_OLD:  # ansible-core 2.18 refuses null for each text option of a role
+        assert "argument 'recover_private_key'" in run.output
+        assert restored(run) == []
+    else:
+        assert restored(succeed(run)) == ["wanted data"]
     assert named.exists()
 
 
