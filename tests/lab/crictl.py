@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A small client of the container runtime interface, for hosts of the lab. Debian and conda-forge have no crictl.
 
@@ -75,7 +74,7 @@ def decode(data: Any, kind: Any) -> Any:
     found: dict[int, list[Any]] = {}
     while key := read_varint(stream):
         value = read_varint(stream)
-        found.setdefault(key >> 3, []).append(bytes(next(stream) for _ in range(value)) if key & 7 == 2 else value)
+        found.setdefault(key >> 3, []).append(bytes(next(stream) for _byte in range(value)) if key & 7 == 2 else value)
     return {
         name: [decode(one, inner[0]) for one in found.get(number, [])]
         if isinstance(inner, list)

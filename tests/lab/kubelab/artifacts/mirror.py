@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import hashlib
 import shutil
+import sys
 import tarfile
 from collections.abc import Sequence
 from pathlib import Path
@@ -29,6 +30,10 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
         plugins = target / "cni-plugins" / f"v{CNI_VERSION}" / f"cni-plugins-{PLATFORM}-v{CNI_VERSION}.tgz"
         _pack(plugins, {f"./{file.name}": file for file in sorted(network.iterdir())})
         _write_checksum(plugins, with_name=True)
+        # ansible-test accepts only "python" in the first line of a script, and hosts have no such command.
+        own = target / "crictl"
+        own.write_text(f"#!/usr/bin/python3 -IS\n{OWN_CRICTL.read_text()}")
+        own.chmod(0o755)
         series: dict[str, dict[tuple[str, str], apt_repository.Package]] = {}
         for release in sorted(releases, key=lambda release: order(release.version)):
             programs = cache.get(release.programs) / "bin"
@@ -37,7 +42,7 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
             for name in ("kubeadm", "kubelet", "kubectl"):
                 shutil.copy2(programs / name, folder / name)
                 _write_checksum(folder / name)
-            crictl = (_crictl(programs), crictl_version(programs))
+            crictl = (programs / "crictl" if (programs / "crictl").exists() else own, crictl_version(programs))
             archive = target / "cri-tools" / f"v{crictl[1]}/crictl-v{crictl[1]}-{PLATFORM}.tar.gz"
             _pack(archive, {"crictl": crictl[0]})
             _write_checksum(archive)
@@ -56,14 +61,10 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
     return Artifact("mirror", "the mirror's tree", build, ingredients, recipe)
 
 
-def _crictl(programs: Path) -> Path:
-    """The CRI client of a release, or else the lab's own. The collection always installs one."""
-    return programs / "crictl" if (programs / "crictl").exists() else OWN_CRICTL
-
-
 def crictl_version(programs: Path) -> str:
-    """The version that the CRI client of a release prints, without a leading v."""
-    return shell.output([_crictl(programs), "--version"]).split()[-1].removeprefix("v")
+    """The version that the CRI client of a release prints, or else the lab's own, without a leading v."""
+    command = [programs / "crictl"] if (programs / "crictl").exists() else [sys.executable, OWN_CRICTL]
+    return shell.output([*command, "--version"]).split()[-1].removeprefix("v")
 
 
 def _pack(archive: Path, files: dict[str, Path]) -> None:
