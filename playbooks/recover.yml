@@ -182,7 +182,8 @@
     - name: Set the statistic recover_made
       ansible.builtin.set_stats:
         data:
-          recover_result: "{{ made | combine({'seconds': now().strftime('%s') | int - started | int}) }}"
+          recover_result: &result "{{ made | combine({'seconds': now().strftime('%s') | int - started | int}) }}"
+          recovery_made: *result # its name in release 0.1
       vars:
         # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
         nodes: "{{ groups.control_plane + groups.workers | default([]) }}"

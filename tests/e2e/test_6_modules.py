@@ -506,6 +506,10 @@ ELSEWHERE = {
     "api_server_etcd": "tests/external/test_6_foreign.py",
     "etcd_static_pod": "tests/external/test_3_settings.py",
     "etcd_image": "tests/etcd/test_image.py",
+    **dict.fromkeys(
+        ("cluster_snapshot_info", "cluster_snapshot_open", "kubeadm_config", "snapshot_key"),
+        "tests/unit/test_old_names.py",
+    ),
     "recover_plan": "tests/operations/test_4_recover.py",
     "certificates_plan": "tests/operations/test_6_certificates.py",
     **dict.fromkeys(("cluster_ca", "cluster_ca_published"), "tests/operations/test_7_rotate_ca.py"),

@@ -8,15 +8,12 @@ from pathlib import Path
 import surface
 
 ROOT = Path(__file__).resolve().parents[2]
-# Released names that no longer work, each with its replacement.
-EXCEPTIONS = {("statistic", "recovery_made"): ("statistic", "recover_result")}
 
 
 def test_released_names_still_exist() -> None:
     # The variable of a playbook still works if a page no longer shows it.
     current = surface.names(ROOT) | {("playbook variable", word) for word in surface.words(ROOT)}
-    assert sorted(surface.released() - current) == sorted(EXCEPTIONS)
-    assert set(EXCEPTIONS.values()) <= current
+    assert sorted(surface.released() - current) == []
 
 
 def test_list_has_every_kind_of_name() -> None:
