@@ -60,6 +60,8 @@ import base64
 import contextlib
 import json
 import os
+import re
+import socket
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -106,6 +108,12 @@ def bootstrap_kubeconfig(token: str) -> str:
     return json.dumps(document)
 
 
+def node_name() -> str:
+    """The name with which the kubelet registers. It is needed if its certificate is lost."""
+    flag = re.search(r"--hostname-override=([\w.-]+)", read_text(f"{constants.KUBELET}/kubeadm-flags.env") or "")
+    return (flag[1] if flag else socket.gethostname()).lower()
+
+
 def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
     """Renew these certificates.
 
@@ -122,7 +130,7 @@ def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
 
     try:
         if CLIENT in paths and os.path.exists(str(pki.CLUSTER_CA.private)):
-            signing.renew_kubelet_client(Kubeadm(module, lock), facts.identity() or "")
+            signing.renew_kubelet_client(Kubeadm(module, lock), facts.identity() or node_name())
         elif CLIENT in paths and options["token"]:
             write_atomic(constants.BOOTSTRAP_CONF, bootstrap_kubeconfig(options["token"]).encode(), 0o600)
             if options["replace_client"]:

@@ -72,6 +72,12 @@ options:
         PodDisruptionBudgets allow no eviction.
     type: bool
     default: false
+  health:
+    description:
+      - Whether to also find out what runs and works. The module then sends requests to Services, cluster DNS, pods and
+        kubelets, and asks the API to admit a pod in a dry run.
+    type: bool
+    default: false
   settings:
     description:
       - The host's settings, as M(kubeadm.ha.host_prepared) takes them. They are compared with those of the last run.
@@ -269,6 +275,14 @@ programs:
       versions) and its C(output). C(held) is true if the user holds its package.
   returned: success
   type: dict
+stray_manifests:
+  description: By path, the name of the pod in each copy of a manifest of kubeadm that the kubelet also reads.
+  returned: success
+  type: dict
+health:
+  description: What runs and works, for M(kubeadm.ha.health_report). Its form may change. None without O(health).
+  returned: success
+  type: dict
 kubelet_unit:
   description:
     - The C(path) of the kubelet's unit, the unit files from this collection (C(own)), and whether the unit
@@ -299,6 +313,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     download_check,
@@ -312,6 +327,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     programs,
     virtual_ip_probe,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 
 def main() -> None:
@@ -329,6 +346,7 @@ def main() -> None:
             "virtual_ip_interface": {"type": "str"},
             "timeout_seconds": {"type": "int", "default": 5},
             "rolling": {"type": "bool", "default": False},
+            "health": {"type": "bool", "default": False},
             "settings": {"type": "str", "no_log": True},
             "packages": {"type": "dict", "default": {}},
             "programs": {"type": "dict", "default": {}},
@@ -344,7 +362,10 @@ def main() -> None:
     with reported(module):
         version = versions.parse(options["version"])
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
-    with ThreadPoolExecutor(1) as beside:
+    with ThreadPoolExecutor(2) as beside:
+        running = (
+            beside.submit(host.look, module.run_command, options["timeout_seconds"]) if options["health"] else None
+        )
         probing = beside.submit(_probe_virtual_ip, options)
         found = facts.collect(
             endpoint=options["endpoint"],
@@ -356,6 +377,7 @@ def main() -> None:
             external_etcd=options["external_etcd"],
             rolling=options["rolling"],
         )
+        found["health"] = running and {**_cluster(found["api"], options["timeout_seconds"]), "host": running.result()}
     try:
         found["virtual_ip"] = probing.result()
     except OSError as error:
@@ -392,6 +414,14 @@ def main() -> None:
         unavailable={} if is_unchanged else _unavailable(options),
         **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
     )
+
+
+def _cluster(api: dict[str, Any] | None, timeout: int) -> dict[str, Any]:
+    """What this host's API server shows of the cluster's health, or why it does not."""
+    try:
+        return {"cluster": cluster.look(kube_api.local_admin(timeout)) if api and api["answers"] else None, "error": ""}
+    except RequestFailed as error:
+        return {"cluster": None, "error": str(error)}
 
 
 def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:

@@ -142,7 +142,8 @@ def _reason(text: str) -> str:
         document = json.loads(text)
         return str(document.get("message") or document.get("error") or text)
     except (ValueError, AttributeError):
-        return text.strip()[:300]
+        # A health check lists all its parts, and marks the failed ones.
+        return ("; ".join(re.findall(r"^\[-](.*)", text, re.MULTILINE)) or text.strip())[:300]
 
 
 def verified_context(ca: str) -> ssl.SSLContext:

@@ -24,7 +24,9 @@ _LOOPBACK = "127.0.0.1"
 
 def find() -> list[Expiry]:
     """Every certificate in the files of this host, soonest expiry first. Unreadable files are left out."""
-    return sorted(Expiry.of(path, certificate) for path, certificate in parsed())
+    client = constants.KUBELET_CERTIFICATE
+    is_lost = client in (read_text(constants.KUBELET_CONF) or "") and not os.path.lexists(client)
+    return sorted([*(Expiry.of(path, one) for path, one in parsed()), *([expiry.LOST] if is_lost else [])])
 
 
 def due(days: int = expiry.DAYS) -> list[Expiry]:

@@ -37,6 +37,10 @@ from .._pki import x509
 from . import apt, certificates, container_runtimes, pod_routes, static_pods
 
 LOG_CUT = b"Was the raft log corrupted, truncated, or lost?"
+# Errors of bbolt, of etcd's log and of its snapshots. Those of permissions, locks and full disks are not among them.
+DAMAGE = re.compile(
+    rb"invalid database|checksum error|crc mismatch|freepages: failed|already freed|failed to recover v3 backend"
+)
 _OBJECTS_OF_PHASES = (
     "/api/v1/namespaces/kube-public/configmaps/cluster-info",
     "/apis/apps/v1/namespaces/kube-system/deployments/coredns",
@@ -103,6 +107,7 @@ def collect(
         - ``etcd_servers``: the etcd endpoints in the manifest of its API server.
         - ``external_etcd``: see ``probe.look``; None if the argument is missing.
         - ``missing_routes``: see ``pod_routes.missing``.
+        - ``stray_manifests``: see ``static_pods.strays``.
     """
     asked = external_etcd or {}
     keys = look_at_certificates(tuple(asked[name] for name in FILES if name in asked))
@@ -131,6 +136,7 @@ def collect(
         "etcd_servers": servers,
         "external_etcd": _external_etcd(asked, servers, timeout) if asked else None,
         "missing_routes": pod_routes.missing(),
+        "stray_manifests": static_pods.strays(),
         "kubelet": kubelet(),
         "control_plane": control_plane() if constants.POD_MANIFESTS[0] in found else None,
     }
@@ -279,6 +285,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``dns``: see ``dns.describe``.
         - ``versions``: see ``components.describe``; empty without a version.
         - ``settings``: see ``cluster_settings``; empty without a version.
+        - ``servers``: see ``published_servers``; empty without a version.
         - ``budgets``: see ``disruptions.blocked``; empty unless they were asked for.
     """
     try:
@@ -290,6 +297,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         kube_proxy = api.find(components.KUBE_PROXY) if version else None
         running = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
         settings = cluster_settings(api, version, kube_proxy) if version else {}
+        servers = published_servers(api, kube_proxy=bool(kube_proxy)) if version else {}
         blocked = disruptions.blocked(api) if budgets else {}
     except RequestFailed as error:
         # A new server forbids all requests until it is ready. The request for its readiness needs no permissions.
@@ -312,8 +320,22 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "dns": dns,
         "versions": running or {},
         "settings": {"cluster": configuration, **settings} if version else {},
+        "servers": servers,
         "budgets": blocked,
     }
+
+
+def published_servers(api: kube_api.KubeApi, *, kube_proxy: bool) -> dict[str, str]:
+    """By ConfigMap, the API server that joining hosts and kube-proxy use.
+
+    Raises:
+        RequestFailed: the API server does not answer.
+    """
+    paths = {"kube-public/cluster-info": kube_api.CLUSTER_INFO}
+    paths |= {"kube-system/kube-proxy": f"{constants.CONFIG_MAPS}/kube-proxy"} if kube_proxy else {}
+    texts = {name: "\n".join(((api.find(path) or {}).get("data") or {}).values()) for name, path in paths.items()}
+    found = {name: re.search(r"^ *server: ['\"]?([^\s'\"]+)", text, re.MULTILINE) for name, text in texts.items()}
+    return {name: server[1] for name, server in found.items() if server}
 
 
 def has_lost_data(timeout: float) -> bool:
@@ -505,7 +527,7 @@ def control_plane() -> dict[str, Any]:
 
     Returns:
         ``arguments`` and ``mounts`` by pod, see ``static_pods``. ``names``: those in the API server's certificate.
-        ``patched``: by pod, the names of flags in this host's patches for kubeadm.
+        ``patched``: by pod, the names of flags in this host's patches for kubeadm. ``server``: its own API server.
     """
     found = {pod: read_text(path) for pod, path in zip(constants.CONTROL_PLANE_PODS, constants.POD_MANIFESTS)}
     manifests = {pod: text for pod, text in found.items() if text is not None}
@@ -513,6 +535,7 @@ def control_plane() -> dict[str, Any]:
         "arguments": {pod: static_pods.arguments_of(text) for pod, text in manifests.items()},
         "mounts": {pod: static_pods.mounts_of(text) for pod, text in manifests.items()},
         "names": api_server_names(),
+        "server": f"https://{static_pods.api_endpoint_of(manifests.get('kube-apiserver', ''))}",
         "patched": {pod: patches.flags(pod) for pod in manifests},
     }
 
@@ -531,9 +554,18 @@ def log_is_cut(pods: str = constants.POD_LOGS) -> bool:
     Source: commitTo in raft's log.go, which panics ("Was the raft log corrupted, truncated, or lost?"). This reads the
     last two logs of the container, because a new container may have just started.
     """
+    return any(LOG_CUT in log for log in _last_logs(pods))
+
+
+def is_damaged(pods: str = constants.POD_LOGS) -> bool:
+    """Whether etcd has stopped with a fatal error, because it cannot read its database or its log."""
+    lines = (line for log in _last_logs(pods) for line in log.splitlines())
+    return any(DAMAGE.search(line) and re.search(rb"panic|fatal| C \| ", line) for line in lines)
+
+
+def _last_logs(pods: str) -> list[bytes]:
     logs = glob.glob(f"{pods}/kube-system_etcd-*/etcd/*.log")
-    latest = sorted(logs, key=lambda path: (os.path.getmtime(path), path))[-2:]
-    return any(LOG_CUT in _end_of(path) for path in latest)
+    return [_end_of(path) for path in sorted(logs, key=lambda path: (os.path.getmtime(path), path))[-2:]]
 
 
 def _end_of(path: str, size: int = 64 * 1024) -> bytes:
@@ -554,23 +586,31 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
 
     Returns:
         - ``flags``: in its manifest; empty without one.
+        - ``folder``: the folder of the host with its data. A volume can have another path in the pod. Empty without
+          a manifest.
+        - ``patched``: the names of the flags in this host's patches of etcd, and the folder if they have it.
         - ``kubernetes``: the Kubernetes version for which an etcd host runs its member; empty if unknown.
         - ``data``: see ``data_dir.look``.
-        - ``began_alone``: see ``data_dir.began_alone``. This and the next two are False unless it is silent.
+        - ``began_alone``: see ``data_dir.began_alone``. This and the next three are False unless it is silent.
         - ``without_log``: its data has no write-ahead log.
         - ``log_cut``: see ``log_is_cut``.
+        - ``damaged``: see ``is_damaged``.
         - ``service_manager``: the kubelet runs it without a cluster.
         - ``ca_in_the_making``: kubeadm was interrupted while it created etcd's CA or certificates.
     """
-    flags = static_pods.flags_of(read_text(constants.ETCD_MANIFEST) or "")
-    folder = flags.get("data-dir") or data_dir
+    manifest = read_text(constants.ETCD_MANIFEST) or ""
+    flags = static_pods.flags_of(manifest)
+    folder = static_pods.host_path_of(manifest, flags.get("data-dir") or data_dir)
     return {
         "flags": flags,
+        "folder": folder if flags else "",
+        "patched": [*patches.flags("etcd"), *([folder] if patches.have_path("etcd", folder) else [])],
         "kubernetes": static_pod.kubernetes_of(read_text(static_pod.CONFIGURATION) or ""),
         "data": etcd_data.look(folder),
         "began_alone": silent and etcd_data.began_alone(folder),
         "without_log": silent and not etcd_data.has_log(folder),
         "log_cut": silent and log_is_cut(),
+        "damaged": silent and is_damaged(),
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
     }

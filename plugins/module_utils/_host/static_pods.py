@@ -17,6 +17,9 @@ from .._common import constants, https_json
 from .._common.files import read_text
 from .._common.https_json import Document
 
+NAMES = (*constants.CONTROL_PLANE_PODS, "etcd")
+
+_POD_NAME = re.compile(r"""^metadata:\n(?:  .*\n)*?  name: ['"]?([\w-]+)""", re.MULTILINE)
 _FLAG = re.compile(r"""^\s*- ['"]?--([a-z0-9-]+)=(.*?)['"]?$""", re.MULTILINE)
 # kubeadm continues a text on the next line at the first space after 80 characters.
 _ARGUMENT = re.compile(r"^( *)- (['\"]?--.*(?:\n\1 +\S.*)*)$", re.MULTILINE)
@@ -48,6 +51,28 @@ def arguments_of(manifest: str) -> list[str]:
 def mounts_of(manifest: str) -> list[str]:
     """The paths of volumes in the pod of a manifest."""
     return _MOUNT.findall(manifest)
+
+
+def host_path_of(manifest: str, path: str) -> str:
+    """The folder of the host that the pod of a manifest sees at this path."""
+    items = [" ".join(item.split()) + " " for item in re.split(r"^ *- (?=\w+:)", manifest, flags=re.MULTILINE)]
+
+    def values(key: str) -> dict[str, str]:
+        """By the name of a volume, the value of this key."""
+        pairs = ((re.search(r"\bname: (\S+)", item), re.search(rf"\b{key}: ['\"]?([^\s'\"]+)", item)) for item in items)
+        return {name[1]: value[1].rstrip("/") for name, value in pairs if name and value}
+
+    folders = values("hostPath: (?:type: \\w+ )?path")
+    mounts = {mount: folders[name] for name, mount in values("mountPath").items() if name in folders}
+    mount = max((one for one in mounts if f"{path}/".startswith(f"{one}/")), key=len, default=None)
+    return path if mount is None else mounts[mount] + path[len(mount) :]
+
+
+def strays(folder: str = constants.MANIFESTS) -> dict[str, str]:
+    """By path, other files that describe a pod of kubeadm. The kubelet skips only names that begin with a dot."""
+    paths = {*glob.glob(f"{folder}/*")} - {f"{folder}/{name}.yaml" for name in NAMES}
+    found = {path: _POD_NAME.search(read_text(path) or "") for path in sorted(paths) if os.path.isfile(path)}
+    return {path: name[1] for path, name in found.items() if name and name[1] in NAMES}
 
 
 def image_of(manifest: str) -> str:

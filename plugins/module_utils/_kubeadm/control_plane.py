@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
+from .._common.constants import ETCD_DATA_DIR
 from .._common.names import find_address
 from .values import arguments, find
 
@@ -33,6 +34,13 @@ requestheader-extra-headers-prefix requestheader-group-headers requestheader-use
 secure-port service-account-issuer service-account-key-file service-account-private-key-file
 service-account-signing-key-file service-cluster-ip-range tls-cert-file tls-private-key-file
 use-service-account-credentials
+"""
+# The same for etcd. Source: phases/etcd/local.go of 1.20 to 1.36.
+_OF_KUBEADM_FOR_ETCD = """
+advertise-client-urls cert-file client-cert-auth data-dir experimental-initial-corrupt-check
+experimental-watch-progress-notify-interval feature-gates initial-advertise-peer-urls initial-cluster
+initial-cluster-state key-file listen-client-urls listen-metrics-urls listen-peer-urls name peer-cert-file
+peer-client-cert-auth peer-key-file peer-trusted-ca-file snapshot-count trusted-ca-file watch-progress-notify-interval
 """
 
 
@@ -86,6 +94,26 @@ def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[D
             if name not in known
         ]
     return changes
+
+
+def etcd_by_hand(
+    cluster: Mapping[str, Any], flags: Mapping[str, str], folder: str, patched: Collection[str]
+) -> list[Difference]:
+    """The flags and the data folder of a stacked etcd that kubeadm would not write again.
+
+    Args:
+        cluster: the complete ClusterConfiguration.
+        flags, folder, patched: see ``facts.etcd_files``.
+    """
+    named = dict(arguments(find(cluster, "etcd.local.extraArgs")))
+    changes = [
+        Difference(f"etcd --{name}", value, named.get(name, NONE))
+        for name, value in flags.items()
+        if name not in patched and (named[name] != value if name in named else name not in _OF_KUBEADM_FOR_ETCD.split())
+    ]
+    recorded = str(find(cluster, "etcd.local.dataDir") or ETCD_DATA_DIR).rstrip("/")
+    moved = folder.rstrip("/") not in ("", recorded, *patched) and "data-dir" not in {*named, *patched}
+    return [*changes, *([Difference("etcd's data folder", folder, recorded)] if moved else [])]
 
 
 def missing_names(cluster: Mapping[str, Any], names: Iterable[str]) -> list[str]:

@@ -87,8 +87,16 @@ def changes(patches: Mapping[str, Any]) -> list[Change]:
 
 def flags(target: str, folder: str = FOLDER) -> list[str]:
     """The names of the flags in this host's patches of a pod."""
-    texts = (read_text(path) or "" for path in glob.glob(f"{folder}/{target}*"))
-    return sorted({name for text in texts for name in re.findall(r"--([a-z0-9-]+)=", text)})
+    return sorted({name for text in _texts(target, folder) for name in re.findall(r"--([a-z0-9-]+)=", text)})
+
+
+def have_path(target: str, path: str, folder: str = FOLDER) -> bool:
+    """Whether this host's patches of a pod have this path."""
+    return any(path in re.findall(r"/[^\s'\",}]+", text) for text in _texts(target, folder))
+
+
+def _texts(target: str, folder: str) -> list[str]:
+    return [read_text(path) or "" for path in glob.glob(f"{folder}/{target}*")]
 
 
 def named_in(node: Mapping[str, Any], patches: Mapping[str, Any]) -> dict[str, Any]:

@@ -62,7 +62,7 @@ def join_step(
             return REJOIN, f"kubeadm join was interrupted: no {KUBELET_CONF}"
         return NOTHING, "a worker of the cluster"
     if not node["control_plane"]:
-        return FINISH, "kubeadm join was interrupted: the node has no control plane label"
+        return FINISH, "the node has no control plane label: it was removed, or kubeadm join was interrupted"
     if votes is not None and not votes():
         return FINISH, "kubeadm join was interrupted: its etcd member is not a voter"
     # With stacked etcd, the API server comes after the etcd member. The label may be from an earlier installation.

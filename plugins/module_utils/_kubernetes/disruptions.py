@@ -50,12 +50,17 @@ def blocked(api: KubeApi) -> dict[str, list[str]]:
     for budget in (api.find(BUDGETS) or {}).get("items", ()):
         if forbids_evictions(budget):
             namespace, name = budget["metadata"]["namespace"], budget["metadata"]["name"]
-            selector = urllib.parse.quote(selector_of(budget["spec"].get("selector") or {}))
-            pods = api.get(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}")["items"]
             found[f"{namespace}/{name}"] = sorted(
-                {pod["spec"]["nodeName"] for pod in pods if "nodeName" in pod["spec"] and _stays(pod)}
+                {pod["spec"]["nodeName"] for pod in pods_of(api, budget) if "nodeName" in pod["spec"]}
             )
     return found
+
+
+def pods_of(api: KubeApi, budget: Document) -> list[Document]:
+    """The pods that a budget can keep on their nodes."""
+    selector = urllib.parse.quote(selector_of(budget["spec"].get("selector") or {}))
+    pods = api.get(f"/api/v1/namespaces/{budget['metadata']['namespace']}/pods?labelSelector={selector}")["items"]
+    return [pod for pod in pods if _stays(pod)]
 
 
 def _stays(pod: Document) -> bool:

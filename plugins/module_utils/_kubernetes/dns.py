@@ -17,6 +17,7 @@ from typing import Any
 from .._common.constants import DRAINED
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
+from .pods import is_active, reason
 
 # The label of kubeadm, and of most other tools that deploy cluster DNS.
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
@@ -38,14 +39,14 @@ def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str,
         the pod to evict so that it goes there. None if that would not help, or not yet. ``displaced``: a pod has no
         node, and a run has drained a node. The pod may start only when this run or the next one uncordons it.
     """
-    active = [pod for pod in pods if _is_active(pod)]
+    active = [pod for pod in pods if is_active(pod)]
     up = {node["metadata"]["name"] for node in nodes if _ready_since(node)}
     placed = Counter(filter(None, map(_node_of, active)))
     node, most = placed.most_common(1)[0] if placed else ("", 0)
     crowded = node if most > 1 and 2 * most > len(active) else ""
     there = sorted((pod for pod in active if crowded and _node_of(pod) == crowded), key=_name)
     free = [node for node in nodes if there and _name(node) not in placed and _takes(node, there[0]["spec"])]
-    starting = {_name(pod): _reason(pod) for pod in active if not _is_ready(pod) and _node_of(pod) in {*up, ""}}
+    starting = {_name(pod): reason(pod) for pod in active if not _is_ready(pod) and _node_of(pod) in {*up, ""}}
     # The scheduler chose among the nodes of that moment. With the same nodes it would choose the same one again.
     decided = max(map(_scheduled_at, there), default="")
     came_later = any(_ready_since(node) >= decided for node in free)
@@ -64,7 +65,7 @@ def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str,
 
 def incomplete(dns: Mapping[str, Any], wanted: int) -> Problem:
     """The problem that fewer pods are Ready than wanted, with the reasons."""
-    reasons = "; ".join(f"{name}: {reason}" for name, reason in sorted(dns["starting"].items()))
+    reasons = "; ".join(f"{name}: {why}" for name, why in sorted(dns["starting"].items()))
     found = f"{len(dns['ready'])} of {dns['pods']} pods Ready ({reasons or 'the others have no node that is Ready'})"
     action = "See the events of these pods in kube-system."
     return Problem(CLUSTER, _SUBJECT, found, f"at least {wanted}", action, "ClusterDNSNotReady")
@@ -113,11 +114,6 @@ def _condition(document: Document, kind: str) -> Document:
     return next((entry for entry in conditions if (entry["type"], entry["status"]) == (kind, "True")), {})
 
 
-def _is_active(pod: Document) -> bool:
-    ended = (pod.get("status") or {}).get("phase") in ("Succeeded", "Failed")
-    return not ended and not pod["metadata"].get("deletionTimestamp")
-
-
 def _is_ready(pod: Document) -> bool:
     return bool(_condition(pod, "Ready"))
 
@@ -130,15 +126,6 @@ def _ready_since(node: Document) -> str:
     """When a node became Ready, by the later of two clocks. Empty if it is not Ready."""
     ready = _condition(node, "Ready")
     return max(ready["lastTransitionTime"], node["metadata"]["creationTimestamp"]) if ready else ""
-
-
-def _reason(pod: Document) -> str:
-    """Why a pod is not Ready, as its kubelet or the scheduler reports it."""
-    status = pod.get("status") or {}
-    waiting = [(one.get("state") or {}).get("waiting") or {} for one in status.get("containerStatuses") or ()]
-    unscheduled = [one.get("message") for one in status.get("conditions") or () if one["type"] == "PodScheduled"]
-    reasons = [*(one.get("reason") for one in waiting), *unscheduled]
-    return next(filter(None, reasons), f"{status.get('phase', 'Pending')}, not Ready")
 
 
 def _takes(node: Document, spec: Document) -> bool:

@@ -106,6 +106,11 @@ class Expiry:
         return self.ends - now < min(datetime.timedelta(days=days), life * share, _LONGEST)
 
 
+_NEVER = datetime.datetime.fromtimestamp(0, datetime.timezone.utc)
+LOST = Expiry(_NEVER, _NEVER, constants.KUBELET_CERTIFICATE)
+"""Stands for a kubelet's client certificate whose file is gone. It is renewed like an expired one."""
+
+
 def renewable_here(found: Iterable[Expiry], files: Iterable[str]) -> dict[str, str]:
     """What ``kubeadm certs renew`` can renew on a host: its names for these certificates, by path.
 

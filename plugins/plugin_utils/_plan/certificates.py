@@ -275,12 +275,14 @@ def _problem(host: str, found: Iterable[Expiry], now: datetime.datetime, action:
     ones = sorted(found)
     expired = ones[0].is_due(now, 0)
     by_day = itertools.groupby(ones, lambda one: one.ends.date())
+
+    def state(day: datetime.date) -> str:
+        return "no such file" if day == expiry.LOST.ends.date() else f"{'expired' if expired else 'expires'} on {day}"
+
     return Problem(
         host=host,
         subject="certificates",
-        found="; ".join(
-            f"{', '.join(map(_name, group))} ({'expired' if expired else 'expires'} on {day})" for day, group in by_day
-        ),
+        found="; ".join(f"{', '.join(map(_name, group))} ({state(day)})" for day, group in by_day),
         expected="valid ones" if expired else "ones that are valid for longer",
         action=action,
         code=EXPIRED if expired else EXPIRES,

@@ -13,6 +13,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Look
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .etcd_settings import EtcdSettings
@@ -31,6 +33,8 @@ class EtcdLook:
         keys: number of keys that API servers have stored; None if it was not counted with a quorum.
         cluster_id: ID of the etcd cluster in decimal, from the running member or from its data; empty if unknown.
         flags: flags in the static pod's manifest; empty without a manifest.
+        folder: the folder of the host with its data.
+        patched: the flags and the folder that this host's patches set.
         kubernetes: the Kubernetes version for which an etcd host runs its member; empty if unknown.
         data: the data directory has data.
         formed: this data belongs to a cluster that has had a leader.
@@ -39,6 +43,7 @@ class EtcdLook:
         began_alone: the member does not answer, and its data is a new cluster without other members.
         without_log: the member does not answer, and its data has no write-ahead log.
         log_cut: the member's last log message says that its write-ahead log is shorter than the leader's record of it.
+        damaged: the member does not answer, and its last log says that it cannot read its data.
         service_manager: the kubelet is configured to run static pods without a cluster.
         ca_in_the_making: kubeadm was interrupted while it created etcd's CA, or certificates for this host.
     """
@@ -48,6 +53,8 @@ class EtcdLook:
     keys: int | None = None
     cluster_id: str = ""
     flags: Mapping[str, str] = field(default_factory=dict)
+    folder: str = ""
+    patched: tuple[str, ...] = ()
     kubernetes: str = ""
     data: bool = False
     formed: bool = False
@@ -56,13 +63,14 @@ class EtcdLook:
     began_alone: bool = False
     without_log: bool = False
     log_cut: bool = False
+    damaged: bool = False
     service_manager: bool = False
     ca_in_the_making: bool = False
 
     @property
     def lost(self) -> bool:
         """Whether the host has lost data that a voter needs, as far as the host alone shows it."""
-        return not self.answers and (not self.formed or self.without_log or self.log_cut)
+        return not self.answers and (not self.formed or self.without_log or self.log_cut or self.damaged)
 
     @classmethod
     def from_results(cls, etcd: Mapping[str, Any], files: Mapping[str, Any]) -> EtcdLook:
@@ -126,6 +134,12 @@ class Observation:
         missing_routes: nodes to which the bridge network has no route; see ``pod_routes.missing``.
         kubelet: see ``facts.kubelet``.
         preparation: what has changed since a run prepared it; see ``preparation.compare``.
+        certificates: those that expire soon; see ``Expiry.as_dict``.
+        stray_manifests: see ``static_pods.strays``.
+        servers: see ``facts.published_servers``.
+        health: what runs on the host; None if it was not asked for.
+        cluster_health: what its API server shows; None if it was not asked for, or without an answer.
+        cluster_health_error: why there was no answer.
     """
 
     node_name: str
@@ -172,6 +186,12 @@ class Observation:
     missing_routes: Sequence[str] | None = None
     kubelet: Mapping[str, Any] = field(default_factory=dict)
     preparation: Mapping[str, Any] | None = None
+    certificates: tuple[Mapping[str, str], ...] = ()
+    stray_manifests: Mapping[str, str] = field(default_factory=dict)
+    servers: Mapping[str, str] = field(default_factory=dict)
+    health: Host | None = None
+    cluster_health: Cluster | None = None
+    cluster_health_error: str = ""
 
     @classmethod
     def from_result(cls, result: Mapping[str, Any]) -> Observation:
@@ -194,6 +214,9 @@ class Observation:
             "etcd": EtcdLook.from_results(etcd, result.get("etcd_files") or {}),
             "external_etcd": Look.from_result(result.get("external_etcd")),
         }
+        if health := result.get("health"):
+            others["health"], others["cluster_health_error"] = Host.from_dict(health["host"]), health["error"]
+            others["cluster_health"] = health["cluster"] and Cluster.from_dict(health["cluster"])
         return cls(**_of(cls, {**api, **result, **others}))
 
 

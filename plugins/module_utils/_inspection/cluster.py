@@ -1,0 +1,191 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the API server of this control plane shows of the cluster. ``plugin_utils/_health`` judges it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, dataclass
+from typing import Any
+
+from .._common.https_json import Document, RequestFailed
+from .._kubernetes import client as kube_api
+from .._kubernetes import disruptions
+from .._kubernetes import pods as pod_state
+from .._kubernetes.client import KubeApi
+from . import components
+
+ASKED_KUBELETS = 32
+"""In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
+
+_WEBHOOK_SECONDS = 12.0  # by default, an API server waits 10 s for a webhook
+_REQUEST_SECONDS = 300  # until then, a certificate request is only waiting for its approver
+_ADMISSION = "/apis/admissionregistration.k8s.io/v1"
+# It meets the restricted Pod Security Standard, so that it gets as far as the webhooks.
+_POD: Document = {
+    "metadata": {"generateName": "kubeadm-ha-health-"},
+    "spec": {
+        "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}},
+        "containers": [
+            {
+                "name": "never-started",
+                "image": "registry.k8s.io/pause:3.10",
+                "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
+            }
+        ],
+    },
+}
+
+
+@dataclass(frozen=True)
+class Cluster:
+    """The state of the cluster, as one API server shows it.
+
+    Attributes:
+        conditions: by node, its conditions and taints that are not as they should be, with their messages.
+        cordoned: names of nodes.
+        pods: the critical ones.
+        without_leader: names of components.
+        kubelets: by node, the error of a request from this API server to its kubelet, or empty.
+        aggregated: by name, why an aggregated API is not available.
+        webhooks: admission webhooks without a backend, each with ``name``, ``configuration``, ``service``, whether
+            it ``rejects`` requests then, and whether it is for new ``pods``.
+        pod_error: why the API cannot admit a pod; empty if it can. A policy that denies this pod is no error.
+        requests: names of certificate requests that nobody has decided on.
+        budgets: PodDisruptionBudgets that allow no eviction now, each with ``name``, the ``nodes`` of its Ready pods,
+            why the ``others`` are not Ready, and whether one of these is ``stuck``.
+    """
+
+    conditions: dict[str, dict[str, str]]
+    cordoned: list[str]
+    pods: list[components.Pod]
+    without_leader: list[str]
+    kubelets: dict[str, str]
+    aggregated: dict[str, str]
+    webhooks: list[dict[str, Any]]
+    pod_error: str
+    requests: list[str]
+    budgets: list[dict[str, Any]]
+
+    @classmethod
+    def from_dict(cls, values: dict[str, Any]) -> Cluster:
+        """From ``look``. A missing key is an error."""
+        return cls(**{**values, "pods": [components.Pod(**pod) for pod in values["pods"]]})
+
+
+def look(api: KubeApi) -> dict[str, Any]:
+    """A ``Cluster`` as a dictionary. It changes nothing.
+
+    Raises:
+        RequestFailed: the API server does not answer.
+    """
+    nodes = {node["metadata"]["name"]: node for node in api.get("/api/v1/nodes")["items"]}
+    up = sorted(name for name, node in nodes.items() if kube_api.is_ready(node))
+    sample = up[:: -(-len(up) // ASKED_KUBELETS) or 1]
+    with ThreadPoolExecutor(ASKED_KUBELETS + 2) as pool:
+        admitted, leaders = pool.submit(_admit, api), pool.submit(components.without_leader, api)
+        kubelets = {name: pool.submit(_ask_kubelet, api, name) for name in sample}
+        found = Cluster(
+            conditions={name: wrong for name, node in nodes.items() if (wrong := dict(_conditions(node)))},
+            cordoned=sorted(name for name, node in nodes.items() if node["spec"].get("unschedulable")),
+            pods=components.pods(api, {*up}),
+            aggregated=dict(_aggregated(api)),
+            webhooks=[*_webhooks(api)],
+            requests=_requests(api),
+            budgets=[*_budgets(api, {*up})],
+            kubelets={name: one.result() for name, one in kubelets.items()},
+            without_leader=leaders.result(),
+            pod_error=admitted.result(),
+        )
+    return asdict(found)
+
+
+def _conditions(node: Document) -> Iterator[tuple[str, str]]:
+    for one in node["status"].get("conditions") or ():
+        is_problem = one["type"] == "NetworkUnavailable" or one["type"].endswith("Pressure")
+        if one["status"] != "True" if one["type"] == "Ready" else is_problem and one["status"] == "True":
+            yield one["type"], one.get("message", "").rstrip(".")
+    if any(one["key"] == "node.cloudprovider.kubernetes.io/uninitialized" for one in node["spec"].get("taints") or ()):
+        yield "Uninitialized", "no cloud controller manager has initialised it"
+
+
+def _ask_kubelet(api: KubeApi, node: str) -> str:
+    try:
+        api.request("GET", f"/api/v1/nodes/{node}/proxy/healthz")
+    except RequestFailed as error:
+        return str(error).partition("/proxy/healthz: ")[2]
+    return ""
+
+
+def _admit(api: KubeApi) -> str:
+    try:
+        api.request("POST", "/api/v1/namespaces/default/pods?dryRun=All", _POD, timeout=_WEBHOOK_SECONDS)
+    except RequestFailed as error:
+        denied = 400 <= error.status < 500 or "denied the request" in str(error)
+        return "" if denied else str(error).partition("dryRun=All: ")[2]
+    return ""
+
+
+def _aggregated(api: KubeApi) -> Iterator[tuple[str, str]]:
+    for service in api.get("/apis/apiregistration.k8s.io/v1/apiservices")["items"]:
+        for one in service.get("status", {}).get("conditions") or ():
+            if one["type"] == "Available" and one["status"] != "True":
+                yield service["metadata"]["name"], one.get("message") or one.get("reason", "")
+
+
+def _webhooks(api: KubeApi) -> Iterator[dict[str, Any]]:
+    for kind in ("mutatingwebhookconfiguration", "validatingwebhookconfiguration"):
+        for configuration in api.get(f"{_ADMISSION}/{kind}s")["items"]:
+            for hook in configuration.get("webhooks") or ():
+                service = hook["clientConfig"].get("service")
+                if service and not _has_backend(api, service["namespace"], service["name"]):
+                    yield {
+                        "name": hook["name"],
+                        "configuration": f"{kind} {configuration['metadata']['name']}",
+                        "service": f"{service['namespace']}/{service['name']}",
+                        "rejects": hook["failurePolicy"] == "Fail",
+                        "pods": any(map(_is_for_pods, hook.get("rules") or ())),
+                    }
+
+
+def _has_backend(api: KubeApi, namespace: str, name: str) -> bool:
+    service = api.find(f"/api/v1/namespaces/{namespace}/services/{name}")
+    if not service or not service["spec"].get("selector"):  # without one, its backends are outside of the cluster
+        return service is not None
+    endpoints = api.find(f"/api/v1/namespaces/{namespace}/endpoints/{name}") or {}
+    return any(subset.get("addresses") for subset in endpoints.get("subsets") or ())
+
+
+def _is_for_pods(rule: Document) -> bool:
+    wanted = {"apiGroups": {"", "*"}, "operations": {"CREATE", "*"}, "resources": {"pods", "*", "*/*"}}
+    return all(values & {*rule.get(key, ())} for key, values in wanted.items())
+
+
+def _requests(api: KubeApi) -> list[str]:
+    return sorted(
+        one["metadata"]["name"]
+        for one in api.get("/apis/certificates.k8s.io/v1/certificatesigningrequests")["items"]
+        if not one.get("status", {}).get("conditions")
+        and components.seconds_since(one["metadata"]["creationTimestamp"]) > _REQUEST_SECONDS
+    )
+
+
+def _budgets(api: KubeApi, up: Collection[str]) -> Iterator[dict[str, Any]]:
+    """``disruptions.blocked`` has those that allow no eviction even if all their pods are Ready."""
+    for budget in (api.find(disruptions.BUDGETS) or {}).get("items", ()):
+        status = budget.get("status", {})
+        if (
+            status.get("expectedPods")
+            and not status["disruptionsAllowed"]
+            and not disruptions.forbids_evictions(budget)
+        ):
+            pods = [pod for pod in disruptions.pods_of(api, budget) if pod_state.is_active(pod)]
+            others = [pod for pod in pods if not kube_api.is_ready(pod)]
+            yield {
+                "name": f"{budget['metadata']['namespace']}/{budget['metadata']['name']}",
+                "nodes": sorted({pod["spec"]["nodeName"] for pod in pods if kube_api.is_ready(pod)} & {*up}),
+                "others": {pod["metadata"]["name"]: pod_state.reason(pod) for pod in others},
+                "stuck": any(map(pod_state.is_stuck, others)),
+            }

@@ -1,0 +1,136 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Leaders, and the pods that every cluster needs. The report and the verification of a run share these checks."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import time
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass
+
+from .._common import constants
+from .._common.https_json import Document, RequestFailed
+from .._common.problems import CLUSTER, Problem
+from .._kubernetes import client as kube_api
+from .._kubernetes import pods as pod_state
+from .._kubernetes.client import KubeApi
+from .._kubernetes.leaders import LEASES
+from . import logs
+
+_CRITICAL = ("system-node-critical", "system-cluster-critical")
+_RENEWAL_SECONDS = 3  # a leader renews its lease every 2 s
+_QUOTED_LOGS = 5
+
+
+@dataclass(frozen=True)
+class Pod:
+    """A pod of the control plane, or one with a critical priority, such as those of kube-proxy and the pod network.
+
+    Attributes:
+        name: with its namespace.
+        node: empty if it has none.
+        static: it belongs to the control plane.
+        daemon: its node needs it, because it is static or belongs to a DaemonSet.
+        reason: why it is not Ready; empty if it is.
+        log: with a reason, the decisive line of its log, if the API server gets it.
+        restarts: how often its containers have started again.
+        crashed_seconds: how long ago one of them ended with an error; None if none did.
+    """
+
+    name: str
+    node: str
+    static: bool
+    daemon: bool
+    reason: str
+    log: str
+    restarts: int
+    crashed_seconds: float | None
+
+
+def seconds_since(moment: str) -> float:
+    """The age of a time of the API."""
+    then = datetime.datetime.strptime(moment[:19], "%Y-%m-%dT%H:%M:%S").replace(tzinfo=datetime.timezone.utc)
+    return time.time() - then.timestamp()
+
+
+def pods(api: KubeApi, up: Collection[str]) -> list[Pod]:
+    """The critical pods, without those on other nodes than the Ready ones in ``up``."""
+    daemons = api.get("/apis/apps/v1/daemonsets")["items"]
+    namespaces = {one["metadata"]["namespace"] for one in daemons if _is_critical(one["spec"]["template"])}
+    found: list[Pod] = []
+    for namespace in sorted({"kube-system", *namespaces}):
+        for pod in api.get(f"/api/v1/namespaces/{namespace}/pods")["items"]:
+            node = pod["spec"].get("nodeName", "")
+            if _is_critical(pod) and pod_state.is_active(pod) and (not node or node in up):
+                found.append(_describe(api, pod, quote=sum(bool(one.reason) for one in found) < _QUOTED_LOGS))
+    return found
+
+
+def _is_critical(pod: Document) -> bool:
+    return pod["spec"].get("priorityClassName") in _CRITICAL
+
+
+def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
+    metadata, containers = pod["metadata"], pod["status"].get("containerStatuses") or ()
+    reason, log = "" if kube_api.is_ready(pod) else pod_state.reason(pod), ""
+    failing = next((one["name"] for one in containers if not one["ready"]), "")
+    if reason and failing and quote:
+        path = f"/api/v1/namespaces/{metadata['namespace']}/pods/{metadata['name']}/log"
+        with contextlib.suppress(RequestFailed):
+            answer = api.request("GET", f"{path}?container={failing}&tailLines=300", timeout=2.0)
+            log = logs.decisive(answer.get("text", ""))
+    # The runtime reports 255 for the containers that a reboot has ended.
+    ends = [one.get("lastState", {}).get("terminated") or {} for one in containers]
+    crashes = [seconds_since(one["finishedAt"]) for one in ends if one.get("exitCode", 0) % 255 and one["finishedAt"]]
+    static = metadata.get("labels", {}).get("tier") == "control-plane"
+    return Pod(
+        name=f"{metadata['namespace']}/{metadata['name']}",
+        node=pod["spec"].get("nodeName", ""),
+        static=static,
+        daemon=static or any(owner["kind"] == "DaemonSet" for owner in metadata.get("ownerReferences", ())),
+        reason=reason,
+        log=log,
+        restarts=sum(one["restartCount"] for one in containers),
+        crashed_seconds=min(crashes, default=None),
+    )
+
+
+def with_log(found: str, log: str) -> str:
+    return f"{found} (its log: {log})" if log else found
+
+
+def not_ready(critical: Iterable[Pod]) -> Iterator[Problem]:
+    """Those of these pods that are not Ready."""
+    for pod in critical:
+        if pod.reason:
+            namespace, _slash, name = pod.name.partition("/")
+            action = f"See `kubectl --namespace {namespace} describe pod {name}`, and its log."
+            found = with_log(pod.reason, pod.log)
+            yield Problem(pod.node or CLUSTER, f"pod {pod.name}", found, "Ready", action, "ComponentDown")
+
+
+def without_leader(api: KubeApi) -> list[str]:
+    """The components whose lease nobody renews. Without a lease, a component runs without an election."""
+
+    def leases() -> dict[str, Document]:
+        found = {name: api.find(f"{LEASES}/{name}") for name in constants.CONTROL_PLANE_PODS[1:]}
+        return {name: lease["spec"] for name, lease in found.items() if lease}
+
+    old = {
+        name: lease
+        for name, lease in leases().items()
+        if not lease.get("holderIdentity") or seconds_since(lease["renewTime"]) > lease["leaseDurationSeconds"]
+    }
+    if not old:
+        return []
+    time.sleep(_RENEWAL_SECONDS)  # the clock of this host may be wrong
+    return sorted(name for name, lease in leases().items() if lease == old.get(name))
+
+
+def no_leader(names: Iterable[str]) -> Iterator[Problem]:
+    action = "See its log in /var/log/pods on the control planes."
+    for name in names:
+        yield Problem(CLUSTER, name, "no leader", "a leader that renews its lease", action, "NoLeader")

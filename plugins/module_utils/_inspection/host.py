@@ -1,0 +1,142 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What runs on this host, and what it reaches. ``plugin_utils/_health`` judges it."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import os
+import subprocess
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, dataclass
+from typing import Any
+
+from .._common import constants
+from .._common.files import read_text
+from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
+from .._host import certificates, commands, reboot, static_pods
+from .._kubernetes import client as kube_api
+from .._kubernetes import kubeconfig
+from . import logs, probes
+
+_PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
+
+
+@dataclass(frozen=True)
+class Program:
+    """A program of the cluster on this host.
+
+    Attributes:
+        error: why it does not work; empty if it does.
+        log: with an error, the decisive line of its log.
+        differences: flags that have other values in its process than in its manifest.
+    """
+
+    error: str
+    log: str
+    differences: list[str]
+
+
+@dataclass(frozen=True)
+class Host:
+    """The state of a host.
+
+    Attributes:
+        programs: by name, the kubelet, the static pods and HAProxy, if this host has their files.
+        servers: by path, the server in the kubeconfigs of the kubelet and the administrator.
+        served: the certificates that its servers present; see ``Expiry.as_dict``.
+        reboot: why it needs a reboot.
+        probes, unprobed: see ``probes.send``.
+    """
+
+    programs: dict[str, Program]
+    servers: dict[str, str]
+    served: list[dict[str, str]]
+    reboot: list[str]
+    probes: dict[str, dict[str, str]]
+    unprobed: str
+
+    @classmethod
+    def from_dict(cls, values: dict[str, Any]) -> Host:
+        """From ``look``. A missing key is an error."""
+        return cls(**{**values, "programs": {name: Program(**one) for name, one in values["programs"].items()}})
+
+
+def look(run: Callable[..., Any], timeout: float) -> dict[str, Any]:
+    """A ``Host`` as a dictionary.
+
+    Args:
+        run: runs a command.
+        timeout: seconds for one answer.
+    """
+    servers = {}
+    for path in (constants.KUBELET_CONF, constants.ADMIN_CONF):
+        with contextlib.suppress(ValueError):
+            servers[path] = kubeconfig.parse(read_text(path) or "").server
+    with ThreadPoolExecutor(8) as pool:
+        programs = {name: pool.submit(_static_pod, name, timeout) for name in static_pods.NAMES if _manifest(name)}
+        if constants.KUBELET_CONF in servers or os.path.exists(constants.SERVICE_MANAGER):
+            programs["kubelet"] = pool.submit(_kubelet, timeout)
+        served = pool.submit(certificates.served, timeout)
+        probed, unprobed = probes.send(timeout)
+        found = {name: one.result() for name, one in programs.items()}
+    if os.path.exists(constants.HAPROXY):
+        found["haproxy"] = _service("haproxy", "" if any(static_pods.processes("haproxy")) else "no process")
+    presented = [one.as_dict() for one in served.result()]
+    return asdict(Host(found, servers, presented, reboot.reasons(run), probed, unprobed))
+
+
+def _manifest(pod: str) -> str:
+    return read_text(f"{constants.MANIFESTS}/{pod}.yaml") or ""
+
+
+def _static_pod(pod: str, timeout: float) -> Program:
+    wanted = dict(text.partition("=")[::2] for text in static_pods.arguments_of(_manifest(pod)))
+    # Pods of users can run programs with the same name. The kubelet replaces $(NAME) in arguments.
+    compared = [
+        sorted(name for name in {*wanted, *flags} if wanted.get(name) != flags.get(name))
+        for pid, flags in static_pods.processes(pod)
+        if static_pods.is_trusted(pid, pod)
+    ]
+    error = _answer(pod, wanted, timeout) if compared else "no process"
+    differences = [name for name in min(compared, key=len, default=[]) if "$(" not in wanted.get(name, "")]
+    return Program(error, logs.of_static_pod(pod) if error else "", differences)
+
+
+def _answer(pod: str, flags: dict[str, str], timeout: float) -> str:
+    """The error of a static pod's own health check. ``facts.etcd_state`` asks etcd."""
+    try:
+        if pod == "kube-apiserver":
+            kube_api.local_admin(timeout).request("GET", "/readyz")
+        elif pod in _PORTS:
+            address = flags.get("bind-address", "0.0.0.0").replace("0.0.0.0", "127.0.0.1")
+            server = url("::1" if address == "::" else address, int(flags.get("secure-port", _PORTS[pod])))
+            JsonClient(server, unverified_context(), timeout).request("GET", "/healthz")
+    except RequestFailed as error:
+        return str(error)
+    return ""
+
+
+def _kubelet(timeout: float) -> Program:
+    if not any(static_pods.processes("kubelet")):
+        return _service("kubelet", "no process")
+    if "healthzPort: 10248" not in (read_text(constants.KUBELET_CONFIGURATION) or ""):
+        return _service("kubelet", "")
+    try:
+        with contextlib.closing(http.client.HTTPConnection("localhost", 10248, timeout=timeout)) as connection:
+            connection.request("GET", "/healthz")
+            status = connection.getresponse().status
+    except (OSError, http.client.HTTPException) as error:
+        return _service("kubelet", f"no answer on its port 10248 ({error})")
+    return _service("kubelet", "" if status == 200 else f"the status {status} on its port 10248")
+
+
+def _service(unit: str, error: str) -> Program:
+    """A service of systemd. An old error must not seem to be the reason, so only the end of its journal counts."""
+    journal = ""
+    with contextlib.suppress(OSError, subprocess.SubprocessError):
+        journal = commands.output("journalctl", f"--unit={unit}", "--lines=8", "--output=cat") if error else ""
+    return Program(error, logs.decisive(journal), [])

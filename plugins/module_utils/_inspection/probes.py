@@ -1,0 +1,110 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Requests that show whether the network of a cluster works. They need no pod of their own."""
+
+from __future__ import annotations
+
+import re
+import socket
+import struct
+from collections.abc import Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
+
+from .._common import constants
+from .._common.files import read_text
+from .._common.https_json import RequestFailed
+from .._common.problems import Problem
+from .._kubernetes import client as kube_api
+from .._kubernetes import kubeconfig
+
+SERVICE, DNS, POD = "service", "dns", "pod"
+
+_ATTEMPTS = 3  # a packet can get lost, or go to a pod that has just ended
+_PODS = 3
+
+
+def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
+    """Send requests from this node to the Service of the API, to cluster DNS, and to some of its pods.
+
+    Returns:
+        By kind and target, the error of the request, or empty. And why this node cannot read the targets, or empty.
+    """
+    text = read_text(constants.KUBELET_CONF)
+    if not text:
+        return {}, ""
+    try:
+        api = kube_api.kubelet_api(kubeconfig.parse(text).server.removeprefix("https://"), timeout)
+        service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
+        endpoints = api.find("/api/v1/namespaces/kube-system/endpoints/kube-dns") or {}
+    except (RequestFailed, ValueError) as error:
+        return {}, str(error)
+    address, port = service["clusterIP"], service["ports"][0]["port"]
+    server, name = cluster_dns(read_text(constants.KUBELET_CONFIGURATION) or "")
+    pods = [one for subset in endpoints.get("subsets") or () for one in subset.get("addresses") or ()][:_PODS]
+    with ThreadPoolExecutor(_PODS + 2) as pool:
+        asked = {
+            SERVICE: {address: pool.submit(connection, address, port, timeout)},
+            DNS: {server: pool.submit(lookup, server, name, timeout)} if server and pods else {},
+            POD: {
+                f"{pod['ip']} on {pod.get('nodeName')}": pool.submit(connection, pod["ip"], 53, timeout) for pod in pods
+            },
+        }
+    return {kind: {target: one.result() for target, one in some.items()} for kind, some in asked.items()}, ""
+
+
+def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Problem]:
+    """The failed requests of one kind."""
+    for target, error in errors.items():
+        if error and kind == SERVICE:
+            action = "See the log of kube-proxy on this node, and the host's firewall."
+            yield Problem(host, f"Service address {target}", error, "a connection", action, "ServiceUnreachable")
+        elif error and kind == DNS:
+            action = "See the logs of CoreDNS and of kube-proxy, and the ConfigMap kube-system/coredns."
+            yield Problem(host, f"cluster DNS at {target}", error, "an address", action, "ClusterDNS")
+        elif error:
+            action = (
+                "Check firewalls, network policies, and filters for foreign addresses between these hosts. With "
+                "several network cards, the pod network has to use that of the node's address."
+            )
+            yield Problem(host, f"pod {target}", error, "a connection", action, "PodNetwork")
+
+
+def connection(address: str, port: int, timeout: float) -> str:
+    """Why no TCP connection is possible; empty if it is."""
+    error = ""
+    for _attempt in range(_ATTEMPTS):
+        try:
+            socket.create_connection((address, port), timeout / _ATTEMPTS).close()
+            return ""
+        except (OSError, UnicodeError) as failure:
+            error = str(failure)
+    return error
+
+
+def cluster_dns(configuration: str) -> tuple[str, str]:
+    """The name server that the kubelet gives its pods, or empty, and the name of the Service ``kubernetes``."""
+    server = re.search(r"^clusterDNS:\s*[-\[] *['\"]?([0-9a-fA-F.:]+)", configuration, re.MULTILINE)
+    domain = re.search(r"^clusterDomain: *['\"]?([\w.-]+)", configuration, re.MULTILINE)
+    return server[1] if server else "", f"kubernetes.default.svc.{domain[1] if domain else 'cluster.local'}"
+
+
+def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:
+    """Why this server does not resolve the name; empty if it does. The format is that of RFC 1035."""
+    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.rstrip(".").split("."))
+    query = struct.pack("!6H", 1, 0x0100, 1, 0, 0, 0) + labels + struct.pack("!BHH", 0, 1, 1)
+    error = ""
+    for _attempt in range(_ATTEMPTS):
+        try:
+            with socket.socket(socket.AF_INET6 if ":" in server else socket.AF_INET, socket.SOCK_DGRAM) as client:
+                client.settimeout(timeout / _ATTEMPTS)
+                client.connect((server, port))
+                client.send(query)
+                code = client.recv(512)[3] & 0x0F
+        except (OSError, IndexError) as failure:
+            error = f"no answer ({failure})"
+            continue
+        if not code:
+            return ""
+        error = f"the answer {dict(zip((2, 3, 5), ('SERVFAIL', 'NXDOMAIN', 'REFUSED'))).get(code, code)}"
+    return error

@@ -1,0 +1,43 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The checks of the health report that decide whether a run has succeeded. They run on one control plane."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from .._common.problems import CLUSTER, Problem
+from .._host import facts
+from .._kubernetes.client import KubeApi
+from . import components, probes
+
+_PROBE_SECONDS = 3.0
+
+
+def check(
+    api: KubeApi, nodes: Mapping[str, Mapping[str, Any]], own: Collection[str], *, with_network: bool
+) -> tuple[list[Problem], list[Problem]]:
+    """Errors and warnings.
+
+    Args:
+        api: the API server of this host.
+        nodes: all nodes; see ``client.describe_node``.
+        own: names of the nodes of this run. Others may be dead.
+        with_network: the cluster has a pod network.
+    """
+    pods = [pod for pod in components.pods(api, {*own} & nodes.keys()) if pod.daemon]
+    # A new static pod works long before its first probe. Of the pods that users can add, none stops a run.
+    needed = [pod for pod in pods if (pod.crashed_seconds is not None if pod.static else _is_kube_proxy(pod))]
+    others = [pod for pod in pods if not pod.static and not _is_kube_proxy(pod) and pod.crashed_seconds is not None]
+    errors = [*components.no_leader(components.without_leader(api)), *components.not_ready(needed)]
+    sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
+    for kind, results in sent.items():
+        ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}
+        errors += probes.problems(facts.identity() or CLUSTER, kind, ours)
+    return errors, [*components.not_ready(others)]
+
+
+def _is_kube_proxy(pod: components.Pod) -> bool:
+    return pod.name.startswith("kube-system/kube-proxy-")

@@ -1,0 +1,81 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The state of pods, and whether the workloads of evicted pods are available again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from .._common.https_json import Document
+from .._common.problems import CLUSTER, Problem
+from .client import KubeApi
+
+WORKLOADS = {
+    "ReplicaSet": "/apis/apps/v1/namespaces/{}/replicasets/{}",
+    "ReplicationController": "/api/v1/namespaces/{}/replicationcontrollers/{}",
+    "StatefulSet": "/apis/apps/v1/namespaces/{}/statefulsets/{}",
+}
+"""The paths of the controllers that keep a number of pods Ready."""
+
+
+def is_active(pod: Document) -> bool:
+    ended = (pod.get("status") or {}).get("phase") in ("Succeeded", "Failed")
+    return not ended and not pod["metadata"].get("deletionTimestamp")
+
+
+def reason(pod: Document) -> str:
+    """Why a pod is not Ready, as its kubelet or the scheduler reports it."""
+    status = pod.get("status") or {}
+    waiting = [(one.get("state") or {}).get("waiting") or {} for one in status.get("containerStatuses") or ()]
+    unscheduled = [one.get("message") for one in status.get("conditions") or () if one["type"] == "PodScheduled"]
+    reasons = [*(one.get("reason") for one in waiting), *unscheduled]
+    return str(next(filter(None, reasons), f"{status.get('phase', 'Pending')}, not Ready"))
+
+
+def is_stuck(pod: Document) -> bool:
+    """Whether waiting is unlikely to make a pod Ready: it has no node, crashes, or cannot get its image."""
+    status = pod.get("status") or {}
+    return any(one.get("reason") == "Unschedulable" for one in status.get("conditions") or ()) or any(
+        word in reason(pod) for word in ("BackOff", "Err")
+    )
+
+
+def workloads_on(api: KubeApi, nodes: Iterable[str]) -> dict[str, int]:
+    """The controllers of the pods on these nodes, as ``kind/namespace/name``, with their numbers of Ready pods."""
+    owners = {
+        (owner["kind"], pod["metadata"]["namespace"], owner["name"])
+        for node in nodes
+        for pod in api.get(f"/api/v1/pods?fieldSelector=spec.nodeName%3D{node}")["items"]
+        for owner in pod["metadata"].get("ownerReferences", ())
+        if owner["kind"] in WORKLOADS and owner["apiVersion"] in ("v1", "apps/v1")
+    }
+    found = {"/".join(owner): api.find(WORKLOADS[owner[0]].format(*owner[1:])) for owner in sorted(owners)}
+    return {title: _ready(workload) for title, workload in found.items() if workload and _ready(workload)}
+
+
+def _ready(workload: Document) -> int:
+    return int(workload.get("status", {}).get("readyReplicas", 0))
+
+
+def unavailable(api: KubeApi, before: Mapping[str, int]) -> list[Problem]:
+    """Workloads with fewer Ready pods than before. Those that were deleted or scaled down meanwhile need fewer.
+
+    Args:
+        api: an API server.
+        before: see ``workloads_on``.
+    """
+    problems = []
+    for title, count in sorted(before.items()):
+        kind, namespace, name = title.split("/")
+        workload = api.find(WORKLOADS[kind].format(namespace, name))
+        needed = min(int(count), workload["spec"].get("replicas", 1)) if workload else 0
+        if workload and _ready(workload) < needed:
+            conditions = workload["status"].get("conditions") or ()
+            why = "".join(f" ({one['message']})" for one in conditions if one["type"] == "ReplicaFailure")
+            found, expected = f"{_ready(workload)} Ready pods{why}", f"{needed}, as before the drain"
+            action = f"See `kubectl --namespace {namespace} get pods,events`. Then run again for the other hosts."
+            problems.append(
+                Problem(CLUSTER, f"{kind} {namespace}/{name}", found, expected, action, "WorkloadUnavailable")
+            )
+    return problems

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a host reads from logs, manifests and name servers."""
+
+from __future__ import annotations
+
+import socket
+import threading
+
+import pytest
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import logs, probes
+
+MANIFEST = """\
+metadata:
+  labels:
+    component: etcd
+  name: etcd
+spec:
+  containers:
+  - name: etcd
+    volumeMounts:
+    - mountPath: /var/lib/etcd
+      name: etcd-data
+  volumes:
+  - hostPath:
+      path: /disk2/etcd
+      type: DirectoryOrCreate
+    name: etcd-data
+"""
+
+
+@pytest.mark.parametrize(
+    ("log", "line"),
+    [
+        ("Error: unknown flag: --address\nUsage:\n  kube-scheduler [flags]\n", "Error: unknown flag: --address"),
+        ("E0102 03:04:05.6  1 a.go:7] early\npanic: invalid database\n\ngoroutine 1", "panic: invalid database"),
+        ("E0102 03:04:05.6  1 a.go:7] no such host\nI0102 03:04:06.6  1 a.go:9] stopping", "no such host"),
+        ("one\ntwo\n\n", "two"),
+        ("", ""),
+    ],
+)
+def test_decisive_line_of_a_log(log, line):
+    assert logs.decisive(log) == line
+
+
+@pytest.mark.parametrize(
+    ("line", "damaged"),
+    [
+        ('{"level":"panic","msg":"failed to open database","error":"invalid database"}', True),
+        ('{"level":"fatal","msg":"cannot read WAL","error":"walpb: crc mismatch"}', True),
+        ('{"level":"panic","msg":"failed to open database","error":"permission denied"}', False),
+        ('{"level":"warn","msg":"slow request","key":"invalid database"}', False),
+    ],
+)
+def test_only_unreadable_data_count_as_damaged(tmp_path, line, damaged):
+    (tmp_path / "kube-system_etcd-cp1_a/etcd").mkdir(parents=True)
+    (tmp_path / "kube-system_etcd-cp1_a/etcd/3.log").write_text(line)
+    assert facts.is_damaged(str(tmp_path)) is damaged
+
+
+@pytest.mark.parametrize(
+    ("path", "on_host"),
+    [("/var/lib/etcd", "/disk2/etcd"), ("/var/lib/etcd/a", "/disk2/etcd/a"), ("/var/lib/etcd2", "/var/lib/etcd2")],
+)
+def test_folder_of_a_volume_on_the_host(path, on_host):
+    assert static_pods.host_path_of(MANIFEST, path) == on_host
+
+
+def test_only_copies_that_the_kubelet_reads_are_strays(tmp_path):
+    for name in ("etcd.yaml", "etcd.yaml.bak", ".etcd.yaml.swp"):
+        (tmp_path / name).write_text(MANIFEST)
+    (tmp_path / "own.yaml").write_text(MANIFEST.replace("  name: etcd\n", "  name: etcd-of-the-shop\n", 1))
+    (tmp_path / "backups").mkdir()
+    (tmp_path / "all.tar").write_bytes(bytes(range(256)))
+    assert static_pods.strays(str(tmp_path)) == {f"{tmp_path}/etcd.yaml.bak": "etcd"}
+
+
+@pytest.mark.parametrize(("code", "error"), [(0, ""), (2, "the answer SERVFAIL"), (3, "the answer NXDOMAIN")])
+def test_only_a_good_answer_of_dns_counts(code, error):
+    def serve():
+        for _attempt in range(3 if code else 1):
+            query, client = server.recvfrom(512)
+            server.sendto(query[:2] + bytes([0x81, 0x80 | code]) + query[4:], client)
+
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.bind(("127.0.0.1", 0))
+        threading.Thread(target=serve, daemon=True).start()
+        assert probes.lookup("127.0.0.1", "kubernetes.default", 30, server.getsockname()[1]) == error
+
+
+def test_name_server_and_domain_of_the_kubelet():
+    configuration = "clusterDNS:\n- 10.98.0.10\nclusterDomain: shop.internal\n"
+    assert probes.cluster_dns(configuration) == ("10.98.0.10", "kubernetes.default.svc.shop.internal")
