@@ -28,6 +28,7 @@ UNKNOWN = {"cluster_kubernetes_version": "1.99.0"}
 WRONG = {
     "certificates.yml": {"certificates_days": "?"},
     "etcd_maintenance.yml": {"etcd_maintenance_force": "?"},
+    "health.yml": UNKNOWN,
     "plan.yml": UNKNOWN,
     "reboot.yml": {"reboot_batch": "?"},
     "recover.yml": UNKNOWN,

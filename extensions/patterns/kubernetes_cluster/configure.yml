@@ -24,6 +24,9 @@
       - name: Snapshot
         template: Take a snapshot
         rrule: "DTSTART;TZID=UTC:20260101T021500 RRULE:FREQ=DAILY;INTERVAL=1"
+      - name: Health
+        template: Check the health
+        rrule: "DTSTART;TZID=UTC:20260101T004500 RRULE:FREQ=HOURLY;INTERVAL=1"
       - name: Certificates
         template: List or renew certificates
         rrule: "DTSTART;TZID=UTC:20260101T061500 RRULE:FREQ=WEEKLY;INTERVAL=1;BYDAY=MO"

@@ -29,6 +29,7 @@
     virtual_router_id: "{{ cluster_plan_check.virtual_ip_hosts[inventory_hostname].router_id | default(omit) }}"
     virtual_ip_interface: "{{ cluster_virtual_ip_interface | default(omit, true) }}"
     rolling: "{{ __cluster_plan_rolling | default(true) }}"
+    health: "{{ __cluster_plan_rolling | default(true) }}"
     settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
     packages: "{{ cluster_plan_check.downloads[inventory_hostname].packages }}"
     programs: "{{ cluster_plan_check.downloads[inventory_hostname].programs }}"
@@ -52,6 +53,7 @@
     virtual_router_id: "{{ cluster_plan_check.virtual_ip_hosts[item].router_id | default(omit) }}"
     virtual_ip_interface: "{{ hostvars[item].cluster_virtual_ip_interface | default(omit, true) }}"
     rolling: "{{ __cluster_plan_rolling | default(true) }}"
+    health: "{{ __cluster_plan_rolling | default(true) }}"
   loop: "{{ cluster_plan_check.outside }}"
   loop_control:
     break_when: # a run for workers needs only one working control plane

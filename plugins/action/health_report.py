@@ -1,0 +1,71 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Prints, writes and returns the health report; the checks are in ``plugin_utils/_health``."""
+
+from __future__ import annotations
+
+import datetime
+import os
+import time
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.utils.display import Display
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, formats, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import UNKNOWN, Finding, State, each
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+
+
+class ActionModule(action.PlanAction):
+    """See plugins/modules/health_report.py for options and return values."""
+
+    OPTIONS = {
+        **action.CLUSTER_OPTIONS,
+        "observation": {"type": "str", "required": True},
+        "directory": {"type": "path"},
+        "snapshot_directory": {"type": "path"},
+        "waivers": {"type": "dict", "default": {}},
+        "fail_on": {"type": "str", "choices": [*report.FAILS_ON], "default": "fail"},
+    }
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        inventory = Inventory(options, task_vars, self._templar)
+        action.refuse(action.input_problems(inventory, first=False) + report.wrong_waivers(options["waivers"]))
+        seconds = time.time() - (options["looked_since"] or time.time())
+        state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
+        failed = action.module_errors(action.registered(options, task_vars))
+        findings = [*checks.run(state), *each(UNKNOWN, failed), *_snapshots(options["snapshot_directory"], state)]
+        now = datetime.datetime.now(datetime.timezone.utc)
+        made = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
+        Display().display(formats.text(made))
+        writes = options["directory"] and not self._task.check_mode
+        paths = _write(options["directory"], formats.files(made)) if writes else []
+        return {"report": made, "paths": paths, "fails": made["status"] in report.FAILS_ON[options["fail_on"]]}
+
+
+def _snapshots(folder: str | None, state: State) -> list[Finding]:
+    """Without this folder, the user has another way to keep backups, or none."""
+    if not folder or not os.path.isdir(folder) or not report.cluster_id(state):
+        return []
+    newest = archive.stored(folder, report.cluster_id(state))[:1]
+    return [report.snapshot(folder, (time.time() - os.path.getmtime(newest[0])) / 86400 if newest else None)]
+
+
+def _write(folder: str, files: Mapping[str, str]) -> list[str]:
+    paths = {os.path.abspath(os.path.join(folder, name)): text for name, text in files.items()}
+    try:
+        os.makedirs(folder, exist_ok=True)
+        for path, text in paths.items():
+            write_atomic(path, text.encode(), 0o644)
+    except OSError as error:
+        found, advice = f"{folder} ({error.strerror})", "Choose another folder."
+        problem = Problem(CLUSTER, "health_directory", found, "a folder to write to", advice, "InvalidVariable")
+        raise AnsibleActionFail(str(problem)) from error
+    return [*paths]

@@ -1,0 +1,73 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The list of all checks, and those that an operation needs before its first change. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+
+from .._plan import machine_checks
+from . import drift, reserves, running, working
+from .finding import FAIL, WARN, Check, Finding, NotObserved, State
+
+ALL: Sequence[Check] = (
+    running.hosts,
+    running.api_servers,
+    running.programs,
+    running.settings,
+    running.leaders,
+    running.nodes,
+    running.pods,
+    running.cluster_dns,
+    running.aggregated_apis,
+    working.new_pods,
+    working.webhooks,
+    working.budgets,
+    working.endpoint,
+    working.services,
+    working.routes,
+    working.pod_network,
+    working.names,
+    working.kubelets,
+    reserves.etcd,
+    reserves.etcd_space,
+    reserves.load_balancers,
+    reserves.certificates,
+    reserves.requests,
+    reserves.machines,
+    reserves.skew,
+    drift.stray_manifests,
+    drift.processes,
+    drift.changed_by_hand,
+    drift.missing_settings,
+    drift.config_maps,
+    drift.role_labels,
+    drift.endpoints,
+)
+
+
+def run(state: State, checks: Iterable[Check] = ALL) -> list[Finding]:
+    """The findings of these checks, the worst first."""
+    # The members of an etcd outside of the inventory are not asked for their sizes.
+    apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
+    return sorted({finding for one in apply for finding in one(state)}, key=lambda finding: finding.order)
+
+
+def problems(state: State, checks: Iterable[Check], hosts: Collection[str]) -> list[Problem]:
+    """What these checks find on these hosts and in the whole cluster."""
+    found = (one.problem for one in run(state, checks) if one.status in (FAIL, WARN))
+    return [problem for problem in found if problem.host == CLUSTER or problem.host in hosts]
+
+
+def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.Finding]:
+    """Why pods cannot leave these nodes, or cannot start again."""
+    try:
+        found = [*working.new_pods.function(state), *working.waiting_budgets(state, nodes)] if nodes else []
+    except NotObserved:  # the run finds out itself, when it waits for the evicted pods
+        return []
+    # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
+    resumes = any(node.get("drained") for node in state.api.nodes.values())
+    return [machine_checks.Finding(one.problem, fatal=one.status == FAIL and not resumes) for one in found]

@@ -1,0 +1,128 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The input and the result of a check."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import asdict, dataclass
+from functools import cached_property
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host
+
+from .._plan import conflicts
+from .._plan.state import Observation, Wanted
+
+FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
+"""The worst one first."""
+
+
+@dataclass(frozen=True)
+class Finding:
+    """A status, with the code, subject, found, expected and action of its problem."""
+
+    status: str
+    problem: Problem
+
+    @property
+    def order(self) -> tuple[int, bool, Problem]:
+        """The worst first, and among these the whole cluster before its hosts."""
+        return STATUSES.index(self.status), self.problem.host != CLUSTER, self.problem
+
+
+def as_record(finding: Finding, waived: str = "") -> dict[str, str]:
+    """A finding in the form of health.json, with the user's reason if it is waived."""
+    return {"status": finding.status, **asdict(finding.problem), "waived": waived}
+
+
+def each(status: str, problems: Iterable[Problem]) -> Iterator[Finding]:
+    return (Finding(status, problem) for problem in problems)
+
+
+class NotObserved(Exception):
+    """A check lacks what it needs. Its status is unknown then."""
+
+
+@dataclass(frozen=True)
+class State:
+    """What checks read.
+
+    Attributes:
+        wanted: the cluster that the inventory describes.
+        seen: by host; None if it did not answer.
+        seconds: how long it took to look at the hosts.
+    """
+
+    wanted: Wanted
+    seen: Mapping[str, Observation | None]
+    seconds: float = 0.0
+
+    @cached_property
+    def looks(self) -> dict[str, Observation]:
+        """The hosts that have answered."""
+        return {host: look for host, look in sorted(self.seen.items()) if look}
+
+    @cached_property
+    def hosts(self) -> dict[str, Host]:
+        """What runs on them, if the run has asked for it."""
+        return {host: look.health for host, look in self.looks.items() if look.health}
+
+    @cached_property
+    def control_planes(self) -> dict[str, Observation]:
+        """Those whose API server shows the cluster. One with an etcd of its own would show an empty one."""
+        able = {host: look for host, look in self.looks.items() if host in self.wanted.control_plane}
+        lone = conflicts.lone_members(able)
+        return {host: one for host, one in able.items() if one.api_answers and not one.api_emptied and host not in lone}
+
+    @property
+    def api(self) -> Observation:
+        """One of these control planes."""
+        if not self.control_planes:
+            raise NotObserved("no API server that shows the cluster")
+        return next(iter(self.control_planes.values()))
+
+    @property
+    def cluster(self) -> Cluster:
+        """What one of them shows of the cluster's health."""
+        found = [look.cluster_health for look in self.control_planes.values() if look.cluster_health]
+        if not found:
+            raise NotObserved(self.api.cluster_health_error or "no answer")
+        return found[0]
+
+    @cached_property
+    def _hosts_by_node(self) -> dict[str, str]:
+        names = {self.wanted.node_name(host): host for host in self.seen}
+        return names | {look.node_name: host for host, look in self.looks.items()}
+
+    def host_of(self, node: str) -> str:
+        """The inventory name for the name of a node or an etcd member."""
+        return self._hosts_by_node.get(node, node)
+
+
+@dataclass(frozen=True)
+class Check:
+    """A function that yields what is wrong, and the finding for the case that nothing is."""
+
+    code: str
+    subject: str
+    good: str
+    function: Callable[[State], Iterable[Finding]]
+
+    def __call__(self, state: State) -> list[Finding]:
+        try:
+            found = [*self.function(state)]
+            if not found and not state.looks:
+                raise NotObserved("no host that answers")
+        except NotObserved as error:
+            action = "Correct the errors, and run again."
+            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, str(error), self.good, action, self.code))]
+        good = self.good if len(state.looks) == len(state.seen) else f"{self.good}, as far as hosts answer"
+        return found or [Finding(PASS, Problem(CLUSTER, self.subject, good, "", "", self.code))]
+
+
+def check(code: str, subject: str, good: str) -> Callable[[Callable[[State], Iterable[Finding]]], Check]:
+    """Make a function a check."""
+    return lambda function: Check(code, subject, good, function)

@@ -1,0 +1,182 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The health report for a terminal, a browser, a CI server and Prometheus. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+from xml.etree import ElementTree
+
+import jinja2
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some, without_secrets
+
+Record = Mapping[str, Any]
+
+# Worst first.
+_STATES = {"fail": "Error", "unknown": "Unknown", "warn": "Warning", "waived": "Waived", "pass": "Passed"}
+_STATUSES = [state for state in _STATES if state != "waived"]
+_GROUPS = {"load_balancers": "Load balancers", "control_plane": "Control planes", "etcd": "etcd", "workers": "Workers"}
+# JUnit has no warnings. They pass, and their text is the output of the test.
+_JUNIT = {"fail": "failure", "unknown": "error", "warn": "system-out", "waived": "skipped"}
+_PAGE = Path(__file__).with_name("health.html.j2")
+
+
+def text(report: Record) -> str:
+    """A heading, and a line for each problem. ``report`` is the content of health.json."""
+    report = _printable(report)
+    findings = _findings(report)
+    heading = f"Health of cluster {report['cluster']['name']}: {report['status']}. Checks: {_counts(findings)}."
+    return "\n".join([heading, *lines(report["findings"])])
+
+
+def lines(records: Iterable[Record]) -> list[str]:
+    """A line for each finding that has not passed. Those that differ only in their host share one."""
+    return [
+        f"{_STATES[finding['status']]}: {_line(finding, some(finding['hosts']))}"
+        for finding in _merged(_findings(_printable({"findings": [*records]})))
+        if finding["status"] != "pass"
+    ]
+
+
+def files(report: Record) -> dict[str, str]:
+    """The content of each file, by its name. Write them as UTF-8."""
+    # People pass these files on, and a quoted log can have a URL with a login.
+    report = {**report, "findings": [{k: without_secrets(v) for k, v in f.items()} for f in report["findings"]]}
+    shown = _printable(report)
+    findings = _findings(shown)
+    return {
+        "health.json": json.dumps(report, indent=2) + "\n",
+        "health.html": _page(shown, findings),
+        "health.xml": _junit(shown, findings),
+        "health.prom": _metrics(shown, findings),
+    }
+
+
+def _printable(value: Any) -> Any:
+    """A copy with each text on one line, and without what controls a terminal or what XML and UTF-8 forbid."""
+    if isinstance(value, Mapping):
+        return {key: _printable(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [_printable(item) for item in value]
+    if isinstance(value, str) and not value.isprintable():
+        return "".join(char if char.isprintable() else "\ufffd" for char in " ".join(value.split()))
+    return value
+
+
+def _findings(report: Record) -> list[Record]:
+    """The findings, with "waived" as a status of its own. A pass has nothing to waive."""
+    return _worst_first(
+        {**finding, "status": "waived"} if finding["waived"] and finding["status"] != "pass" else finding
+        for finding in report["findings"]
+    )
+
+
+def _worst_first(records: Iterable[Record]) -> list[Record]:
+    return sorted(records, key=lambda record: list(_STATES).index(record["status"]))
+
+
+def _merged(findings: Iterable[Record]) -> list[Record]:
+    """One finding, with ``hosts``, for all that differ only in their host."""
+    hosts: dict[frozenset[tuple[str, str]], list[str]] = {}
+    for finding in findings:
+        hosts.setdefault(frozenset({**finding, "host": ""}.items()), []).append(finding["host"])
+    return [{**dict(rest), "hosts": list(dict.fromkeys(names))} for rest, names in hosts.items()]
+
+
+def _counts(records: Iterable[Record]) -> str:
+    counts = Counter(record["status"] for record in records)
+    return ", ".join(f"{counts[state]} {state}" for state in _STATES if counts[state]) or "none"
+
+
+def _line(finding: Record, host: str) -> str:
+    line = str(Problem(host, *(finding[key] for key in ("subject", "found", "expected", "action", "code")))).rstrip()
+    return f"{line} (waived: {without_secrets(finding['waived'])})" if finding["waived"] else line
+
+
+def _page(report: Record, findings: list[Record]) -> str:
+    by_host: dict[str, list[Record]] = {host["name"]: [] for host in report["hosts"]}
+    for finding in findings:
+        by_host.get(finding["host"], []).append(finding)
+    hosts = _worst_first(report["hosts"])
+    jinja = jinja2.Environment(autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True)
+    return jinja.from_string(_PAGE.read_text(encoding="utf-8")).render(
+        report=report,
+        findings=findings,
+        by_host=by_host,
+        anchors={name: f"host-{number}" for number, name in enumerate(by_host)},
+        groups={title: [host for host in hosts if group in host["groups"]] for group, title in _GROUPS.items()},
+        merged=_merged,
+        counts=_counts,
+    )
+
+
+def _junit(report: Record, findings: list[Record]) -> str:
+    counts = Counter(finding["status"] for finding in findings)
+    totals = {
+        "tests": str(len(findings)),
+        "failures": str(counts["fail"]),
+        "errors": str(counts["unknown"]),
+        "skipped": str(counts["waived"]),
+    }
+    root = ElementTree.Element("testsuites", totals)
+    suite = ElementTree.SubElement(root, "testsuite", totals, name=report["cluster"]["name"], timestamp=report["time"])
+    seen: Counter[tuple[str, str]] = Counter()
+    for finding in findings:
+        host, name = finding["host"], f"{finding['code']}: {finding['subject']}"
+        # Some CI servers show only one of the tests that have the same name.
+        seen[host, name] += 1
+        name += f" ({seen[host, name]})" if seen[host, name] > 1 else ""
+        case = ElementTree.SubElement(suite, "testcase", classname=host, name=name)
+        if finding["status"] != "pass":
+            result = ElementTree.SubElement(case, _JUNIT[finding["status"]])
+            result.text = _line(finding, host)
+            if finding["status"] != "warn":
+                result.set("message", finding["waived"] or finding["found"])
+    ElementTree.indent(root)
+    return f'<?xml version="1.0" encoding="UTF-8"?>\n{ElementTree.tostring(root, encoding="unicode")}\n'
+
+
+def _metrics(report: Record, findings: list[Record]) -> str:
+    """No label has a host or a subject, so that the number of series does not grow with the cluster."""
+    lines: list[str] = []
+
+    def gauge(name: str, meaning: str, keys: list[str], values: Mapping[tuple[str, ...], int]) -> None:
+        name = f"kubeadm_ha_health_{name}"
+        lines.extend([f"# HELP {name} {meaning}", f"# TYPE {name} gauge"])
+        for labels, value in values.items():
+            pairs = [("cluster", report["cluster"]["name"]), *zip(keys, labels)]
+            # For printable text, JSON has the same escapes as Prometheus.
+            quoted = ",".join(f"{key}={json.dumps(label, ensure_ascii=False)}" for key, label in pairs)
+            lines.append(f"{name}{{{quoted}}} {value}")
+
+    time = datetime.strptime(report["time"], "%Y-%m-%dT%H:%M:%S%z")
+    hosts = Counter((group, host["status"]) for host in report["hosts"] for group in host["groups"])
+    counts = Counter(finding["status"] for finding in findings)
+    gauge("last_run_timestamp_seconds", "When the cluster was checked.", [], {(): int(time.timestamp())})
+    gauge(
+        "status",
+        "1 for the status of the cluster, 0 for the others.",
+        ["status"],
+        {(status,): int(status == report["status"]) for status in _STATUSES},
+    )
+    gauge(
+        "hosts",
+        "Hosts by group and status. A host can be in several groups.",
+        ["group", "status"],
+        {(group, status): hosts[group, status] for group in _GROUPS for status in _STATUSES},
+    )
+    gauge("findings", "Findings by status.", ["status"], {(state,): counts[state] for state in _STATES})
+    gauge(
+        "problems",
+        "Findings that are no pass, by code and status.",
+        ["code", "status"],
+        Counter((finding["code"], finding["status"]) for finding in findings if finding["status"] != "pass"),
+    )
+    return "\n".join(lines) + "\n"

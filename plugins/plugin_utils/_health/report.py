@@ -1,0 +1,86 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The content of health.json, from which all formats are made. Pure."""
+
+from __future__ import annotations
+
+import datetime
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+
+from .finding import FAIL, PASS, STATUSES, UNKNOWN, WARN, Finding, State, as_record
+
+SCHEMA_VERSION = 1
+SNAPSHOT_DAYS = 7
+
+FAILS_ON: Mapping[str, Collection[str]] = {"fail": (FAIL, UNKNOWN), "warn": (FAIL, UNKNOWN, WARN), "never": ()}
+"""By value of ``health_fail_on``, the statuses that fail the run. What could not be checked does not count as good."""
+
+
+def cluster_id(state: State) -> str:
+    looks = [look for host, look in state.looks.items() if host in state.wanted.control_plane]
+    return pki.cluster_id(next((look.ca for look in looks if look.ca), None))
+
+
+def snapshot(folder: str, days: float | None) -> Finding:
+    """The age of the newest snapshot in a folder; None without one."""
+    found = "none" if days is None else f"one that is {days:.1f} days old"
+    action = "Run snapshot.yml, and give it a schedule."
+    status = PASS if days is not None and days <= SNAPSHOT_DAYS else WARN
+    expected = f"one of the last {SNAPSHOT_DAYS} days"
+    return Finding(status, Problem(CLUSTER, f"snapshots in {folder}", found, expected, action, "SnapshotAge"))
+
+
+def wrong_waivers(waivers: Mapping[str, Any]) -> list[Problem]:
+    expected, action = "a reason as text", "Write why this finding is accepted."
+    return [
+        Problem(CLUSTER, f"health_waivers.{code}", repr(reason), expected, action, "InvalidVariable")
+        for code, reason in waivers.items()
+        if not isinstance(reason, str) or not reason.strip()
+    ]
+
+
+def make(
+    state: State, findings: Sequence[Finding], name: str, waivers: Mapping[str, str], now: datetime.datetime
+) -> dict[str, Any]:
+    """The report of a cluster with this name.
+
+    Args:
+        waivers: by code, why the user accepts its findings. They stay in the report, and change no status.
+    """
+    wanted = state.wanted
+    counted: dict[str, set[str]] = {}
+    for finding in findings:
+        if finding.problem.code not in waivers:
+            counted.setdefault(finding.problem.host, set()).add(finding.status)
+    groups = {
+        "load_balancers": wanted.load_balancers,
+        "control_plane": wanted.control_plane,
+        "etcd": wanted.etcd if wanted.external_etcd else wanted.control_plane,
+        "workers": wanted.workers,
+    }
+    return {
+        "schema_version": SCHEMA_VERSION,
+        "time": now.strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "status": _worst(status for statuses in counted.values() for status in statuses),
+        "cluster": {"name": name, "id": cluster_id(state), "endpoint": wanted.endpoint},
+        "hosts": [
+            {
+                "name": host,
+                "groups": [group for group, members in groups.items() if host in members],
+                "status": _worst(counted.get(host, ())),
+            }
+            for host in sorted(state.seen)
+        ],
+        "findings": [
+            as_record(one, waivers.get(one.problem.code, "")) for one in sorted(findings, key=lambda one: one.order)
+        ],
+    }
+
+
+def _worst(statuses: Iterable[str]) -> str:
+    return min(statuses, key=STATUSES.index, default=PASS)

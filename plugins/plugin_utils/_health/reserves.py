@@ -1,0 +1,150 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of what is left: etcd's members and space, load balancers, days, disks and versions. Pure."""
+
+from __future__ import annotations
+
+import datetime
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external, maintenance, membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, quorum
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
+
+from .._plan import certificates as renewal
+from .._plan import conflicts, machine_checks
+from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, NotObserved, State, check, each
+
+_DEFAULT_QUOTA = 2 << 30
+
+
+def _members(state: State) -> Sequence[Member]:
+    """The longest list of members. A member that has lost its data may list only itself."""
+    views = [maintenance.despite_alarm(look.members) for look in state.looks.values()]
+    return max(views, key=lambda view: (len(view), sum(one.healthy for one in view)), default=[])
+
+
+@check("EtcdQuorum", "etcd", "a quorum")
+def etcd(state: State) -> Iterator[Finding]:
+    if state.wanted.foreign_etcd:
+        views = {host: look.external_etcd for host, look in state.looks.items() if look.external_etcd}
+        if not views:
+            raise NotObserved("no control plane that could ask")
+        errors, warnings = external.judge(views, state.wanted.version)
+        yield from (Finding(FAIL if one.code == "EtcdQuorum" else WARN, one) for one in warnings)
+        yield from each(FAIL, errors)
+        return
+    members = _members(state)
+    yield from each(FAIL, conflicts.split_etcd(state.looks, state.wanted.control_plane))
+    for member in members:
+        host, action = state.host_of(member.name) or CLUSTER, "recover.yml shows how to repair it."
+        if not member.healthy:
+            found = f"not healthy ({member.error or 'no answer'})"
+            yield Finding(FAIL, Problem(host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy"))
+        elif member.learner:
+            yield Finding(WARN, Problem(host, "etcd member", "a learner", "a voter", action, "EtcdLearner"))
+    voters = membership.voters(members)
+    healthy = sum(one.healthy for one in voters)
+    spare = healthy - quorum(len(voters))
+    found = f"{healthy} of {len(voters)} voters healthy" if voters else "no member that lists the others"
+    if spare < 0:
+        yield Finding(FAIL, Problem(CLUSTER, "etcd", found, "a quorum", "Run recover.yml.", "EtcdQuorum"))
+    elif spare == 0 and len(voters) > 1:
+        action = "If one more fails, the API stops. Repair or add a member."
+        yield Finding(WARN, Problem(CLUSTER, "etcd", found, "more than the quorum", action, "EtcdVoters"))
+    else:
+        yield Finding(PASS, Problem(CLUSTER, "etcd", f"{found}, {spare} may fail", "", "", "EtcdQuorum"))
+
+
+@check("EtcdQuota", "etcd's database", "enough space, and no alarm")
+def etcd_space(state: State) -> Iterator[Finding]:
+    if not any(member.healthy for member in _members(state)):
+        raise NotObserved("no healthy member")
+    yield from each(FAIL, {one for look in state.looks.values() for one in conflicts.etcd_alarms(look.members)})
+    for member in _members(state):
+        host = state.host_of(member.name)
+        if member.healthy and host in state.looks:
+            given = state.looks[host].etcd.flags.get("quota-backend-bytes", "")
+            quota = (int(given) if given.isdigit() else 0) or _DEFAULT_QUOTA
+            found = f"{member.file_bytes >> 20} of {quota >> 20} MiB"
+            action = "Run etcd_maintenance.yml, which frees unused space."
+            problem = Problem(
+                host, "etcd's database", found, f"below {maintenance.NEAR_QUOTA:.0%}", action, "EtcdQuota"
+            )
+            is_full = member.file_bytes >= maintenance.NEAR_QUOTA * quota
+            yield Finding(WARN, problem) if is_full else Finding(PASS, replace(problem, action=""))
+
+
+@check("LoadBalancer", "load balancers and virtual IP", "as in the inventory")
+def load_balancers(state: State) -> Iterator[Finding]:
+    wanted = state.wanted
+    planes = {look.address for host, look in state.looks.items() if host in wanted.control_plane and look.has_run}
+    for host in sorted(wanted.load_balancers & state.looks.keys()):
+        listed = {*state.looks[host].back_ends}
+        others = listed - planes if wanted.control_plane <= state.looks.keys() else set()
+        if planes - listed or others:
+            found, expected, action = some(sorted(listed)) or "none", some(sorted(planes)), "Run site.yml."
+            status = WARN if planes & listed else FAIL
+            yield Finding(status, Problem(host, "servers of HAProxy", found, expected, action, "LoadBalancer"))
+    if wanted.virtual_ip:
+        able = wanted.virtual_ip_hosts & state.looks.keys()
+        holders = sorted(host for host in able if state.looks[host].virtual_ip["has_address"])
+        if len(holders) != 1:
+            subject, found = f"virtual IP {wanted.virtual_ip.address}", f"on {some(holders) or 'no host that answers'}"
+            action = "See the log of keepalived or kube-vip, and check that these hosts reach each other."
+            status = FAIL if holders or able == wanted.virtual_ip_hosts else UNKNOWN
+            yield Finding(status, Problem(CLUSTER, subject, found, "on one host", action, "VirtualIPHolders"))
+
+
+@check("CertificateExpires", "certificates in files and on ports", "none that expires within 30 days")
+def certificates(state: State) -> Iterator[Finding]:
+    now = datetime.datetime.now(datetime.timezone.utc)
+    files = {host: [*map(Expiry.from_dict, look.certificates)] for host, look in state.looks.items()}
+    expired, expiring = renewal.check(files, now)
+    yield from each(FAIL, expired)
+    yield from each(WARN, expiring)
+    for host, found in state.hosts.items():
+        for one in map(Expiry.from_dict, found.served):
+            if one.is_due(now) and one.ends not in {file.ends for file in files[host]}:
+                subject, ends = f"certificate on {one.path}", f"one that ends on {one.ends.date()}"
+                action = "Restart this server, which has not read its new certificate."
+                status = FAIL if one.is_due(now, 0) else WARN
+                yield Finding(status, Problem(host, subject, ends, "the new one", action, "CertificateNotRenewed"))
+
+
+@check("CertificateRequests", "certificate requests", "none that waits")
+def requests(state: State) -> Iterator[Finding]:
+    if state.cluster.requests:
+        found, action = some(state.cluster.requests), "See `kubectl get csr`, and approve or deny them."
+        yield Finding(WARN, Problem(CLUSTER, "waiting requests", found, "none", action, "CertificateRequests"))
+
+
+@check("DiskSpace", "disks, clocks and reboots", "enough space, the same time, and no reboot due")
+def machines(state: State) -> Iterator[Finding]:
+    known = {host: look.machine for host, look in state.looks.items() if look.machine}
+    disks = [one for host, machine in known.items() for one in machine_checks.check_disks(host, machine)]
+    for one in [*disks, *machine_checks.check_clocks(known, state.seconds)]:
+        yield Finding(FAIL if one.fatal else WARN, one.problem)
+    for host, found in state.hosts.items():
+        if found.reboot:
+            yield Finding(WARN, Problem(host, "reboot", some(found.reboot), "none due", "Run reboot.yml.", "RebootDue"))
+
+
+@check("VersionSkew", "versions", "the same on all control planes, and supported kubelets")
+def skew(state: State) -> Iterator[Finding]:
+    planes = state.api.versions["control_planes"]
+    known = sorted({version for text in planes.values() if (version := versions.find(text))})
+    if not known:
+        raise NotObserved("no pod of the control plane with a version")
+    action = "Run upgrade.yml."
+    if len(known) > 1:
+        found = ", ".join(f"{version} on {name}" for name, version in planes.items())
+        yield Finding(WARN, Problem(CLUSTER, "control planes", found, "one version", action, "VersionSkew"))
+    for name, node in state.api.nodes.items():
+        kubelet = versions.find(node["kubelet"])
+        if rule := kubelet and versions.kubelet_rule(kubelet, known[0]):
+            yield Finding(FAIL, Problem(state.host_of(name), "kubelet", str(kubelet), rule, action, "VersionSkew"))

@@ -1,0 +1,114 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of what runs: hosts, their programs, nodes and critical pods. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
+
+from .._plan import conflicts, host_changes
+from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
+
+_RESTARTS, _RESTART_SECONDS = 5, 600
+
+
+@check("Unreachable", "hosts", "an answer from each one")
+def hosts(state: State) -> Iterator[Finding]:
+    for host in sorted(state.seen.keys() - state.looks.keys()):
+        action = "See the message of SSH above. If the host is dead, recover.yml shows how to replace it."
+        yield Finding(UNKNOWN, Problem(host, "connection", "no answer", "an answer", action, "Unreachable"))
+
+
+@check("NoAPIServer", "API servers", "an answer")
+def api_servers(state: State) -> Iterator[Finding]:
+    yield from each(FAIL, conflicts.empty_etcd(state.looks))
+    if not any(look.api_answers for look in state.looks.values()):
+        yield Finding(FAIL, conflicts.no_api_server(state.wanted.control_plane))
+    for host, look in state.looks.items():
+        is_down = host in state.hosts and any(one.error for one in state.hosts[host].programs.values())
+        if look.api_error and not is_down:
+            action = "recover.yml shows the cause."
+            yield Finding(FAIL, Problem(host, "API server", look.api_error, "an answer", action, "NoAPIServer"))
+
+
+@check("ComponentDown", "programs of the hosts", "all running")
+def programs(state: State) -> Iterator[Finding]:
+    for host, found in state.hosts.items():
+        for name, program in found.programs.items():
+            if program.error and (name != "haproxy" or host in state.wanted.load_balancers):
+                log = f"`journalctl --unit {name}`" if name in ("kubelet", "haproxy") else "its log in /var/log/pods"
+                error, action = components.with_log(program.error, program.log), f"See {log} on this host."
+                yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
+        look = state.looks[host]
+        needed = [*constants.POD_MANIFESTS, *([] if state.wanted.external_etcd else [constants.ETCD_MANIFEST])]
+        for path in needed if host in state.wanted.control_plane and look.has_run else ():
+            if path not in look.files:
+                action = "Restore the file, or remove the host with remove_node.yml and add it again with site.yml."
+                yield Finding(FAIL, Problem(host, path, "no file", "a manifest", action, "ComponentDown"))
+
+
+@check("ChangedHost", "settings of the hosts", "no harmful change")
+def settings(state: State) -> Iterator[Finding]:
+    yield from each(FAIL, (Problem(host, *one) for host, look in state.looks.items() for one in look.unusable))
+    yield from each(WARN, host_changes.check(state.wanted, state.seen))
+
+
+@check("NoLeader", "controller manager and scheduler", "a leader for each")
+def leaders(state: State) -> Iterator[Finding]:
+    return each(FAIL, components.no_leader(state.cluster.without_leader))
+
+
+@check("NodeNotReady", "nodes", "all Ready, and without pressure")
+def nodes(state: State) -> Iterator[Finding]:
+    for name, conditions in state.cluster.conditions.items():
+        host, action = state.host_of(name), f"See `kubectl describe node {name}`, and the kubelet's journal."
+        for kind, message in conditions.items():
+            if kind == "Ready":
+                yield Finding(FAIL, Problem(host, "node", f"not Ready ({message})", "Ready", action, "NodeNotReady"))
+            else:
+                yield Finding(FAIL, Problem(host, "node", f"{kind} ({message})", "no problem", action, "NodeCondition"))
+    for name in state.cluster.cordoned:
+        action = f"If this is not intended, run `kubectl uncordon {name}`."
+        yield Finding(WARN, Problem(state.host_of(name), "node", "cordoned", "schedulable", action, "CordonedNode"))
+    for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
+        look = state.looks[host]
+        if look.node_name not in state.api.nodes:
+            action = "Restart its kubelet, and run site.yml." if look.has_run else "site.yml joins it."
+            yield Finding(FAIL if look.has_run else WARN, Problem(host, "node", "none", "one", action, "NotANode"))
+
+
+@check("ComponentDown", "critical pods, such as kube-proxy and the pod network", "all Ready")
+def pods(state: State) -> Iterator[Finding]:
+    # The host of a static pod knows it better, and ``cluster_dns`` judges its pods together.
+    for pod in state.cluster.pods:
+        host = state.host_of(pod.node) or CLUSTER
+        if not (pod.static and host in state.hosts):
+            yield from each(FAIL if pod.daemon else WARN, components.not_ready([replace(pod, node=host)]))
+        if pod.restarts >= _RESTARTS and pod.crashed_seconds is not None and pod.crashed_seconds < _RESTART_SECONDS:
+            found = f"{pod.restarts} restarts, the last one {pod.crashed_seconds:.0f} s ago"
+            action = "See `kubectl logs --previous` for this pod."
+            yield Finding(WARN, Problem(host, f"pod {pod.name}", found, "no crash", action, "ComponentRestarts"))
+
+
+@check("ClusterDNSNotReady", "pods of cluster DNS", "as configured")
+def cluster_dns(state: State) -> Iterator[Finding]:
+    found = state.api.dns
+    yield from each(FAIL, dns.unavailable(found))
+    yield from each(WARN, dns.crowding(found))
+    if not found["pods"] and not {"addon", "addon/coredns"} & state.wanted.skip_phases:
+        action = "See `kubectl --namespace kube-system describe deployment coredns`."
+        yield Finding(FAIL, Problem(CLUSTER, "cluster DNS", "no pods", "at least 1", action, "ClusterDNSNotReady"))
+
+
+@check("AggregatedAPI", "aggregated APIs", "all available")
+def aggregated_apis(state: State) -> Iterator[Finding]:
+    for name, why in state.cluster.aggregated.items():
+        action = f"Until then, no namespace can be deleted. Repair it, or run `kubectl delete apiservice {name}`."
+        yield Finding(FAIL, Problem(CLUSTER, f"APIService {name}", why, "available", action, "AggregatedAPI"))

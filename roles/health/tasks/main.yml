@@ -1,0 +1,31 @@
+---
+- name: Judge the cluster, and write the report
+  kubeadm.ha.health_report:
+    control_plane: "{{ health_control_plane }}"
+    workers: "{{ health_workers }}"
+    load_balancers: "{{ health_load_balancers }}"
+    etcd: "{{ health_etcd }}"
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: "{{ health_observation }}"
+    outside_scope: "{{ health_outside }}"
+    looked_since: "{{ health_looked_since }}"
+    directory: "{{ health_directory | default(omit, true) }}"
+    snapshot_directory: "{{ health_snapshot_directory | default(omit, true) }}"
+    waivers: "{{ health_waivers }}"
+    fail_on: "{{ health_fail_on | default('fail', true) }}"
+  run_once: true
+  register: __health_made
+
+- name: Return the report to AWX and other programs
+  ansible.builtin.set_stats:
+    data:
+      health_result: "{{ __health_made.report }}"
+  run_once: true
+
+- name: Fail according to health_fail_on
+  ansible.builtin.fail:
+    msg: >-
+      cluster: health: found the status {{ __health_made.report.status }}, expected pass [NeedsAttention].
+      Do what the report above advises.
+  when: __health_made.fails
+  run_once: true
