@@ -68,10 +68,18 @@ def test_build_ends_with_every_node_ready(build: Run) -> None:
     assert all(f"etcd member {name}: healthy" in build.output for name in CONTROL_PLANES)
 
 
-def test_build_prints_its_times_and_then_its_summary(build: Run) -> None:
+@pytest.fixture(scope="module")
+def unchanged(cluster: None) -> tuple[Run, dict[str, int]]:
+    """A run without changes, and how many modules it executed on each host."""
+    runs = []
+    counts = executions(HOSTS, lambda: runs.append(succeed(playbook())))
+    return runs[0], counts
+
+
+def test_build_prints_its_times_and_then_its_summary(build: Run, unchanged: tuple[Run, dict[str, int]]) -> None:
     assert build.output.rindex("PLAY RECAP") < build.output.rindex("TIME PER PHASE")
     assert "remote_tmp" not in "".join(line for line in build.output.splitlines() if "WARNING" in line)
-    assert playbook(searched=False).output.splitlines()[-1].startswith("kubeconfig ")
+    assert unchanged[0].output.splitlines()[-1].startswith("kubeconfig ")
 
 
 def test_build_deletes_its_credentials(cluster: None) -> None:
@@ -120,6 +128,6 @@ def test_restores_the_permissions_of_the_pod_network(cluster: None) -> None:
     assert api().get(path)["subjects"] == before
 
 
-def test_run_without_changes_executes_at_most_two_modules_on_a_host(cluster: None) -> None:
-    counts = executions(HOSTS, lambda: succeed(playbook()))
+def test_run_without_changes_executes_at_most_two_modules_on_a_host(unchanged: tuple[Run, dict[str, int]]) -> None:
+    _run, counts = unchanged
     assert max(counts.values()) <= 2, counts
