@@ -65,8 +65,10 @@
       kubeadm.ha.cluster_health:
         <<: *health
         leaders: true # the last host may have had them
+        drains: "{{ ansible_play_batch | select('in', reboot_made.names) | map('extract', reboot_made.names) | list }}"
       delegate_to: "{{ reboot_made.api_host }}"
       run_once: true
+      register: __reboot_before
 
     - name: Let cluster DNS survive the drain
       kubeadm.ha.cluster_dns: &dns
@@ -99,6 +101,16 @@
             state: schedulable
           delegate_to: "{{ reboot_made.api_host }}"
           when: inventory_hostname in reboot_made.names
+
+    - name: Wait until the workloads of the evicted pods are available again
+      kubeadm.ha.cluster_health:
+        <<: *health
+        workloads: "{{ __reboot_before.workloads }}"
+        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+        timeout_seconds: "{{ reboot_drain_timeout_seconds | default(300) }}"
+      delegate_to: "{{ reboot_made.api_host }}"
+      run_once: true
+      when: __reboot_before.workloads is truthy
 
 - name: Reboot the workers in batches
   hosts: reboot_workers

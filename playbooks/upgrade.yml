@@ -162,8 +162,10 @@
       kubeadm.ha.cluster_health:
         <<: *health
         leaders: true # a new kubelet restarts the static pods of its host
+        drains: "{{ ansible_play_batch | select('in', upgrade_made.names) | map('extract', upgrade_made.names) | list }}"
       delegate_to: "{{ upgrade_made.api_host }}"
       run_once: true
+      register: __upgrade_before
 
     - name: Let cluster DNS survive the drain
       kubeadm.ha.cluster_dns:
@@ -216,6 +218,16 @@
             state: schedulable
           delegate_to: "{{ upgrade_made.api_host }}"
 
+    - name: Wait until the workloads of the evicted pods are available again
+      kubeadm.ha.cluster_health:
+        <<: *health
+        workloads: "{{ __upgrade_before.workloads }}"
+        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+        timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(300) }}"
+      delegate_to: "{{ upgrade_made.api_host }}"
+      run_once: true
+      when: __upgrade_before.workloads is truthy
+
 - name: Upgrade the workers in batches
   hosts: upgrade_workers
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
@@ -247,7 +259,14 @@
         nodes: "{{ upgrade_made.nodes }}"
         members: "{{ upgrade_made.members }}"
         external_etcd: "{{ upgrade_made.external_etcd }}"
+        works: true
+        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
       delegate_to: "{{ upgrade_made.api_host }}"
+      register: __upgrade_after
+
+    - name: Print a summary
+      ansible.builtin.debug:
+        msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
 
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:

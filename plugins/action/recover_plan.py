@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import certificates, recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     CLUSTER_OPTIONS,
@@ -107,6 +108,7 @@ def answer(
         "cluster_id": made.cluster_id,
         "ca": made.ca,
         "cases": [dataclasses.asdict(case) for case in sorted(made.cases)],
+        "findings": [as_record(finding) for finding in made.findings],
         "actions": [dataclasses.asdict(action) for action in made.actions],
         "applied": apply,
         "api_host": made.api_host,

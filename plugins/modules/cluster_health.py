@@ -51,6 +51,27 @@ options:
       - Use it before a drain. Without these leaders, Services send requests to evicted pods.
     type: bool
     default: false
+  works:
+    description:
+      - Also wait until the cluster works. It needs leaders, and no crashing pod of the control plane or of kube-proxy
+        on the O(nodes). With O(ready), this host must also reach a Service, cluster DNS and its pods.
+      - Other critical pods that are not Ready cause warnings.
+    type: bool
+    default: false
+  drains:
+    description: Names of nodes that are drained next. RV(workloads) describes their pods.
+    type: list
+    elements: str
+    default: []
+  workloads:
+    description: RV(workloads) from before a drain. Wait until these workloads have as many Ready pods again.
+    type: dict
+    default: {}
+  ignored:
+    description: Codes of the checks of O(works) and O(workloads) that only cause warnings, or V(all).
+    type: list
+    elements: str
+    default: []
   timeout_seconds:
     description: How long to wait.
     type: int
@@ -73,6 +94,11 @@ ca:
 nodes:
   description:
     - All nodes by name, with C(ready), C(control_plane), C(address) and C(kubelet).
+  returned: success
+  type: dict
+workloads:
+  description:
+    - The controllers of the pods on the nodes of O(drains), as C(kind/namespace/name), with their Ready pods.
   returned: success
   type: dict
 user_bindings:
@@ -103,6 +129,7 @@ members:
 import time
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -116,9 +143,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, pod_routes, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, users
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, pods, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 API_SERVER_PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver"
@@ -174,10 +202,10 @@ def silent_api_servers(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[s
 def ready_api_servers() -> set[str]:
     """The nodes with a Ready pod of the API server."""
     try:
-        pods = kube_api.local_admin().get(API_SERVER_PODS)["items"]
+        servers = kube_api.local_admin().get(API_SERVER_PODS)["items"]
     except RequestFailed:
         return set()
-    return {pod["spec"]["nodeName"] for pod in pods if kube_api.is_ready(pod)}
+    return {pod["spec"]["nodeName"] for pod in servers if kube_api.is_ready(pod)}
 
 
 def electing() -> list[str]:
@@ -229,6 +257,24 @@ def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
     }, problems
 
 
+def not_working(options: dict[str, Any], nodes: Mapping[str, Mapping[str, Any]]) -> tuple[list[Problem], list[Problem]]:
+    """The errors and warnings of the options ``works`` and ``workloads``."""
+    try:
+        api = kube_api.local_admin()
+        errors, warnings = pods.unavailable(api, options["workloads"]), []
+        if options["works"]:
+            found, warnings = verification.check(api, nodes, options["nodes"], with_network=options["ready"])
+            errors += found
+    except RequestFailed as error:
+        action = "See the kubelet's journal on this host."
+        return [Problem(CLUSTER, "API server of this host", str(error), "an answer", action, "NoAPIServer")], []
+    ignored = {code.lower() for code in options["ignored"]}
+    waived = [one for one in errors if ignored & {"all", one.code.lower()}]
+    hint = "To ignore this check, add {} to cluster_kubeadm_ignore_preflight_errors."
+    errors = [replace(one, action=f"{one.action} {hint.format(one.code)}") for one in errors if one not in waived]
+    return errors, warnings + waived
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -238,15 +284,24 @@ def main() -> None:
             "members": {"type": "list", "elements": "str", "default": []},
             "external_etcd": {"type": "dict", "default": {}},
             "leaders": {"type": "bool", "default": False},
+            "works": {"type": "bool", "default": False},
+            "drains": {"type": "list", "elements": "str", "default": []},
+            "workloads": {"type": "dict", "default": {}},
+            "ignored": {"type": "list", "elements": "str", "default": []},
             "timeout_seconds": {"type": "int", "default": 180},
         },
         supports_check_mode=True,
     )
     deadline = time.monotonic() + module.params["timeout_seconds"]
-    found, problems = look(module.params)
-    while problems and not module.check_mode and time.monotonic() < deadline:
-        time.sleep(1)
+    while True:
         found, problems = look(module.params)
+        is_last, warnings = module.check_mode or time.monotonic() >= deadline, []
+        if not module.check_mode and found["nodes"] and (is_last or not problems):
+            errors, warnings = not_working(module.params, found["nodes"])
+            problems += errors
+        if is_last or not problems:
+            break
+        time.sleep(1)
     if problems and not module.check_mode:
         module.fail_json(msg=describe(problems))
     try:
@@ -254,12 +309,13 @@ def main() -> None:
             problems = leaders.wait_for(kube_api.local_admin(), electing(), module.params["timeout_seconds"])
             if problems:
                 module.fail_json(msg=describe(problems))
+        found["workloads"] = pods.workloads_on(kube_api.local_admin(), module.params["drains"])
         found["user_bindings"] = [one.as_dict() for one in users.bound(kube_api.local_admin())]
     except RequestFailed as error:
         if not module.check_mode:
             module.fail_json(msg=str(error))
-        found["user_bindings"] = []
-    for problem in cluster_dns.crowding(found["dns"]) + network_policies.ignored(found["network"]):
+        found.update(user_bindings=[], workloads={})
+    for problem in warnings + cluster_dns.crowding(found["dns"]) + network_policies.ignored(found["network"]):
         module.warn(str(problem))
     module.exit_json(changed=False, **found)
 

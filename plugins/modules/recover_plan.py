@@ -90,6 +90,11 @@ cases:
   returned: success
   type: list
   elements: dict
+findings:
+  description: The findings of M(kubeadm.ha.health_report) that have not passed, in the same form.
+  returned: success
+  type: list
+  elements: dict
 actions:
   description:
     - The actions in their order, each with its C(kind), C(subject), C(title), and the host on which it runs (C(on)).

@@ -19,11 +19,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import checks as health
+from .._health import drift
+from .._health.finding import State
 from . import (
     build,
     certificates,
@@ -487,6 +490,25 @@ def _changed_settings(run: Run) -> Found:
     return conflicts.unfinished_ca(changing) + run.plan.settings.refusals, []
 
 
+def _drift(run: Run) -> Found:
+    """Findings of the health report. They are errors if this run needs what they name."""
+    if not run.source.api_answers or run.doing(phases.RESUME):
+        return [], []
+    state, named = State(run.wanted, run.seen), run.wanted.details.applied["cluster_configuration"]
+    found = health.problems(state, [drift.stray_manifests, drift.config_maps, drift.endpoints], run.wanted.scope)
+    changes = any(
+        control_plane.differences(named, look.control_plane) for look in run.nodes.values() if look.control_plane
+    )
+
+    def is_fatal(problem: Problem) -> bool:
+        if problem.code == "MissingConfigMap":
+            return bool(build.joining(run.plan) or (changes and problem.subject.endswith(settings.KUBEADM_CONFIG)))
+        return problem.code == "StrayManifest" and problem.host in run.plan.settings.control_planes
+
+    findings = [machine_checks.Finding(problem, fatal=is_fatal(problem)) for problem in found]
+    return machine_checks.sort_out(findings, {problem.host for problem in found}, run.wanted.needs)
+
+
 CONFLICTS: tuple[Check, ...] = (_unusable, _identities, _one_etcd, _one_cluster)
 OF_RECORDS: tuple[Check, ...] = (_version, _recorded_etcd, _recorded_subnets, _recorded_network)
 OF_MEMBERS: tuple[Check, ...] = (
@@ -525,4 +547,5 @@ OF_EVERY_RUN: tuple[Check, ...] = (
     _inventory,
     _fixed_settings,
     _changed_settings,
+    _drift,
 )

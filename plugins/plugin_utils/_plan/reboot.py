@@ -11,7 +11,11 @@ from dataclasses import dataclass, field
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import checks as health
+from .._health import drift
+from .._health.finding import State
 from . import conflicts, rolling
+from .machine_checks import Finding
 from .state import Observation, Wanted
 
 
@@ -80,6 +84,9 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     errors, warnings = rolling.blocked_drains(cluster, drained, wanted.needs)
     made.refusals += errors + (conflicts.etcd_alarms(members) if made.hosts else [])
     made.warnings += warnings
+    state = State(wanted, seen)
+    strays = map(Finding, health.problems(state, [drift.stray_manifests], made.hosts))
+    rolling.look_first(made, state, strays, drained & cluster.nodes.keys())
     if made.hosts.keys() - wanted.workers:
         made.refusals += rolling.unhealthy_members(one for one in members if one.name not in starting)
         missing = sorted({*made.control_planes} - {*made.nodes})

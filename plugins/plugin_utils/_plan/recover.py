@@ -20,6 +20,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import checks as health
+from .._health import formats
+from .._health.finding import PASS, UNKNOWN, Finding, State, as_record
 from . import build, conflicts, etcd_hosts, host_changes, machine_checks, settings, site
 from .state import EtcdLook, Observation, Wanted
 
@@ -166,6 +169,7 @@ class Recovery:
         warnings: problems that do not stop the run.
         after: the plan of site.yml after the repair; None if it depends on the restored cluster.
         kept: hosts on which site.yml has nothing to prepare.
+        findings: of the health report, without those that passed.
     """
 
     cases: list[Case] = field(default_factory=list)
@@ -181,6 +185,7 @@ class Recovery:
     warnings: list[Problem] = field(default_factory=list)
     after: build.Plan | None = None
     kept: set[str] = field(default_factory=set)
+    findings: list[Finding] = field(default_factory=list)
 
     @property
     def cluster_id(self) -> str:
@@ -267,6 +272,8 @@ def diagnose(
         expiring: the warnings of that check.
     """
     made = Recovery()
+    if any(look and look.health for look in seen.values()):
+        made.findings = [one for one in health.run(State(wanted, seen, looked_for_seconds)) if one.status != PASS]
     # A restore has no preview of site.yml. With these flags, it would fail before the hosts join.
     made.refusals += settings.rejected_flags(wanted.version, filter(None, seen.values()))
     nodes = build.nodes_of(wanted, seen)
@@ -508,6 +515,8 @@ def _has_lost_data(diagnosis: _Diagnosis, host: str, look: Observation) -> bool:
 def _remaining_data(own: EtcdLook) -> str:
     if own.answers or own.began_alone:
         return "its data is a new cluster without the other members"
+    if own.damaged and own.formed:
+        return "its log says that its data is damaged"
     if own.log_cut and own.formed and not own.without_log:
         return "its raft log is shorter than before"
     return "its data is not from this cluster" if own.data else "its data is missing"
@@ -750,7 +759,7 @@ def _restore_empty_etcd(diagnosis: _Diagnosis, control_planes: Sequence[str]) ->
 def _survivor(wanted: Wanted, host: str, look: Observation) -> Survivor:
     own = membership.find(look.members, member_id=look.etcd.member_id) if look.etcd.member_id else None
     own = own or membership.find(look.members, name=look.node_name)
-    directory = data_dir(wanted, host, look)
+    directory = look.etcd.folder or data_dir(wanted, host, look)
     index = own.index if own else 0
     return Survivor(host, look.etcd.member_id or (own.id if own else ""), index, look.etcd.answers, directory)
 
@@ -784,6 +793,8 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
     elif ask.survivor and ask.survivor not in hosts:
         expected = f"one of {', '.join(hosts)}"
         problem = Problem(CLUSTER, "recover_survivor", ask.survivor, expected, "Set one of them.", "InvalidVariable")
+    elif moved := _moved_data(diagnosis, ask.survivor or hosts[0]):
+        problem = moved
     elif not ask.snapshot and len(hosts) >= quorum(voters):
         found = f"data of {len(hosts)} of {voters} voters, on {', '.join(hosts)}"
         action = "You do not need a restore. Start these members: see their kubelet, containers, disk and clock."
@@ -794,6 +805,16 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
         made.refusals.append(problem)
         return None
     return ask.survivor or hosts[0]
+
+
+def _moved_data(diagnosis: _Diagnosis, host: str) -> Problem | None:
+    """A restore writes to the path of ``--data-dir``. The member would start with its old data from another folder."""
+    look = diagnosis.seen[host]
+    path = look and data_dir(diagnosis.wanted, host, look)
+    if not look or look.etcd.folder in ("", path):
+        return None
+    action = f"Move the data to {path}, and correct the volume in {ETCD_MANIFEST}."
+    return Problem(host, "etcd's data folder", look.etcd.folder, f"{path}, for a restore", action, "ChangedByHand")
 
 
 def _joins_with_unfinished_ca(diagnosis: _Diagnosis, survivor: str) -> Problem | None:
@@ -817,11 +838,24 @@ def _joins_with_unfinished_ca(diagnosis: _Diagnosis, survivor: str) -> Problem |
     return Problem(CLUSTER, "control planes", f"{', '.join(others)} running", expected, action, "UnfinishedCA")
 
 
+def _other_findings(made: Recovery) -> list[Finding]:
+    """The findings that the rest of the diagnosis does not show. With a reason to refuse, much is unknown."""
+    shown = {(one.host, one.code) for one in (*made.refusals, *made.warnings)}
+    return [
+        one
+        for one in made.findings
+        if one.problem.host not in made.skipped_hosts
+        and (one.problem.host, one.problem.code) not in shown
+        and not (one.status == UNKNOWN and (made.refusals or made.restores))
+    ]
+
+
 def text(wanted: Wanted, made: Recovery, *, apply: bool = True) -> str:
     """The printed diagnosis: problems, actions, the plan of site.yml, and errors."""
     cluster = f"cluster {made.cluster_id}" if made.ca else "a cluster"
     lines = [f"Diagnosis of {cluster}, endpoint {wanted.endpoint}"]
-    lines += [f"  {case}" for case in sorted(made.cases)] or ([] if made.refusals else ["  No problems."])
+    found = [f"  {one}" for one in (*sorted(made.cases), *formats.lines(map(as_record, _other_findings(made))))]
+    lines += found or ([] if made.refusals or made.findings else ["  No problems."])
     if len(made.actions) > 1:
         lines.append("Actions")
         lines += [f"  {number}. {action}" for number, action in enumerate(made.actions, start=1)]

@@ -14,6 +14,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import checks as health
+from .._health.finding import State
 from . import conflicts
 from .machine_checks import Finding, Needs, sort_out
 from .state import Observation, Wanted
@@ -186,6 +188,14 @@ def blocked_drains(cluster: Observation, nodes: Collection[str], needs: Needs) -
         if (found := sorted({*places} & {*nodes}))
     ]
     return sort_out(findings, {CLUSTER}, needs)
+
+
+def look_first(made: Rolling, state: State, found: Iterable[Finding], drained: Collection[str]) -> None:
+    """Refuse these findings, and what keeps pods from leaving the drained nodes or from starting again."""
+    findings = [*found, *health.before_drains(state, drained)]
+    errors, warnings = sort_out(findings, {one.problem.host for one in findings}, state.wanted.needs)
+    made.refusals += errors
+    made.warnings += warnings
 
 
 def no_node(host: str, name: str) -> Problem:

@@ -23,9 +23,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import added_by_hand
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import Difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import checks as health
+from .._health import drift
+from .._health.finding import State
 from . import conflicts, etcd_hosts, installation, machine_checks, removed_settings, rolling, settings
 from .state import Observation, Wanted
 
@@ -109,7 +112,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         errors, warnings = rolling.blocked_drains(cluster, {made.names[host] for host in made.kubelets}, wanted.needs)
         made.refusals += errors + removed_settings.check(cluster.settings, wanted.version)
         made.warnings += warnings
-    _check_manifests(made, wanted, looks, cluster)
+    _look_first(made, State(wanted, seen))
     if made.path or made.etcd:
         made.refusals += _check_etcd(made, wanted, looks, members)
         _plan_old_members(made, wanted, everyone, members, ask.etcd_image)
@@ -224,24 +227,19 @@ def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
             made.warnings.append(rolling.not_ready(looks[host].node_name, "NodeNotReady"))
 
 
-def _check_manifests(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
-    """Find flags that only the manifests of control planes have. kubeadm writes these files again, without them."""
-    recorded = settings.load(cluster.settings.get("cluster", ""))
-    hosts = {host for hosts in made.rounds for host in hosts if host in looks and looks[host].control_plane}
-    action = "The upgrade would remove it. Add it to extraArgs in cluster_configuration, and run site.yml first."
-    for host in sorted(hosts):
-        flags = added_by_hand(recorded, looks[host].control_plane)
-        found, expected = "a flag that only the manifest has", "the same flag in kubeadm-config"
-        findings = [
-            machine_checks.Finding(
-                Problem(host, one.setting, found, expected, action, "ChangedByHand"),
-                ignorable=not settings.lost_encryption(host, [one]),
-            )
-            for one in flags
-        ]
-        errors, warnings = machine_checks.sort_out(findings, hosts, wanted.needs)
-        made.refusals += errors
-        made.warnings += warnings
+def _look_first(made: Upgrade, state: State) -> None:
+    """Refuse what misleads the upgrade, and changes by hand that kubeadm undoes when it writes the manifests."""
+    rewritten = {host for hosts in made.rounds for host in hosts}
+    misleading = health.problems(state, [drift.config_maps, drift.role_labels], state.looks)
+    if any(problem.subject.endswith(settings.KUBEADM_CONFIG) for problem in misleading):
+        made.refusals = [problem for problem in made.refusals if problem.code != "UnknownVersion"]
+    findings = [machine_checks.Finding(problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
+    for problem in health.problems(state, [drift.stray_manifests], {*rewritten, *made.kubelets, *made.etcd}):
+        findings.append(machine_checks.Finding(problem))
+    for problem in health.problems(state, [drift.changed_by_hand], rewritten):
+        loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])
+        findings.append(machine_checks.Finding(problem, ignorable=not loses_data))
+    rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 
 
 def _check_etcd(

@@ -40,6 +40,12 @@ argument_specs:
           - The field C(etcd.external) of the ClusterConfiguration, if etcd runs on separate hosts.
         type: dict
         default: {}
+      cluster_verify_ignored:
+        description:
+          - Codes of checks that only cause warnings, such as V(PodNetwork).
+          - Defaults to C(cluster_kubeadm_ignore_preflight_errors), or to none.
+        type: list
+        elements: str
       cluster_verify_timeout_seconds:
         description: How long to wait until the cluster is healthy.
         type: int

@@ -6,6 +6,8 @@
     ready: "{{ cluster_verify_ready }}"
     members: "{{ cluster_verify_members }}"
     external_etcd: "{{ cluster_verify_external_etcd }}"
+    works: true
+    ignored: "{{ cluster_verify_ignored }}"
     timeout_seconds: "{{ cluster_verify_timeout_seconds }}"
   register: __cluster_verify_health
 

@@ -13,4 +13,5 @@
         msg: "cluster: diagnosis: found the problems above, expected none [NeedsAttention]. Do what the diagnosis advises."
       vars:
         made: "{{ groups.all | map('extract', hostvars, 'recover_made') | select('defined') | first }}" # not of cluster_dead
-      when: not recover_apply | default(false) | bool and (made.cases + made.refusals) is truthy
+        failures: "{{ made.findings | rejectattr('status', 'eq', 'warn') | list }}"
+      when: not recover_apply | default(false) | bool and (made.cases + made.refusals + failures) is truthy

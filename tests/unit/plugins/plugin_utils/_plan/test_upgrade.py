@@ -405,7 +405,8 @@ def test_a_budget_stops_only_the_nodes_with_its_pods() -> None:
 def test_flags_that_kubeadm_would_remove_are_refused(flag: str, ignored: bool, refused: bool) -> None:
     cluster = Cluster.of("1.35.1")
     cluster.more = {
-        "control_plane": {"arguments": {"kube-apiserver": [f"{flag}=x", "secure-port=6443"]}, "patched": {}}
+        "control_plane": {"arguments": {"kube-apiserver": [f"{flag}=x", "secure-port=6443"]}, "patched": {}},
+        "settings": {"cluster": "kubernetesVersion: v1.35.1"},
     }
     wanted = cluster.wanted(NEWEST[36], needs=Needs(ignored=frozenset({"changedbyhand"} if ignored else ())))
     made = upgrade.decide(wanted, cluster.looks(), upgrade.Ask())

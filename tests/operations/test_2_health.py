@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Faults from the reports of users: the module health_report names each, and operations look before they act."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import shlex
+import subprocess
+
+import pytest
+from release import RELEASE, has_coredns
+from support import CONTROL_PLANES, KUBECONFIG, STATE, api, eventually, host, lab, node_is_ready, playbook, succeed
+
+pytestmark = pytest.mark.usefixtures("cluster")
+
+MANIFESTS = "/etc/kubernetes/manifests"
+CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
+NEXT = ("--check", "-e", f"cluster_kubernetes_version={RELEASE.series}.99")
+WEBHOOK = """
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: policy}
+webhooks:
+  - name: policy.example.com
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 2
+    clientConfig: {service: {namespace: default, name: uninstalled}}
+    rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+"""
+AGGREGATED = """
+apiVersion: apiregistration.k8s.io/v1
+kind: APIService
+metadata: {name: v1.gone.example.com}
+spec:
+  {group: gone.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1, service: {namespace: a, name: b}}
+"""
+# Only one of its pods fits on the node.
+WORKLOAD = f"""
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{name: db}}
+spec:
+  replicas: 2
+  selector: {{matchLabels: {{app: db}}}}
+  template:
+    metadata: {{labels: {{app: db}}}}
+    spec:
+      nodeSelector: {{kubernetes.io/hostname: w1}}
+      terminationGracePeriodSeconds: 1
+      containers: [{{name: main, image: {RELEASE.image("pause")}, ports: [{{containerPort: 9, hostPort: 9}}]}}]
+"""
+BUDGET = """
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: db}
+spec: {maxUnavailable: 1, selector: {matchLabels: {app: db}}}
+"""
+
+
+def kubectl(command, given=None):
+    argv = [STATE / "kubectl", "--kubeconfig", KUBECONFIG, *shlex.split(command)]
+    return subprocess.run(argv, input=given, capture_output=True, text=True, check=True).stdout
+
+
+@pytest.fixture
+def undo():
+    with contextlib.ExitStack() as stack:
+        yield stack.callback
+
+
+def create(undo, manifest):
+    kubectl("apply -f -", manifest)
+    undo(kubectl, "delete --ignore-not-found -f -", manifest)
+
+
+def run_on(undo, name, command, back):
+    host(name).check_output(command)
+    undo(host(name).check_output, back)
+
+
+def change_manifest(undo, name, pod, script):
+    path = f"{MANIFESTS}/{pod}.yaml"
+    change = f"cp -p {path} /root/{pod} && sed {shlex.quote(script)} {path} >/root/new && mv /root/new {path}"
+    run_on(undo, name, change, f"mv /root/{pod} {path}")
+
+
+def report(folder, *argv):
+    """The run, and its findings that have not passed, by host and code."""
+    run = playbook("-e", f"health_directory={folder}", *argv, book="playbooks/health.yml")
+    assert run.changes == set()
+    findings = json.loads((folder / "health.json").read_text())["findings"]
+    return run, {(one["host"], one["code"]): one for one in findings if one["status"] != "pass"}
+
+
+def errors(run):
+    return set(re.findall(r"^ *Error: (\w+): .*? \[(\w+)]\.", run.output, re.MULTILINE))
+
+
+def ready_replicas():
+    return api().get("/apis/apps/v1/namespaces/default/deployments/db")["status"].get("readyReplicas")
+
+
+def is_healthy(folder):
+    return report(folder)[0].code == 0
+
+
+def test_healthy_cluster_has_no_finding(tmp_path):
+    run, found = report(tmp_path)
+    succeed(run)
+    # The hosts have the disk of this machine.
+    assert {code for _host, code in found} - {"DiskSpace"} == (set() if has_coredns() else {"ClusterDNS", "PodNetwork"})
+    assert {path.name for path in tmp_path.iterdir()} == {"health.json", "health.html", "health.xml", "health.prom"}
+
+
+@pytest.mark.skipif(RELEASE.minor < 24, reason="older versions have other labels and budgets")
+def test_half_broken_cluster_is_not_called_healthy_and_not_upgraded(undo, tmp_path):
+    create(undo, f"{WORKLOAD}---{BUDGET}")
+    eventually(
+        lambda: "1 0" in kubectl("get pdb db -o jsonpath='{.status.currentHealthy} {.status.disruptionsAllowed}'"),
+        "a pod",
+    )
+    create(undo, f"{WEBHOOK}---{AGGREGATED}")
+    copy = f"{MANIFESTS}/kube-scheduler.yaml.bak"
+    run_on(undo, "cp2", f"cp {MANIFESTS}/kube-scheduler.yaml {copy}", f"rm {copy}")
+    kubectl("label node cp3 node-role.kubernetes.io/control-plane-")
+    undo(kubectl, "label node cp3 node-role.kubernetes.io/control-plane=")
+    proxy = api().get(f"{CONFIG_MAPS}/kube-proxy")["data"]["kubeconfig.conf"]
+    patch = "-n kube-system patch configmap kube-proxy --type merge --patch-file /dev/stdin"
+    kubectl(patch, json.dumps({"data": {"kubeconfig.conf": proxy.replace(":6443", ":16443")}}))
+    undo(kubectl, patch, json.dumps({"data": {"kubeconfig.conf": proxy}}))
+    refusing = {("cluster", "AdmissionWebhook"), ("cluster", "PodDisruptionBudget")}
+    refusing |= {("cp2", "StrayManifest"), ("cp3", "RoleLabel")}
+    upgrade = playbook(*NEXT, book="playbooks/upgrade.yml")
+    assert refusing <= errors(upgrade)
+    assert re.search(r"because of db-\S+ \(0/\d nodes are available", upgrade.output)
+
+    data = api().get(f"{CONFIG_MAPS}/kubeadm-config")["data"]
+    api().delete(f"{CONFIG_MAPS}/kubeadm-config")
+    undo(api().create, CONFIG_MAPS, {"metadata": {"name": "kubeadm-config"}, "data": data})
+    run, found = report(tmp_path, "-e", '{"health_waivers": {"AggregatedAPI": "being removed"}}')
+    assert run.code != 0
+    assert {*refusing, ("cluster", "StaleEndpoint"), ("cluster", "MissingConfigMap")} <= found.keys()
+    assert found["cluster", "AggregatedAPI"]["waived"] == "being removed"
+    assert found["cluster", "ChangedByHand"]["status"] == "unknown"
+    flag = '{"cluster_configuration": {"apiServer": {"extraArgs": {"event-ttl": "2h"}}}}'
+    diagnosis = playbook("-e", flag, book="playbooks/recover.yml")
+    assert "No problems." not in diagnosis.output
+    assert {("cluster", "AdmissionWebhook"), ("cluster", "MissingConfigMap"), ("cp3", "RoleLabel")} <= errors(diagnosis)
+    assert "[StrayManifest]" in diagnosis.output
+    assert "[StaleEndpoint]" in diagnosis.output
+
+
+@pytest.mark.on_demand
+def test_crashing_schedulers_fail_the_report_and_the_verification(undo, tmp_path):
+    undo(eventually, lambda: is_healthy(tmp_path), "the schedulers run again")
+    for name in CONTROL_PLANES:
+        change_manifest(undo, name, "kube-scheduler", r"s|^\( *\)- kube-scheduler$|&\n\1- --no-such=flag|")
+    eventually(lambda: ("cluster", "NoLeader") in report(tmp_path)[1], "the lease ends")
+    _run, found = report(tmp_path)
+    assert all("unknown flag: --no-such" in found[name, "ComponentDown"]["found"] for name in CONTROL_PLANES)
+    assert "Remove the flag" in playbook(*NEXT, book="playbooks/upgrade.yml").output
+    site = playbook("-e", "cluster_verify_timeout_seconds=1")
+    assert site.code != 0
+    assert "[NoLeader]" in site.output
+    assert "unknown flag: --no-such" in site.output
+
+
+@pytest.mark.on_demand
+def test_kubelets_get_a_lost_certificate_again(tmp_path):
+    for name in ("w2", "cp2"):
+        host(name).check_output("rm /var/lib/kubelet/pki/kubelet-client*; systemctl restart kubelet || true")
+    _run, found = report(tmp_path)
+    assert "kubelet-client-current.pem (no such file)" in found["w2", "CertificateExpired"]["found"]
+    assert ("w2", "ComponentDown") in found
+    succeed(playbook("-e", "certificates_renew=true", book="playbooks/certificates.yml"))
+    eventually(lambda: is_healthy(tmp_path), "the kubelets run again")
+
+
+def stop_etcd(name):
+    stop = "crictl stop --timeout 5 $(crictl ps -q --name 'kube-apiserver|etcd')"
+    host(name).check_output(f"systemctl stop kubelet; {stop}")
+
+
+@pytest.mark.on_demand
+def test_changes_of_etcd_by_hand_stop_an_upgrade_and_are_no_loss_of_data(undo, tmp_path):
+    undo(eventually, lambda: is_healthy(tmp_path), "the member runs again")
+    undo(host("cp2").check_output, "systemctl start kubelet")
+    stop_etcd("cp2")
+    back = "mv /var/lib/disk2/member /var/lib/etcd/"
+    run_on(undo, "cp2", "mkdir -p -m 700 /var/lib/disk2 && mv /var/lib/etcd/member /var/lib/disk2/", back)
+    script = (
+        r"s|^\( *path: \)/var/lib/etcd$|\1/var/lib/disk2|; s|^\( *\)- etcd$|&\n\1- --quota-backend-bytes=8589934592|"
+    )
+    change_manifest(undo, "cp2", "etcd", script)
+    assert "data lost" not in playbook(book="playbooks/recover.yml").output
+    refused = playbook(*NEXT, book="playbooks/upgrade.yml").output
+    assert "cp2: etcd's data folder: found /var/lib/disk2, expected /var/lib/etcd, as in kubeadm-config" in refused
+    assert "cp2: etcd --quota-backend-bytes: found 8589934592" in refused
+
+
+@pytest.mark.on_demand
+def test_member_with_a_damaged_database_is_replaced(tmp_path):
+    stop_etcd("cp3")
+    host("cp3").check_output("dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=4096 count=4 conv=notrunc")
+    host("cp3").check_output("systemctl start kubelet")
+    eventually(lambda: "its data is damaged" in playbook(book="playbooks/recover.yml").output, "a diagnosis")
+    succeed(playbook("-e", "recover_apply=true", book="playbooks/recover.yml"))
+    eventually(lambda: is_healthy(tmp_path), "the cluster is healthy")
+
+
+@pytest.mark.on_demand
+def test_reboot_stops_if_an_evicted_pod_does_not_start_again(undo):
+    create(undo, WORKLOAD)
+    eventually(ready_replicas, "a pod runs")
+    create(undo, "{apiVersion: v1, kind: ResourceQuota, metadata: {name: none}, spec: {hard: {pods: 0}}}")
+    kubectl("delete pods --selector app=db --field-selector status.phase=Pending")
+    given = "reboot_force=true reboot_drain_timeout_seconds=15"
+    run = playbook("--limit", "w1,w2", "-e", given, book="playbooks/reboot.yml")
+    assert run.code != 0
+    assert re.search(
+        r"ReplicaSet default/db-\w+: found 0 Ready pods .*exceeded quota.*\[WorkloadUnavailable]", run.output
+    )
+    assert [name for name, task in run.changes if task.endswith("| Reboot")] == ["w1"]
+
+
+@pytest.mark.on_demand
+def test_faults_of_hosts_and_networks_are_found(undo, tmp_path):
+    undo(eventually, lambda: is_healthy(tmp_path), "the cluster is healthy")
+    for name, rule in (
+        ("w1", "INPUT -p tcp --dport 10250 -j REJECT"),
+        ("w2", "OUTPUT -d 10.244.0.0/16 -j REJECT"),
+        ("cp1", "OUTPUT -m conntrack --ctorigdst 10.96.0.1 -j REJECT"),
+        *((name, "INPUT -p vrrp -j DROP") for name in ("lb1", "lb2")),
+    ):
+        run_on(undo, name, f"iptables -I {rule}", f"iptables -D {rule}")
+    run_on(undo, "cp3", f"mv {MANIFESTS}/kube-scheduler.yaml /root", f"mv /root/kube-scheduler.yaml {MANIFESTS}")
+    run_on(undo, "w1", "touch /run/reboot-required", "rm /run/reboot-required")
+    run_on(undo, "w2", "systemctl stop bridge-network", "systemctl start bridge-network")
+    swap = "sed -i s/{}/{}/ /etc/haproxy/haproxy.cfg"
+    run_on(undo, "lb2", swap.format("10.210.0.23", "10.210.0.29"), swap.format("10.210.0.29", "10.210.0.23"))
+    kubectl("cordon w1")
+    undo(kubectl, "uncordon w1")
+    expected = {
+        *(("w1", code) for code in ("KubeletUnreachable", "RebootDue", "CordonedNode")),
+        *(("w2", code) for code in ("PodNetwork", "ClusterDNS", "PodRoutes")),
+        ("cp1", "ServiceUnreachable"),
+        ("cp3", "ComponentDown"),
+        ("lb2", "LoadBalancer"),
+        ("cluster", "VirtualIPHolders"),
+    }
+    # An API server keeps its connection to a kubelet.
+    host("w1").check_output("systemctl restart kubelet")
+    assert expected - report(tmp_path)[1].keys() == set()
+
+
+@pytest.mark.on_demand
+def test_report_is_written_without_an_api(undo, tmp_path):
+    undo(eventually, lambda: all(map(node_is_ready, CONTROL_PLANES)) and is_healthy(tmp_path), "all are back", 240)
+    lab("power-off", "cp1", "cp2")
+    undo(lab, "power-on", "cp1", "cp2")
+    run, found = report(tmp_path)
+    assert run.code != 0
+    assert found["cluster", "EtcdQuorum"]["status"] == "fail"
+    assert {found[key]["status"] for key in (("cp1", "Unreachable"), ("cluster", "NodeNotReady"))} == {"unknown"}
