@@ -24,7 +24,6 @@ help: ## list all commands
 
 $(VENV)/installed: tests/requirements.txt
 	$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { apt-get update -qq; apt-get install -qq -y python3-venv; }
-	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; } # tests use it
 	$(PYTHON) -m venv $(VENV)
 	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt $(if $(ANSIBLE_CORE),'ansible-core==$(ANSIBLE_CORE).*')
 	# ansible-core imports a deprecated part of cryptography, before it reads ansible.cfg.
@@ -36,6 +35,13 @@ $(TOOLS)/installed: tests/release/requirements.txt | $(VENV)/installed
 	python3 -m venv $(TOOLS)
 	$(TOOLS)/bin/pip install --quiet --upgrade --requirement tests/release/requirements.txt
 	touch $@
+
+# Tests open snapshots with this program. Without it, make check skips those of the unit tests.
+.PHONY: age
+age:
+	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; }
+
+etcd operations external test-chaos molecule test-release: age
 
 .PHONY: lab-up
 lab-up: ## boot the lab's hosts
@@ -55,6 +61,10 @@ cluster: $(VENV)/installed lab-up ## build a highly available cluster on the lab
 plan: $(VENV)/installed ## show what a run would change on the running lab
 	ansible-playbook playbooks/plan.yml -i $(INVENTORY)
 
+.PHONY: check
+check: $(VENV)/installed ## run lint, types and unit tests; needs no root and no lab
+	UNIT_EXAMPLES=$${UNIT_EXAMPLES:-10} $(MAKE) --no-print-directory --jobs=2 --output-sync --keep-going unit lint types
+
 .PHONY: lint
 lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and documentation
 	ruff check
@@ -73,7 +83,7 @@ sanity: $(VENV)/installed ## run the sanity tests of ansible-test
 
 .PHONY: unit
 unit: $(VENV)/installed ## test functions and modules without hosts; UNIT_EXAMPLES=1000 for more random examples
-	pytest tests/unit
+	pytest tests/unit --numprocesses=auto --maxprocesses=8 --dist=worksteal
 
 .PHONY: etcd
 etcd: $(VENV)/installed ## test membership changes with real etcd; ETCD_SEQUENCES=1000 ETCD_SEED=1 for random sequences
@@ -132,11 +142,11 @@ test-chaos: $(VENV)/installed ## interrupt runs at every point; continues after 
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/chaos/run.py
 
 .PHONY: test
-test: $(VENV)/installed ## run the tests of CI
+test: $(VENV)/installed age ## run the tests of CI
 	tests/run
 
 .PHONY: test-all
-test-all: $(VENV)/installed ## run all tests of all suites; takes hours
+test-all: $(VENV)/installed age ## run all tests of all suites; takes hours
 	tests/run all
 
 .PHONY: bench

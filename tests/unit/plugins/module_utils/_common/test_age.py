@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import io
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -32,6 +33,9 @@ def decrypted(content: bytes, identity: str = IDENTITY) -> bytes:
     return b"".join(age.decrypt(file, age.decrypt_header(age.read_header(file), identity)))
 
 
+needs_age = pytest.mark.skipif(not shutil.which("age"), reason="the program age is not installed")
+
+
 @pytest.fixture
 def key(tmp_path: Path) -> Path:
     """A private key from age-keygen."""
@@ -40,6 +44,7 @@ def key(tmp_path: Path) -> Path:
     return path
 
 
+@needs_age
 def test_keys_have_the_text_form_of_age_keygen(key: Path) -> None:
     public = subprocess.run(["age-keygen", "-y", key], check=True, capture_output=True, text=True).stdout.strip()
     assert age.recipient_of(key.read_text()) == public
@@ -47,6 +52,7 @@ def test_keys_have_the_text_form_of_age_keygen(key: Path) -> None:
 
 
 @pytest.mark.parametrize("size", SIZES)
+@needs_age
 def test_age_decrypts_files_of_the_collection(key: Path, size: int) -> None:
     data = os.urandom(size)
     content = encrypted(data, age.recipient_of(key.read_text()))
@@ -54,6 +60,7 @@ def test_age_decrypts_files_of_the_collection(key: Path, size: int) -> None:
 
 
 @pytest.mark.parametrize("size", SIZES)
+@needs_age
 def test_collection_decrypts_files_of_age(size: int) -> None:
     data, other = os.urandom(size), age.recipient_of(age.new_identity())
     command = ["age", "-r", other, "-r", RECIPIENT]
@@ -90,7 +97,11 @@ def test_file_for_another_recipient_is_refused() -> None:
         decrypted(encrypted(b"secret"), age.new_identity())
 
 
-@pytest.mark.parametrize("text", ["", "?", "age1", "é" * 62, "age1" + "q" * 58, f"{RECIPIENT}q", "ssh-ed25519 AAAA"])
+@pytest.mark.parametrize(
+    "text",
+    ["", "?", "age1", "é" * 62, "age1" + "q" * 58, f"{RECIPIENT}q", "ssh-ed25519 AAAA"],
+    ids=lambda text: f"{len(text)} characters",
+)
 def test_text_that_is_not_a_recipient_is_refused(text: str) -> None:
     with pytest.raises(age.AgeError, match="recipient: found another text, expected age1"):
         age.check_recipient(text)
