@@ -220,7 +220,7 @@
 
     - name: Wait until the workloads of the evicted pods are available again
       kubeadm.ha.cluster_health:
-        <<: *health
+        endpoint: "{{ cluster_control_plane_endpoint }}"
         workloads: "{{ __upgrade_before.workloads }}"
         ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
         timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(300) }}"

@@ -846,6 +846,7 @@ def _other_findings(made: Recovery) -> list[Finding]:
         for one in made.findings
         if one.problem.host not in made.skipped_hosts
         and (one.problem.host, one.problem.code) not in shown
+        and not ("recover.yml" in one.problem.action and (made.cases or made.refusals))
         and not (one.status == UNKNOWN and (made.refusals or made.restores))
     ]
 
