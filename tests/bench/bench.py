@@ -190,6 +190,10 @@ def without_changes(topology: str) -> list[Figure]:
     counts, idle = executions(TOPOLOGIES[topology], site), seconds(site)
     ping = min(seconds(lambda: run("ansible", "all", "-m", "ping", "-i", INVENTORY)) for _round in range(3))
     say(f"  {idle:.1f} s, ping {ping:.1f} s, {max(counts.values())} executions")
+    plan, health = (
+        seconds(lambda book=book: run("ansible-playbook", f"playbooks/{book}.yml", "-i", INVENTORY))
+        for book in ("plan", "health")
+    )
     by_kind: dict[str, int] = {}
     for name, count in counts.items():
         kind = name.rstrip("0123456789")
@@ -198,6 +202,7 @@ def without_changes(topology: str) -> list[Figure]:
     return [
         Figure("noop_executions_per_host", 2, max(counts.values()), f"by its sshd's journal; {most}"),
         Figure("noop_over_ping", 15, idle / ping, f"{idle:.1f} s over {ping:.1f} s"),
+        Figure("health_over_plan", 1.5, health / plan, f"{health:.1f} s over {plan:.1f} s"),
     ]
 
 
