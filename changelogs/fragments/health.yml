@@ -9,3 +9,4 @@ bugfixes:
   - site - fails if the cluster has no scheduler, or if Services, the pod network or cluster DNS do not work.
   - upgrade - refuses changes by hand in the manifest of etcd, copies of manifests, and a control plane without its label.
   - recover - looks for the data of etcd in the folder that its pod mounts.
+  - upgrade - does not restart etcd with a newer patch release if ``imageTag`` keeps it at its minor version.

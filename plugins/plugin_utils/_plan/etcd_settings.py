@@ -57,11 +57,13 @@ class EtcdSettings:
         data_dir: etcd's data directory.
         client_port: port for API servers.
         peer_port: port for other members.
+        image_tag: the user's tag of etcd's image; empty for that of kubeadm.
     """
 
     data_dir: str = constants.ETCD_DATA_DIR
     client_port: int = 2379
     peer_port: int = 2380
+    image_tag: str = ""
 
     @classmethod
     def from_variables(cls, variables: Mapping[str, Any]) -> EtcdSettings:
@@ -70,6 +72,7 @@ class EtcdSettings:
             data_dir=posixpath.normpath(variables.get("cluster_etcd_data_dir") or cls.data_dir),
             client_port=int(variables.get("cluster_etcd_client_port") or cls.client_port),
             peer_port=int(variables.get("cluster_etcd_peer_port") or cls.peer_port),
+            image_tag=str((variables.get("cluster_etcd_local") or {}).get("imageTag") or ""),
         )
 
 

@@ -24,6 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import Difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
@@ -266,8 +267,12 @@ def _plan_old_members(
     """
     scope = wanted.scope & (wanted.etcd or wanted.control_plane) & looks.keys()
     hosts = {looks[host].node_name: host for host in scope}
+    tag = find(settings.load(looks[made.api_host].settings.get("cluster", "")), "etcd.local.imageTag")
     for member in sorted(members, key=lambda member: (member.leader, member.name)):
         running = etcd_pod.numbers(member.version)
+        own = wanted.etcd_of(hosts.get(member.name, "")).image_tag if wanted.external_etcd else tag
+        if etcd_pod.numbers(str(own or ""))[:2] == running[:2]:
+            continue  # the user's tag keeps it at its minor version
         for minor, release in _ETCD_BEFORE.items():
             if wanted.version.minor < minor or not release[:2] <= running < release:
                 continue

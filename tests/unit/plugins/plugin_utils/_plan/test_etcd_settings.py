@@ -46,7 +46,7 @@ def test_all_variables() -> None:
         "cluster_etcd_local": {"imageTag": "3.4.13-0"},
     }
     assert check(**variables) == []
-    assert EtcdSettings.from_variables(variables) == EtcdSettings("/srv/etcd", 12379, 12380)
+    assert EtcdSettings.from_variables(variables) == EtcdSettings("/srv/etcd", 12379, 12380, "3.4.13-0")
 
 
 @pytest.mark.parametrize("port", [2381, 10248, 10250, 2380])

@@ -266,6 +266,12 @@ def test_members_first_restart_with_a_newer_patch_release_and_the_leader_last() 
     assert cluster.decide("1.33.12").etcd_images == {}
 
 
+@pytest.mark.parametrize(("tag", "restarted"), [("3.5.24-0", []), ("3.6.5-0", ["cp1"])])
+def test_members_that_stay_at_their_minor_version_do_not_restart(tag, restarted):
+    cluster = with_old_etcd("cp1", more={"settings": {"cluster": f"etcd: {{local: {{imageTag: {tag}}}}}"}})
+    assert [*cluster.decide("1.34.9").etcd_images] == restarted
+
+
 def test_members_on_etcd_hosts_restart_likewise() -> None:
     cluster = with_old_etcd(*ETCD_HOSTS, etcd=dict.fromkeys(ETCD_HOSTS, "1.33.9"))
     made = cluster.decide("1.36.2")
