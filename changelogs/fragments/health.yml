@@ -10,3 +10,4 @@ bugfixes:
   - upgrade - refuses changes by hand in the manifest of etcd, copies of manifests, and a control plane without its label.
   - recover - looks for the data of etcd in the folder that its pod mounts.
   - upgrade - does not restart etcd with a newer patch release if ``imageTag`` keeps it at its minor version.
+  - site - refuses an existing etcd before 3.5.24 for Kubernetes 1.34.2 and later, as kubeadm does.

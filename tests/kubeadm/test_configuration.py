@@ -60,6 +60,8 @@ def test_kubeadm_reads_every_field(config_migrate: Any, command: str) -> None:
         if document["kind"] == "ClusterConfiguration":
             # Without a version, kubeadm reads the newest one from the internet. It rejects old ones.
             document["kubernetesVersion"] = RELEASE.tag
+            if RELEASE.minor < 35:  # this API got the field in 1.35, and the plan refuses it before
+                document.get("etcd", {}).get("external", {}).pop("httpEndpoints", None)
     found, said, code = config_migrate(documents)
     assert code == 0, said
     assert "unknown field" not in said

@@ -30,10 +30,11 @@ PREFIX = "/registry"
 
 _OWNED_ARGUMENTS = frozenset({"etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"})
 
-# The oldest etcd that kubeadm's preflight check ExternalEtcdVersion accepts, by the first Kubernetes minor with this
+# The oldest etcd that kubeadm's preflight check ExternalEtcdVersion accepts, by the first Kubernetes release with this
 # limit. Sources: MinExternalEtcdVersion in kubeadm's constants of 1.20, 1.22, 1.32 to 1.37; kubernetes#118733
 # (milestone 1.28) and #124465 (1.31). They name images, such as 3.4.13-4, which is before 3.4.13.
-MINIMA = {35: (3, 5, 24), 34: (3, 5, 21), 31: (3, 5, 11), 28: (3, 4, 13), 20: (3, 2, 18)}
+# kubernetes#134861 raised the limit within 1.34. The keys are minor and patch.
+MINIMA = {(34, 2): (3, 5, 24), (34, 0): (3, 5, 21), (31, 0): (3, 5, 11), (28, 0): (3, 4, 13), (20, 0): (3, 2, 18)}
 
 # Kinds of failures before etcd answers.
 NO_CONNECTION = "no connection"
@@ -205,7 +206,7 @@ def check_input(variables: Mapping[str, Any]) -> list[Problem]:
 
 def minimum(kubernetes: versions.Version) -> tuple[int, ...]:
     """The oldest etcd that this kubeadm accepts."""
-    return next(oldest for minor, oldest in MINIMA.items() if kubernetes.minor >= minor)
+    return next(oldest for first, oldest in MINIMA.items() if kubernetes >= first)
 
 
 def accepts(kubernetes: versions.Version, etcd: str) -> bool:

@@ -144,7 +144,7 @@ def test_endpoint_that_is_down_is_an_error_only_for_a_new_cluster() -> None:
 @pytest.mark.parametrize(
     ("version", "accepted", "refused_by"),
     [("3.2.18", "1.20.2", "1.28.0"), ("3.4.13", "1.30.0", "1.31.0"), ("3.5.11", "1.33.1", "1.34.0")]
-    + [("3.5.21", "1.34.0", "1.35.0"), ("3.5.24", "1.36.0", None), ("3.10.0", "1.36.0", None)]
+    + [("3.5.21", "1.34.1", "1.34.2"), ("3.5.24", "1.36.0", None), ("3.10.0", "1.36.0", None)]
     + [("3.2.18-rc.1", None, "1.20.0"), ("3.2.17", None, "1.20.0"), ("v3.4.13+git", "1.28.0", None)],
 )
 def test_oldest_supported_etcd_for_each_kubeadm(version: str, accepted: str | None, refused_by: str | None) -> None:
