@@ -180,4 +180,4 @@ lab-down: ## remove all lab hosts and keep the caches
 .PHONY: clean
 clean: lab-down ## remove the lab, its caches and the Python environment
 	$(LAB) clean
-	rm -rf .venv .lab $${SANITY_CACHE:-/var/cache/kubeadm-ha-sanity}
+	rm -rf .venv .lab /var/cache/kubeadm-ha-bytecode $${SANITY_CACHE:-/var/cache/kubeadm-ha-sanity}

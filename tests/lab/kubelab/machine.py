@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import socket
 import subprocess
@@ -16,11 +17,13 @@ from . import cards, firewall, network, shell
 from .cgroups import ControlGroup
 from .errors import LabError
 from .processes import Process, launch
-from .settings import GO_ENVIRONMENT, HOSTS, Host
+from .settings import GO_ENVIRONMENT, HOSTS, LAB_SOURCES, Host
 from .ssh import Ssh
 
 BOOT_SECONDS = 90
 """The longest time from the start until SSH works."""
+
+BYTECODE = LAB_SOURCES / "bytecode" / "sitecustomize.py"
 
 REAL_FOLDERS = ("containerd", "docker", "kubelet", "etcd")
 """Folders in /var/lib that are no overlay, because container runtimes cannot create an overlay on another one."""
@@ -117,6 +120,9 @@ class Machine:
             # As if apt had updated its package lists today.
             "var/lib/apt/periodic/update-success-stamp": ("", 0o644),
         }
+        if os.environ.get("LAB_BYTECODE"):
+            files["usr/lib/python3/dist-packages/lab_bytecode.py"] = (BYTECODE.read_text(), 0o644)
+            files["usr/lib/python3/dist-packages/lab_bytecode.pth"] = ("import lab_bytecode\n", 0o644)
         for folder in sorted({parent for name in files for parent in Path(name).parents[:-1]}):
             (self.upper / folder).mkdir(mode=0o700 if folder.is_relative_to("root") else 0o755)
         for name, (content, mode) in files.items():
