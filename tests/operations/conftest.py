@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from small_cluster import build_and_upgrade
 from support import Run, playbook, succeed
 
 
@@ -31,3 +33,18 @@ def build(hosts: None) -> Run:
 @pytest.fixture(scope="session")
 def cluster(build: Run) -> None:
     """A running cluster."""
+
+
+@pytest.fixture(scope="session")
+def small_upgrade(hosts, tmp_path_factory):
+    """The future result of ``build_and_upgrade``."""
+    with ThreadPoolExecutor(1) as pool:
+        yield pool.submit(build_and_upgrade, *map(tmp_path_factory.mktemp, ("release", "inventory")))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def upgrade_beside_the_reset(request):
+    """The upgrade has its own hosts, and mostly waits for pods. So it begins with the tests before it."""
+    needed = any("small_upgrade" in test.fixturenames for test in request.session.items)
+    if needed and request.path.name == "test_9_reset.py":
+        request.getfixturevalue("small_upgrade")

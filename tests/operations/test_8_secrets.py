@@ -16,12 +16,13 @@ import pytest
 from canary import CHECKED, FAILING, Canary
 from owner import create_owner
 from release import RELEASE
-from support import CANARY, ROOT, STATE, api, cluster_id, extended, host, lab, playbook, succeed
+from support import CANARY, ROOT, STATE, api, extended, host, lab, playbook, succeed
 
 pytestmark = pytest.mark.usefixtures("cluster")
 
 VERBOSE = ("-vvvv", "--diff")
-BOOKS = sorted(path.name for path in (ROOT / "playbooks").glob("*.yml"))
+# test_9_reset.py runs reset.yml in these ways, on the same cluster.
+BOOKS = sorted({path.name for path in (ROOT / "playbooks").glob("*.yml")} - {"reset.yml"})
 # They read a snapshot. test_3_snapshot.py runs them.
 NEEDS_A_FILE = {"open_snapshot.yml", "rehearse_restore.yml"}
 UNKNOWN = {"cluster_kubernetes_version": "1.99.0"}
@@ -81,7 +82,6 @@ def options(cluster: None, tmp_path_factory: pytest.TempPathFactory) -> dict[str
     folder = tmp_path_factory.mktemp("snapshots")
     return {
         "remove_node.yml": {"remove_node_name": "w2"},
-        "reset.yml": {"reset_confirm": cluster_id()},
         "snapshot.yml": {"snapshot_public_key": create_owner(folder).public, "snapshot_directory": str(folder)},
     }
 

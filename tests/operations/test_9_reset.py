@@ -133,7 +133,7 @@ def reset(*argv: str) -> Run:
 
 
 def test_refuses_a_reset_without_confirmation_and_prints_the_cluster_id(cluster_id: str) -> None:
-    run = reset()
+    run = reset("--diff")
     assert run.code != 0
     assert "Nothing was changed." in run.output
     assert f"reset_confirm: found nothing, expected {cluster_id} ({', '.join(sorted(NODES))})" in run.output

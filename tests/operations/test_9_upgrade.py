@@ -1,104 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small cluster on its own hosts is upgraded.
-
-If the lab has an older version, as in `make test`, the upgrade begins there. Otherwise it goes to another patch
-release, whose programs are the same and report another version.
-"""
+"""A small cluster on its own hosts is upgraded; see small_cluster.py."""
 
 from __future__ import annotations
 
-import functools
-import hashlib
-import json
-import threading
-from collections.abc import Callable, Iterator
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
-from typing import Any
-
-import pytest
-from kubelab.releases import order
-from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
 from lookups import look_up
-from release import RELEASE, has_coredns, variables
-from support import Run, host, lab, playbook, rewritten, succeed
-
-CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
-PREVIOUS = max((one for one in RELEASE.offered if order(one) < order(RELEASE.version)), key=order, default=None)
-OLDER, NEWER = sorted([RELEASE.version, PREVIOUS or RELEASE.other_patch], key=order)
+from release import has_coredns
+from small_cluster import MACHINES, NEWER, OLDER, WORKER
 
 
-@pytest.fixture(scope="module")
-def downloads(hosts: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The URL of a server with the programs of both releases. The hosts have the images of both."""
-    lab("up", *MACHINES)
-    if PREVIOUS:
-        yield variables()["cluster_release_url"]
-        return
-    if len(OLDER) != len(NEWER):
-        pytest.skip(f"the text {OLDER} cannot replace {NEWER} in a program")
-    for name in MACHINES:
-        for image in RELEASE.images:
-            if image.endswith(RELEASE.tag):
-                other = image.replace(RELEASE.tag, f"v{RELEASE.other_patch}")
-                host(name).check_output(f"ctr --namespace k8s.io images tag {image} {other}")
-    tree = tmp_path_factory.mktemp("release")
-    for version in (OLDER, NEWER):
-        folder = tree / f"v{version}" / "bin" / "linux" / "amd64"
-        folder.mkdir(parents=True)
-        for name in ("kubeadm", "kubelet", "kubectl"):
-            program = (RELEASE.programs / name).read_bytes().replace(RELEASE.tag.encode(), f"v{version}".encode())
-            (folder / name).write_bytes(program)
-            (folder / f"{name}.sha256").write_text(hashlib.sha256(program).hexdigest())
-    handler = functools.partial(SimpleHTTPRequestHandler, directory=tree)
-    with ThreadingHTTPServer((CONTROLLER_ADDRESS, 0), handler) as server:
-        threading.Thread(target=server.serve_forever).start()
-        yield f"http://{CONTROLLER_ADDRESS}:{server.server_port}"
-        server.shutdown()
-
-
-@pytest.fixture(scope="module")
-def run(downloads: str, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Run]:
-    """Runs a playbook for the small cluster."""
-    folder = tmp_path_factory.mktemp("inventory")
-
-    def reduce(everything: dict[str, Any]) -> None:
-        everything["vars"] |= {
-            "cluster_control_plane_endpoint": f"{HOSTS[CONTROL_PLANE].address}:6443",
-            "cluster_virtual_ip": "",
-            "cluster_release_url": downloads,
-            "cluster_kubeconfig_path": str(folder / "kubeconfig"),
-        }
-        groups = {"control_plane": CONTROL_PLANE, "workers": WORKER}
-        everything["children"] = {group: {"hosts": {name: None}} for group, name in groups.items()}
-
-    inventory: Path = rewritten(folder, reduce)
-    ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
-    if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
-        ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]
-
-    def play(version: str, book: str) -> Run:
-        given = {"cluster_kubernetes_version": version, "cluster_kubeadm_ignore_preflight_errors": ignored}
-        return playbook("-e", json.dumps(given), inventory=inventory, book=book)
-
-    return play
-
-
-def versions() -> dict[str, str]:
-    """The version of each kubelet, and of the API server's image."""
-    kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
-    nodes = json.loads(host(CONTROL_PLANE).check_output(f"{kubectl} get nodes --output json"))["items"]
-    manifest = host(CONTROL_PLANE).file("/etc/kubernetes/manifests/kube-apiserver.yaml").content_string
-    image = next(line for line in manifest.splitlines() if " image: " in line)
-    found = {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes}
-    return {**found, "kube-apiserver": image.rpartition(":")[2]}
-
-
-def test_upgrades_a_small_cluster(run: Callable[..., Run]) -> None:
-    succeed(run(OLDER, "site.yml"))
-    assert versions() == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
-    succeed(run(NEWER, "playbooks/upgrade.yml"))
-    assert versions() == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
-    assert run(NEWER, "playbooks/upgrade.yml").changes == set()
+def test_upgrades_a_small_cluster(small_upgrade):
+    before, after, again = small_upgrade.result()
+    assert before == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
+    assert after == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
+    assert again.changes == set()
+    assert f"node {WORKER}: Ready, worker, kubelet v{NEWER}" in again.output
     if has_coredns():
         assert max(waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)) < 5
