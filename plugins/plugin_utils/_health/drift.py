@@ -57,8 +57,8 @@ def changed_by_hand(state: State) -> Iterator[Finding]:
         if not find(recorded, "etcd.external") and look.etcd.flags:
             for one in control_plane.etcd_by_hand(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched):
                 action = (
-                    "An upgrade would undo this. Keep it with a patch of etcd in cluster_patches, as in "
-                    "docs/operations/upgrade.md, and run site.yml first."
+                    "An upgrade would undo this. Keep it with a patch of etcd in /etc/kubernetes/patches on this host, "
+                    "as in docs/operations/upgrade.md."
                 )
                 expected = f"{one.wanted}, as in kubeadm-config"
                 yield Finding(WARN, Problem(host, one.setting, one.found, expected, action, "ChangedByHand"))
