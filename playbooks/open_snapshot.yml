@@ -18,6 +18,13 @@
           {{ needed | zip(query('kubeadm.ha.renamed', *needed)) | rejectattr(1) | map('first')
           | map('regex_replace', '(.+)', 'cluster: \1: found none, expected a value [MissingVariable]. Set it with -e.') }}
 
+    - name: Refuse an unknown host
+      ansible.builtin.fail:
+        msg: "cluster: open_snapshot_host: found {{ pattern }}, expected a host of the inventory [MissingHosts]. Correct it."
+      when: pattern != 'localhost' and not query('ansible.builtin.inventory_hostnames', pattern)
+      vars:
+        pattern: "{{ [lookup('kubeadm.ha.renamed', 'open_snapshot_host')] | flatten | join(',') }}"
+
 - name: Open a snapshot
   hosts: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_host') or [] }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages

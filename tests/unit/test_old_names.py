@@ -81,6 +81,12 @@ def test_playbook_opens_a_snapshot_with_both_names_of_its_variables(tmp_path: Pa
     assert ("variable snapshot_open_host" in warned(output)) == (prefix == "snapshot_open")
 
 
+def test_playbook_refuses_a_host_that_the_inventory_lacks(tmp_path):
+    given = {"snapshot_open_host": "cp11", "snapshot_open_file": "a", "snapshot_open_private_key": "b"}
+    with pytest.raises(AssertionError, match=r"found cp11, expected a host"):
+        run(ROOT / "playbooks/open_snapshot.yml", tmp_path, given)
+
+
 @pytest.mark.parametrize(
     ("given", "expected"),
     [

@@ -225,3 +225,12 @@ def test_info_names_the_replacement_for_format_2() -> None:
     assert info(SAMPLES / "format2.bin")["encrypted"] is True
     with pytest.raises(Refusal, match="kubeadm.ha.open_snapshot"):
         info(SAMPLES / "format2.bin", cluster_id=CLUSTER)
+
+
+def test_file_in_place_of_the_folder_is_refused_before_anything_is_decrypted(host):
+    src = SAMPLES / "format2.bin"
+    header = envelope(src, SAMPLES / "format2.key")
+    (host / "file").touch()
+    with pytest.raises(Refusal, match=r"file: found a file, expected a folder \[FileExists]"):
+        decryption.unpack(str(src), header, str(host / "etcd.db"), str(host / "file/below"))
+    assert not (host / "etcd.db").exists()

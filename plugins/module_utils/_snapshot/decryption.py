@@ -10,6 +10,7 @@ import os
 import socket
 import tarfile
 from collections.abc import Iterator, Mapping
+from pathlib import Path
 from typing import IO, Any, BinaryIO
 
 from .._common import age
@@ -73,6 +74,12 @@ def missing(files: Mapping[str, tuple[int, bytes]]) -> list[str]:
     return found
 
 
+def _no_folder(path: Path) -> Problem | None:
+    if not path.exists() or path.is_dir():
+        return None
+    return Problem(socket.gethostname(), str(path), "a file", "a folder", "Use another files_dest.", "FileExists")
+
+
 def unpack(src: str, header: str, dest: str, folder: str | None, identity: str = "") -> list[str]:
     """Decrypt a snapshot.
 
@@ -93,6 +100,7 @@ def unpack(src: str, header: str, dest: str, folder: str | None, identity: str =
     """
     identity = identity or sealing.take(KEY)
     refuse(stream.space_problems(dest, os.path.getsize(src)))
+    refuse(_no_folder(path) for path in ([Path(folder), *Path(folder).parents] if folder else ()))
     files: dict[str, tuple[int, bytes]] = {}
     with open(src, "rb") as file, replacing(dest) as target:
         for entry, data in _entries(file, header, identity):

@@ -74,7 +74,7 @@ def private_key(pem: str, passphrase: str) -> PrivateKey:
         )
     raise AgeError(
         "private key: found another text, expected X25519 or RSA in PEM [EncryptionKey]. "
-        "Use the key that belongs to snapshot_public_key."
+        "Use the key with which this snapshot was taken. A file that ends with .snapshot needs its key in PEM."
     )
 
 
