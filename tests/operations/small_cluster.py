@@ -93,11 +93,11 @@ def versions() -> dict[str, str]:
     return {**found, "kube-apiserver": image.rpartition(":")[2]}
 
 
-def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run]:
-    """Return the versions after the build and after the upgrade, and a second run of the upgrade."""
+def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run, Run]:
+    """Return the versions after the build and after the upgrade, and a second run of both."""
     with serve(tree) as downloads:
         run = runner(downloads, folder)
         succeed(run(OLDER, "site.yml"))
-        before = versions()
+        before, unchanged = versions(), succeed(run(OLDER, "site.yml"))
         succeed(run(NEWER, "playbooks/upgrade.yml"))
-        return before, versions(), succeed(run(NEWER, "playbooks/upgrade.yml"))
+        return before, versions(), unchanged, succeed(run(NEWER, "playbooks/upgrade.yml"))

@@ -9,10 +9,10 @@ from small_cluster import MACHINES, NEWER, OLDER, WORKER
 
 
 def test_upgrades_a_small_cluster(small_upgrade):
-    before, after, again = small_upgrade.result()
+    before, after, unchanged, again = small_upgrade.result()
     assert before == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
     assert after == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
-    assert again.changes == set()
+    assert unchanged.changes == again.changes == set()
     assert f"node {WORKER}: Ready, worker, kubelet v{NEWER}" in again.output
     if has_coredns():
         assert max(waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)) < 5
