@@ -116,7 +116,7 @@ def _answer(pod: str, flags: dict[str, str], timeout: float) -> str:
             server = url("::1" if address == "::" else address, int(flags.get("secure-port", _PORTS[pod])))
             JsonClient(server, unverified_context(), timeout).request("GET", "/healthz")
     except RequestFailed as error:
-        return str(error)
+        return "" if str(error).startswith(constants.ADMIN_CONF) else str(error)  # that file has its own finding
     return ""
 
 

@@ -21,6 +21,7 @@ ALL: Sequence[Check] = (
     running.leaders,
     running.nodes,
     running.pods,
+    running.kube_proxy,
     running.cluster_dns,
     running.aggregated_apis,
     working.new_pods,

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 
@@ -29,11 +30,15 @@ def hosts(state: State) -> Iterator[Finding]:
 @check("NoAPIServer", "API servers", "an answer")
 def api_servers(state: State) -> Iterator[Finding]:
     yield from each(FAIL, conflicts.empty_etcd(state.looks))
-    if not any(look.api_answers for look in state.looks.values()):
+    unreadable = {host for host, look in state.looks.items() if look.api_error.startswith(constants.ADMIN_CONF)}
+    if not unreadable and not any(look.api_answers for look in state.looks.values()):
         yield Finding(FAIL, conflicts.no_api_server(state.wanted.control_plane))
     for host, look in state.looks.items():
         is_down = host in state.hosts and any(one.error for one in state.hosts[host].programs.values())
-        if look.api_error and not is_down:
+        if host in unreadable:
+            found, action = look.api_error.partition(": ")[2], "Copy it from another control plane, or from a backup."
+            yield Finding(FAIL, Problem(host, constants.ADMIN_CONF, found, "a kubeconfig", action, "NoKubeconfig"))
+        elif look.api_error and not is_down:
             action = "recover.yml shows the cause."
             yield Finding(FAIL, Problem(host, "API server", look.api_error, "an answer", action, "NoAPIServer"))
 
@@ -45,6 +50,8 @@ def programs(state: State) -> Iterator[Finding]:
             if program.error and (name != "haproxy" or host in state.wanted.load_balancers):
                 log = f"`journalctl --unit {name}`" if name in ("kubelet", "haproxy") else "its log in /var/log/pods"
                 error, action = components.with_log(program.error, program.log), f"See {log} on this host."
+                if name in static_pods.NAMES and not program.log:
+                    action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
                 yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
         look = state.looks[host]
         needed = [*constants.POD_MANIFESTS, *([] if state.wanted.external_etcd else [constants.ETCD_MANIFEST])]
@@ -95,6 +102,23 @@ def pods(state: State) -> Iterator[Finding]:
             found = f"{pod.restarts} restarts, the last one {pod.crashed_seconds:.0f} s ago"
             action = "See `kubectl logs --previous` for this pod."
             yield Finding(WARN, Problem(host, f"pod {pod.name}", found, "no crash", action, "ComponentRestarts"))
+
+
+@check("MissingKubeProxy", "DaemonSet of kube-proxy", "present, or left out by the inventory")
+def kube_proxy(state: State) -> Iterator[Finding]:
+    """The rules of a deleted kube-proxy stay, so that old Services still answer."""
+    present = state.api.init_phases
+    if (
+        present
+        and "addon/kube-proxy" not in {*present, *state.wanted.skip_phases}
+        and "addon" not in state.wanted.skip_phases
+    ):
+        action = (
+            "Create it again with `kubeadm init phase addon kube-proxy --config FILE`. If your network replaces it, "
+            "add addon/kube-proxy to cluster_kubeadm_skip_phases."
+        )
+        status = FAIL if state.wanted.network == "bridge" else WARN
+        yield Finding(status, Problem(CLUSTER, "DaemonSet kube-proxy", "none", "one", action, "MissingKubeProxy"))
 
 
 @check("ClusterDNSNotReady", "pods of cluster DNS", "as configured")

@@ -77,7 +77,17 @@ def _probed(state: State, kind: str) -> Iterator[Finding]:
     asked = {host: found.probes[kind] for host, found in state.hosts.items() if found.probes.get(kind)}
     if not asked:
         raise NotObserved("no node that could ask")
-    return each(FAIL, (problem for host, errors in asked.items() for problem in probes.problems(host, kind, errors)))
+    # A pod on a dead host tells nothing about the network.
+    dead = tuple(f" on {state.wanted.node_name(host)}" for host in state.seen.keys() - state.looks.keys())
+    return each(
+        FAIL,
+        (
+            one
+            for host, errors in asked.items()
+            for one in probes.problems(host, kind, errors)
+            if not one.subject.endswith(dead)
+        ),
+    )
 
 
 @check("ServiceUnreachable", "address of the Service kubernetes", "a connection from each node")
