@@ -135,6 +135,6 @@ def kubelets(state: State) -> Iterator[Finding]:
     for name in state.cluster.kubelets:
         errors = {host: view.kubelets[name] for host, view in views.items() if view.kubelets.get(name)}
         if errors:
-            found = f"no answer to the API server on {some([*errors])} ({next(iter(errors.values()))})"
+            found = f"no answer to the API server on {some([*errors])} ({errors[min(errors)]})"
             action = "kubectl logs and exec fail. Check the node's address, its port 10250 and its certificate."
             yield Finding(FAIL, Problem(state.host_of(name), "kubelet", found, "one", action, "KubeletUnreachable"))
