@@ -135,15 +135,14 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, pod_routes, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verification
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, pods, users
@@ -206,12 +205,6 @@ def ready_api_servers() -> set[str]:
     except RequestFailed:
         return set()
     return {pod["spec"]["nodeName"] for pod in servers if kube_api.is_ready(pod)}
-
-
-def electing() -> list[str]:
-    """The components that elect a leader. A single control plane can run them without."""
-    manifests = dict(zip(constants.CONTROL_PLANE_PODS[1:], map(read_text, constants.POD_MANIFESTS[1:])))
-    return [name for name, text in manifests.items() if static_pods.flags_of(text or "").get("leader-elect") != "false"]
 
 
 def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
@@ -306,7 +299,7 @@ def main() -> None:
         module.fail_json(msg=describe(problems))
     try:
         if module.params["leaders"] and not module.check_mode:
-            problems = leaders.wait_for(kube_api.local_admin(), electing(), module.params["timeout_seconds"])
+            problems = leaders.wait_for(kube_api.local_admin(), components.electing(), module.params["timeout_seconds"])
             if problems:
                 module.fail_json(msg=describe(problems))
         found["workloads"] = pods.workloads_on(kube_api.local_admin(), module.params["drains"])

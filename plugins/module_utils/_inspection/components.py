@@ -12,8 +12,10 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
 from .._common import constants
+from .._common.files import read_text
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import CLUSTER, Problem
+from .._host import static_pods
 from .._kubernetes import client as kube_api
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
@@ -112,11 +114,17 @@ def not_ready(critical: Iterable[Pod]) -> Iterator[Problem]:
             yield Problem(pod.node or CLUSTER, f"pod {pod.name}", found, "Ready", action, "ComponentDown")
 
 
+def electing() -> list[str]:
+    """The components that elect a leader. A single control plane can run them without."""
+    manifests = dict(zip(constants.CONTROL_PLANE_PODS[1:], map(read_text, constants.POD_MANIFESTS[1:])))
+    return [name for name, text in manifests.items() if static_pods.flags_of(text or "").get("leader-elect") != "false"]
+
+
 def without_leader(api: KubeApi) -> list[str]:
-    """The components whose lease nobody renews. Without a lease, a component runs without an election."""
+    """The components whose lease nobody renews. Those without a lease are left out."""
 
     def leases() -> dict[str, Document]:
-        found = {name: api.find(f"{LEASES}/{name}") for name in constants.CONTROL_PLANE_PODS[1:]}
+        found = {name: api.find(f"{LEASES}/{name}") for name in electing()}
         return {name: lease["spec"] for name, lease in found.items() if lease}
 
     old = {

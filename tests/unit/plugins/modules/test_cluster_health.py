@@ -91,5 +91,5 @@ def test_component_without_an_election_needs_no_leader(monkeypatch: pytest.Monke
     def manifest(path: str) -> str:
         return f"    - --leader-elect={'false' if 'scheduler' in path else 'true'}\n"
 
-    monkeypatch.setattr(cluster_health, "read_text", manifest)
-    assert cluster_health.electing() == ["kube-controller-manager"]
+    monkeypatch.setattr(cluster_health.components, "read_text", manifest)
+    assert cluster_health.components.electing() == ["kube-controller-manager"]

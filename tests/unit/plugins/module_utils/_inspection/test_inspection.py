@@ -5,11 +5,12 @@ from __future__ import annotations
 
 import socket
 import threading
+from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import logs, probes
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, logs, probes
 
 MANIFEST = """\
 metadata:
@@ -92,3 +93,11 @@ def test_only_a_good_answer_of_dns_counts(code, error):
 def test_name_server_and_domain_of_the_kubelet():
     configuration = "clusterDNS:\n- 10.98.0.10\nclusterDomain: shop.internal\n"
     assert probes.cluster_dns(configuration) == ("10.98.0.10", "kubernetes.default.svc.shop.internal")
+
+
+def test_old_lease_of_a_component_without_an_election_is_no_fault(tmp_path, monkeypatch):
+    (tmp_path / "scheduler").write_text("    - --leader-elect=false\n")
+    monkeypatch.setattr(components.constants, "POD_MANIFESTS", [str(tmp_path / n) for n in ("a", "b", "scheduler")])
+    monkeypatch.setattr(components, "_RENEWAL_SECONDS", 0)
+    lease = {"spec": {"holderIdentity": "cp1", "renewTime": "2020-01-01T00:00:00Z", "leaseDurationSeconds": 15}}
+    assert components.without_leader(SimpleNamespace(find=lambda _path: lease)) == ["kube-controller-manager"]
