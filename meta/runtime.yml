@@ -30,6 +30,7 @@ action_groups:
     - etcd_snapshot
     - etcd_static_pod
     - etcd_wipe
+    - health_bundle
     - health_report
     - held_packages
     - host_prepared

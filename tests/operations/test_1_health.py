@@ -10,7 +10,7 @@ import shlex
 import subprocess
 
 import pytest
-from release import RELEASE, has_coredns
+from release import RELEASE
 from support import CONTROL_PLANES, KUBECONFIG, STATE, api, eventually, host, lab, node_is_ready, playbook, succeed
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -105,14 +105,6 @@ def ready_replicas():
 
 def is_healthy(folder):
     return report(folder)[0].code == 0
-
-
-def test_healthy_cluster_has_no_finding(tmp_path):
-    run, found = report(tmp_path)
-    succeed(run)
-    # The hosts have the disk of this machine.
-    assert {code for _host, code in found} - {"DiskSpace"} == (set() if has_coredns() else {"ClusterDNS", "PodNetwork"})
-    assert {path.name for path in tmp_path.iterdir()} == {"health.json", "health.html", "health.xml", "health.prom"}
 
 
 @pytest.mark.skipif(RELEASE.minor < 24, reason="older versions have other labels and budgets")

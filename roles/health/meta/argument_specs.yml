@@ -46,6 +46,10 @@ argument_specs:
         description: A folder on the controller for the files of the report. Without one, the role only prints it.
         type: str
         default: ""
+      health_bundle:
+        description: Whether to also write an archive with logs and configurations into C(health_directory).
+        type: bool
+        default: false
       health_fail_on:
         description:
           - With V(fail), the role fails if a check has failed or could not be done. With V(warn), it also fails after a

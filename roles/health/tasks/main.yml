@@ -22,6 +22,11 @@
       health_result: "{{ __health_made.report }}"
   run_once: true
 
+- name: Make the support bundle
+  ansible.builtin.include_tasks: bundle.yml
+  when: health_bundle | bool
+  run_once: true
+
 - name: Fail according to health_fail_on
   ansible.builtin.fail:
     msg: >-

@@ -1,0 +1,363 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a support bundle may take from a host, and how it loses its secrets before it leaves the host."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import glob
+import hashlib
+import json
+import os
+import re
+import signal
+import stat
+import subprocess
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
+from typing import Any
+from urllib.parse import quote, unquote
+
+from .._common import constants
+from .._common.https_json import RequestFailed
+from .._kubernetes import client as kube_api
+
+SOURCE_BYTES, HOST_BYTES, LIST_BYTES, API_BYTES = 512 << 10, 8 << 20, 8 << 20, 32 << 20
+SOURCE_SECONDS, HOST_SECONDS, JOURNAL_LINES = 10, 45, 5000
+MASK = "***"
+
+_PODS = (*constants.CONTROL_PLANE_PODS, "etcd", "kube-vip")
+_UNITS = ("kubelet", "containerd", "crio", "docker", "cri-docker", "haproxy", "keepalived", "bridge-network")
+_FILES = (
+    *(f"{constants.MANIFESTS}/{pod}.yaml" for pod in _PODS),
+    "/etc/systemd/system/kubelet.service.d/*.conf",
+    "/etc/default/kubelet",
+    "/etc/sysconfig/kubelet",
+    "/etc/containerd/config.toml",
+    "/etc/containerd/certs.d/*/hosts.toml",
+    "/etc/crio/crio.conf.d/*.conf",
+    "/etc/docker/daemon.json",
+    f"{constants.CNI_CONFIGURATIONS}/*.conf",
+    f"{constants.CNI_CONFIGURATIONS}/*.conflist",
+    constants.HAPROXY,
+    constants.KEEPALIVED,
+    "/etc/hosts",
+    "/etc/resolv.conf",
+    "/run/systemd/resolve/resolv.conf",
+    "/usr/lib/os-release",
+)
+_JOURNAL = ("journalctl", "--quiet", "--no-pager", "--output=short-iso", f"--lines={JOURNAL_LINES}")
+_COMMANDS = {
+    "commands/addresses.txt": ("ip", "address"),
+    "commands/routes.txt": ("ip", "route", "show", "table", "all"),
+    "commands/disks.txt": ("df", "--local", "--human-readable", "--exclude-type=tmpfs", "--exclude-type=overlay"),
+    **{f"journals/{unit}.log": (*_JOURNAL, f"--unit={unit}") for unit in _UNITS},
+    "journals/kernel.log": (*_JOURNAL, "--dmesg", "--priority=warning"),
+}
+_SYSTEM = "namespaces/kube-system"
+_LISTS = {
+    **{
+        f"configmap-{name}": f"{constants.CONFIG_MAPS}?fieldSelector=metadata.name={name}&"
+        for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")
+    },
+    "nodes": "/api/v1/nodes?",
+    **{kind: f"/apis/apps/v1/{_SYSTEM}/{kind}?" for kind in ("daemonsets", "deployments", "statefulsets")},
+    **{kind: f"/api/v1/{_SYSTEM}/{kind}?" for kind in ("pods", "events")},
+    "node-events": "/api/v1/events?fieldSelector=involvedObject.kind=Node&",
+}
+_DROPPED = ("managedFields", "images", "kubeconfig.conf", "kubectl.kubernetes.io/last-applied-configuration")
+
+# Each pattern begins with a fixed text or has a bound, so that no line of a log takes quadratic time.
+_NAME = (
+    r"(?:pass(?:word|wd|phrase)|[_-]pass\b|pwd\b|secret|token|credential|cookie|signature|\bsig\b"
+    r"|auth\b|authorization(?![\w.-]|:[ \t]*$)"
+    r"|(?:api|access|private|license|account|encryption|certificate)[_-]?key|key-data)"
+    r"[\w.-]{0,40}(?![\w.-])(?<!file)(?<!path)(?<!name)(?<!dir)(?<!ref)(?<!ttl)(?<!\.go)"
+)
+_QUOTED = r"""\\+".*?(?:\\+"|$)|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?"""
+_VALUE = rf"(?!(?:true|false|null)\b)(?:{_QUOTED}|\[[^]\n]*]?|(?:(?:bearer|basic|token) +)?\S+)"
+_SECRET_NAME = re.compile(rf"{_NAME}$", re.IGNORECASE)
+_BASE64 = re.compile(r"([A-Za-z0-9+/]{24,}={0,2})((?<=[A-Za-z0-9+/]{64})(?:\\n| )[A-Za-z0-9+/=]{1,23}(?![\w+/=]))?")
+_KEY = r"[A-Z0-9 ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----"
+_RULES = [
+    (re.compile(pattern, re.IGNORECASE | re.MULTILINE), rf"\1{MASK}")
+    for pattern in (
+        rf"(-----BEGIN {_KEY})(?:(?s:.{{0,16384}}?)-----END {_KEY}|.+)",
+        # The kubelet logs whole containers, also those of users.
+        r"(EnvVar\{Name:[^,\n]{0,256},Value:)(?:(?s:.{0,16384}?)(?=,ValueFrom:)|.*)",
+        r"""(Environment=["']?\w+=)(?:.*\\\n)*.*""",
+        r"(eyJ)[\w-]{8,}(?:\.[\w-]+){0,4}",
+        r"(\.)(?<=[a-z0-9]{6}\.)[a-z0-9]{16}(?![a-z0-9])",
+        r"(AGE-SECRET-KEY-)\w+",
+        r"""(://)(?:[^\s/@:"]{0,256}:(?!\d+/)[^\s"]{0,512}|[^\s/@"]{1,512})(?=@)""",
+        r"""(:)(?<=\w:)[^\s/:@"]{1,256}(?=@(?!sha256:))""",
+        r"(bearer +)[\w.~+/=-]{8,}",
+        rf"""(name\\*["']?: *\\*["']?[\w.-]{{0,80}}?{_NAME}\\*["']?,? *\\*["']?value\\*["']?: *){_VALUE}""",
+        rf"""({_NAME}\\*["']?[ \t]*[=:][ \t]*){_VALUE}""",
+        rf"""(--(?!-)[\w.-]{{0,80}}?{_NAME}["']?,?(?:[ \t]+|\n *- +))(?!-){_VALUE}""",
+        r"(^[ \t]*(?:auth_pass|stats auth|user \S+ .{0,200}?password)[ \t]+).*",
+    )
+]
+# The value of these is the rest of the line, and the lines that are indented below it.
+_SETTING = re.compile(rf"""[ \t-]*["']?\b[\w./-]{{0,80}}?{_NAME}["']?[ \t]*[=:](?! *(?:true|false)\b)""", re.IGNORECASE)
+_HIDDEN = re.compile(r"""\b(?:env|extraEnvs|last-applied-configuration)\\*["']? *[:=](?!\[]EnvVar)""", re.IGNORECASE)
+_NAMED = re.compile(r"""[ -]*name: *["']?([\w.-]+)["']?$""")
+
+
+class Scrubber:
+    """Removes what looks like a secret, and these passwords in their usual encodings."""
+
+    def __init__(self, passwords: Iterable[str] = ()) -> None:
+        forms = {form for one in passwords if one.strip() for form in _forms(one)}
+        self._passwords = sorted(forms, key=len, reverse=True)
+
+    def text(self, text: str) -> str:
+        for password in self._passwords:
+            text = text.replace(password, MASK)
+        text = "\n".join(_without_blocks(_without_base64(text.split("\n"))))
+        for pattern, replacement in _RULES:
+            text = pattern.sub(replacement, text)
+        return re.sub(r"(sha256:)?[0-9a-f]{64,}", _alias, text)
+
+    def document(self, value: Any) -> Any:
+        """The same for decoded JSON, which keeps its structure."""
+        if isinstance(value, list):
+            flags = [isinstance(one, str) and one.startswith("-") and "=" not in one for one in value]
+            secret = {at + 1 for at, one in enumerate(value) if flags[at] and _SECRET_NAME.search(one)}
+            return [MASK if at in secret and not flags[at] else self.document(one) for at, one in enumerate(value)]
+        if not isinstance(value, dict):
+            return self.text(value) if isinstance(value, str) else value
+        kept = {}
+        for key, one in value.items():
+            if key.lower() in ("env", "httpheaders"):
+                named = [each for each in one if isinstance(each, dict)] if isinstance(one, list) else []
+                kept[key] = [{"name": self.document(each.get("name"))} for each in named]
+            elif one and one is not True and _SECRET_NAME.search(str(value.get("name")) if key == "value" else key):
+                kept[key] = MASK
+            elif key not in _DROPPED:
+                kept[key] = self.document(one)
+        return kept
+
+
+def _forms(password: str) -> Iterator[str]:
+    for plain in (password, unquote(password)):
+        yield from (plain, quote(plain, safe=""), json.dumps(plain)[1:-1])
+        data = plain.encode()
+        for offset in range(3):  # inside a longer text, without the characters that its neighbours change
+            inner = base64.b64encode(bytes(offset) + data)[4 if offset else 0 : (offset + len(data)) // 3 * 4]
+            if len(inner) >= 8:
+                yield inner.decode()
+
+
+def _alias(match: re.Match[str]) -> str:
+    """A certificate key looks like the ID of a container. With an alias, a reader can still follow the container."""
+    return match[0] if match[1] else MASK + hashlib.sha256(match[0].encode()).hexdigest()[:8]
+
+
+def _encoded(match: re.Match[str]) -> str:
+    """Paths and hexadecimal numbers have fewer capitals than base64, and names in camel case consist of words."""
+    text = match[1]
+    words = sum(map(len, re.findall("[A-Z]?[a-z]{3,}", text)))
+    return MASK if sum(map(str.isupper, text)) * 8 > len(text) and words < 0.7 * len(text) else match[0]
+
+
+def _without_base64(lines: Iterable[str]) -> Iterator[str]:
+    """Also finds a key without its first or last line. The end of a wrapped text is too short to be recognized."""
+    wrapped = False
+    for line in lines:
+        last = re.split(r"[^A-Za-z0-9+/=]", line[-80:].rstrip())[-1]
+        kept = line.rstrip()[: -len(last)] + MASK if wrapped and last else line
+        mixed = last not in (last.lower(), last.upper())
+        wrapped = (len(last) in (64, 76) and mixed) or bool(re.search(f"-----BEGIN {_KEY}$", line))
+        if "-----END " in kept:
+            kept = re.sub(rf"[\w+/=]{{1,76}}(?=(?:\\+[rn]| )*-----END {_KEY})", MASK, kept)
+        yield _BASE64.sub(_encoded, kept)
+
+
+def _without_blocks(lines: Iterable[str]) -> Iterator[str]:
+    """Hosts have no parser for YAML, so this follows the indentation."""
+    depth, column, secret_name = -1, 0, False
+    for line in lines:
+        indent, named = len(line) - len(line.lstrip()), _NAMED.match(line)
+        begin = len(line) - len(re.sub(r"^\s*(?:- +)*", "", line))
+        if depth >= 0 and (indent > depth or line[indent:][:1] in ("", "#") or line[depth:][:2] == "- "):
+            column = column or (begin if begin > indent else -1)
+            if named and begin == column:  # of an entry of a list, such as a variable
+                yield line
+            continue
+        found = _SETTING.match(line) or _HIDDEN.search(line) or (re.match(" *value:", line) if secret_name else None)
+        depth, column = begin if found else -1, 0
+        secret_name = bool(named and _SECRET_NAME.search(named[1]))
+        yield f"{line[: found.end()]} {MASK}" if found else line
+
+
+class Missing(Exception):
+    """Why a source is not in the bundle."""
+
+
+Source = Callable[[], "tuple[str, str]"]
+"""Returns its text without secrets, and why it is not complete."""
+
+
+def collect(passwords: Sequence[str], api: bool) -> dict[str, dict[str, str]]:
+    """``files``, and ``notes`` on what is missing or cut, by name. Names of the cluster's objects begin with api/."""
+    scrubber = Scrubber(passwords)
+    files, notes = gather(_of_host(scrubber), HOST_BYTES, HOST_SECONDS)
+    if api:
+        objects, more = gather(_of_api(scrubber), API_BYTES, HOST_SECONDS)
+        files, notes = {**files, **objects}, {**notes, **more}
+    return {"files": files, "notes": {name: scrubber.text(note) for name, note in notes.items()}}
+
+
+def gather(sources: Iterable[tuple[str, Source]], size: int, seconds: float) -> tuple[dict[str, str], dict[str, str]]:
+    """The texts of the sources that fit into these limits, and the notes."""
+    files, notes, deadline = {}, {}, time.monotonic() + seconds
+    for name, source in sources:
+        try:
+            with _within(min(SOURCE_SECONDS, deadline - time.monotonic())):
+                text, cut = source()
+            if len(text.encode()) > size:
+                raise Missing("over the size limit of the host")
+            if not text:
+                raise Missing(cut or "empty")
+        except (Missing, OSError, RequestFailed) as error:
+            notes[name] = f"missing: {getattr(error, 'strerror', None) or error}"
+            continue
+        files[name], size = text, size - len(text.encode())
+        if cut:
+            notes[name] = f"cut: {cut}"
+    return files, notes
+
+
+@contextlib.contextmanager
+def _within(seconds: float) -> Iterator[None]:
+    def expire(*_arguments: object) -> None:
+        raise Missing("over the time limit")
+
+    if seconds <= 0:
+        expire()
+    before = signal.signal(signal.SIGALRM, expire)
+    signal.setitimer(signal.ITIMER_REAL, seconds)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, before)
+
+
+def _of_host(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
+    # Administrators move these two folders to other disks, and leave a link.
+    kubelet, logs = os.path.realpath(constants.KUBELET), os.path.realpath(constants.POD_LOGS)
+    for pattern in (f"{kubelet}/config.yaml", f"{kubelet}/kubeadm-flags.env", *_FILES):
+        for path in sorted(glob.glob(pattern))[:50] or [pattern]:
+            yield f"files{path}", partial(read_file, path, scrubber)
+    for name, argv in _COMMANDS.items():
+        yield name, partial(read_command, argv, scrubber)
+    for pod in _PODS:
+        found = []
+        # Only the UID of a static pod has no hyphens.
+        for path in glob.glob(f"{logs}/kube-system_{pod}-*_{'[0-9a-f]' * 32}/{pod}/*.log"):
+            with contextlib.suppress(OSError):  # the kubelet removes old logs
+                found.append((os.lstat(path).st_mtime, path))
+        for name, (_time, path) in zip((pod, f"{pod}.previous"), sorted(found, reverse=True)):  # noqa: B905
+            yield f"pods/{name}.log", partial(read_log, path, scrubber)
+
+
+def _read(path: str, end: bool) -> bytes:
+    """One byte more than the limit, from the beginning or the end."""
+    if os.path.realpath(path) != path:
+        raise Missing("a link, which is not followed")
+    with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
+        found = os.fstat(file.fileno())
+        if not stat.S_ISREG(found.st_mode) or found.st_nlink > 1:
+            raise Missing("a hard link, or no regular file")
+        file.seek(max(0, found.st_size - SOURCE_BYTES - 1) if end else 0)
+        return file.read(SOURCE_BYTES + 1)
+
+
+def _lines(data: bytes, end: bool) -> tuple[str, str]:
+    """Only whole lines, because the rules may not recognize half a secret."""
+    if len(data) <= SOURCE_BYTES:
+        return data.decode(errors="replace"), ""
+    whole = data.partition(b"\n")[2] if end else data.rpartition(b"\n")[0]
+    return whole.decode(errors="replace"), f"only the lines in the {'last' if end else 'first'} {SOURCE_BYTES} bytes"
+
+
+def read_file(path: str, scrubber: Scrubber) -> tuple[str, str]:
+    text, cut = _lines(_read(path, end=False), end=False)
+    try:
+        return json.dumps(scrubber.document(json.loads(text)), indent=1), cut
+    except (ValueError, RecursionError):
+        return scrubber.text(text), cut
+
+
+def read_log(path: str, scrubber: Scrubber) -> tuple[str, str]:
+    """The runtime splits long lines. An API server can write its audit log between the other lines."""
+    text, cut = _lines(_read(path, end=True), end=True)
+    lines: list[str] = []
+    unfinished: dict[str, str] = {}
+    for line in text.split("\n"):
+        if match := re.match(r"(\S+) (stdout|stderr) ([FP]) (.*)", line):
+            unfinished[match[2]] = unfinished.get(match[2], f"{match[1]} ") + match[4]
+            if match[3] == "F":
+                lines.append(unfinished.pop(match[2]))
+    # An event that the limit has cut has only its last fields.
+    kept = [line for line in lines if '"auditID"' not in line and '"stageTimestamp"' not in line]
+    notes = (cut, "without audit events" if len(kept) < len(lines) else "")
+    return scrubber.text("".join(f"{line}\n" for line in kept)), "; ".join(filter(None, notes))
+
+
+def read_command(argv: Sequence[str], scrubber: Scrubber) -> tuple[str, str]:
+    data, path = b"", f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
+    # pylint: disable-next=ansible-bad-function  # run_command has no limit for the output
+    process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={"PATH": path})
+    assert process.stdout
+    try:
+        with process.stdout as output:
+            while chunk := output.read(SOURCE_BYTES):
+                data = (data + chunk)[-SOURCE_BYTES - 1 :]
+        code = process.wait()
+    finally:
+        process.kill()
+    text, cut = _lines(data, end=True)
+    if not cut and argv[0] == "journalctl" and text.count("\n") >= JOURNAL_LINES:
+        cut = f"only the last {JOURNAL_LINES} entries"
+    return scrubber.text(text), f"exit code {code}" if code else cut
+
+
+def _of_api(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
+    answered = []
+
+    def read(path: str, first: bool) -> tuple[str, str]:
+        if not first and not answered:
+            raise Missing("the API server does not answer")
+        found = read_list(partial(kube_api.local_admin(5).request, "GET"), path, scrubber)
+        answered.append(path)
+        return found
+
+    for at, (name, path) in enumerate(_LISTS.items()):
+        yield f"api/{name}.json", partial(read, path, at == 0)
+
+
+def read_list(get: Callable[[str], dict[str, Any]], path: str, scrubber: Scrubber) -> tuple[str, str]:
+    """A list of the API in pages, as a JSON array. A long list ends in time to keep its first part."""
+    items: list[str] = []
+    size, token, deadline = 0, "", time.monotonic() + SOURCE_SECONDS * 0.7
+    while True:
+        page = get(f"{path}limit=100&continue={quote(token, safe='')}")
+        for item in page.get("items") or ():
+            text = json.dumps(scrubber.document(item), indent=1)
+            size += len(text) + 2
+            if size > LIST_BYTES or time.monotonic() > deadline:
+                limit = "size" if size > LIST_BYTES else "time"
+                return _array(items), f"only the first {len(items)} objects, because of the {limit} limit"
+            items.append(text)
+        if not (token := page.get("metadata", {}).get("continue")):
+            return _array(items), ""
+
+
+def _array(items: Iterable[str]) -> str:
+    return "[" + ",\n".join(items) + "]\n"
