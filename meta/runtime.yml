@@ -30,7 +30,6 @@ action_groups:
     - etcd_snapshot
     - etcd_static_pod
     - etcd_wipe
-    - health_bundle
     - health_report
     - held_packages
     - host_prepared
@@ -65,6 +64,7 @@ action_groups:
     - service_config
     - snapshot_key
     - static_pod_restart
+    - support_bundle
     - upgrade_plan
     - user_access
     - verified_binaries

@@ -506,7 +506,7 @@ ELSEWHERE = {
     "api_server_etcd": "tests/external/test_6_foreign.py",
     "etcd_static_pod": "tests/external/test_3_settings.py",
     "etcd_image": "tests/etcd/test_image.py",
-    "health_bundle": "tests/operations/test_1_health_bundle.py",
+    "support_bundle": "tests/operations/test_1_health_bundle.py",
     "health_report": "tests/operations/test_1_health.py",
     **dict.fromkeys(
         ("cluster_snapshot_info", "cluster_snapshot_open", "kubeadm_config", "snapshot_key"),

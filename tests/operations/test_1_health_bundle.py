@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run of health.yml on a healthy cluster: it has no finding, and the module health_bundle leaks no secret."""
+"""One run of health.yml on a healthy cluster: it has no finding, and the module support_bundle leaks no secret."""
 
 from __future__ import annotations
 
@@ -44,6 +44,7 @@ def plant(stack, known, mark, password):
     pem = rsa.generate_private_key(65537, 2048).private_bytes(*form)
     known.private_key("planted key", pem)
     lines = [
+        mark,
         f"joining with abcdef.{secret('bootstrap token', 8)} and {secret('certificate key', 32)}",
         f"sent eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJhIn0.{secret('JWT')}",
         f"proxy http://me:{secret('proxy password')}@proxy.invalid:3128",
@@ -53,7 +54,6 @@ def plant(stack, known, mark, password):
         f"data {base64.b64encode(pem).decode()}",
         *pem.decode().splitlines(),
         *pem.decode().splitlines()[2:-2],
-        mark,
     ]
     entry = "".join(f"MESSAGE={line}\n" for line in lines)
     comments = "".join(f"# {line}\n" for line in lines)

@@ -130,7 +130,7 @@ class Scrubber:
             return [MASK if at in secret and not flags[at] else self.document(one) for at, one in enumerate(value)]
         if not isinstance(value, dict):
             return self.text(value) if isinstance(value, str) else value
-        kept = {}
+        kept: dict[str, Any] = {}
         for key, one in value.items():
             if key.lower() in ("env", "httpheaders"):
                 named = [each for each in one if isinstance(each, dict)] if isinstance(one, list) else []
@@ -329,7 +329,7 @@ def read_command(argv: Sequence[str], scrubber: Scrubber) -> tuple[str, str]:
 
 
 def _of_api(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
-    answered = []
+    answered: list[str] = []
 
     def read(path: str, first: bool) -> tuple[str, str]:
         if not first and not answered:

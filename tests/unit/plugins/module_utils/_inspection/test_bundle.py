@@ -166,3 +166,12 @@ def test_endless_list_is_cut_and_stays_json(monkeypatch):
     text, cut = bundle.read_list(lambda _path: {"items": [{"a": 1}], "metadata": {"continue": "x"}}, "/?", SCRUBBER)
     assert len(json.loads(text)) == 7
     assert "size limit" in cut
+
+
+def test_api_that_cannot_be_asked_is_tried_once(tmp_path, monkeypatch):
+    monkeypatch.setattr(bundle.constants, "ADMIN_CONF", str(tmp_path / "none"))
+    files, notes = bundle.gather(bundle._of_api(SCRUBBER), 100, 5)
+    first, *others = notes.values()
+    assert files == {}
+    assert "[NoKubeconfig]" in first
+    assert set(others) == {"missing: the API server does not answer"}

@@ -41,7 +41,7 @@ _WITH_PASSWORDS = (
 
 
 class ActionModule(ActionBase):
-    """See plugins/modules/health_bundle.py for options and return values."""
+    """See plugins/modules/support_bundle.py for options and return values."""
 
     TRANSFERS_FILES = False
     _supports_check_mode = True
@@ -99,7 +99,7 @@ class ActionModule(ActionBase):
         known = [*options["passwords"], *self._passwords(host, variables)]
         arguments = {"step": "collect", "passwords": known, "api": options["api"] and not parts.state()["api"]}
         try:
-            found = self._execute_module("kubeadm.ha.health_bundle", arguments, task_vars=variables)
+            found = self._execute_module("kubeadm.ha.support_bundle", arguments, task_vars=variables)
         except AnsibleError as error:
             found = {"msg": str(error)}
         if "files" in found:

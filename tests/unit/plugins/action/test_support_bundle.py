@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import tarfile
 
-from ansible_collections.kubeadm.ha.plugins.action import health_bundle
+from ansible_collections.kubeadm.ha.plugins.action import support_bundle
 
 
 def unpacked(parts, folder):
@@ -20,14 +20,14 @@ def test_healthy_workers_come_last_and_dead_hosts_are_not_asked():
         {"host": "cp1", "code": "Unreachable", "status": "unknown"},
     ]
     scope = ["w1", "w2", "x1", "cp1"]
-    hosts, left_out = health_bundle.choose({"findings": findings}, scope, [*scope, "w3"], ["w1", "w2", "w3"])
+    hosts, left_out = support_bundle.choose({"findings": findings}, scope, [*scope, "w3"], ["w1", "w2", "w3"])
     assert hosts == ["x1", "w2", "w1"]
     assert left_out == {"cp1": "missing: unreachable", "w3": "missing: not in this run"}
 
 
 def test_index_names_what_the_limits_and_dead_hosts_leave_out(tmp_path, monkeypatch):
-    monkeypatch.setattr(health_bundle, "ALL_BYTES", 10)
-    parts = health_bundle.Parts(tmp_path / "parts")
+    monkeypatch.setattr(support_bundle, "ALL_BYTES", 10)
+    parts = support_bundle.Parts(tmp_path / "parts")
     parts.start(["a", "b", "hangs"], {"dead": "missing: unreachable"})
     parts.add("a", {"../../x": "123456"}, {"y": "cut: why"})
     assert not parts.exhausted()
@@ -41,14 +41,14 @@ def test_index_names_what_the_limits_and_dead_hosts_leave_out(tmp_path, monkeypa
 
 
 def test_bundle_has_a_time_limit(tmp_path, monkeypatch):
-    monkeypatch.setattr(health_bundle, "ALL_SECONDS", -1)
-    parts = health_bundle.Parts(tmp_path / "parts")
+    monkeypatch.setattr(support_bundle, "ALL_SECONDS", -1)
+    parts = support_bundle.Parts(tmp_path / "parts")
     parts.start([], {})
     assert parts.exhausted() == "time"
 
 
 def test_findings_lose_the_passwords_of_the_inventory():
     values = {"credentials": {"registry": {"username": "me", "password": 123456}}, "vrrp": "sesame"}
-    scrubber = health_bundle.Scrubber(health_bundle.passwords(values))
+    scrubber = support_bundle.Scrubber(support_bundle.passwords(values))
     finding = {"subject": "kubelet", "found": "its log: me 123456 sesame", "expected": "", "action": ""}
-    assert health_bundle.scrubbed({"findings": [finding]}, scrubber)["findings"][0]["found"] == "its log: me *** ***"
+    assert support_bundle.scrubbed({"findings": [finding]}, scrubber)["findings"][0]["found"] == "its log: me *** ***"

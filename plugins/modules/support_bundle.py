@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 DOCUMENTATION = r"""
-module: health_bundle
+module: support_bundle
 short_description: Collect logs and configurations for a support case
 version_added: 1.0.0
 description:
@@ -50,7 +50,7 @@ seealso:
 
 EXAMPLES = r"""
 - name: Choose the hosts
-  kubeadm.ha.health_bundle:
+  kubeadm.ha.support_bundle:
     step: start
     directory: reports
     report: "{{ health.report }}"
@@ -58,7 +58,7 @@ EXAMPLES = r"""
   register: bundle
 
 - name: Collect
-  kubeadm.ha.health_bundle:
+  kubeadm.ha.support_bundle:
     step: collect
     api: "{{ item in groups.control_plane }}"
   loop: "{{ bundle.hosts }}"
@@ -69,7 +69,7 @@ EXAMPLES = r"""
     ansible_pipelining: true
 
 - name: Write the archive
-  kubeadm.ha.health_bundle:
+  kubeadm.ha.support_bundle:
     step: write
     directory: reports
     report: "{{ health.report }}"
