@@ -10,6 +10,28 @@
   roles:
     - role: kubeadm.ha.certificates
 
+- name: Check that the pods can restart
+  hosts: certificates_look_first
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Look at the host
+      kubeadm.ha.node_info:
+        endpoint: "{{ cluster_control_plane_endpoint }}"
+        version: "{{ cluster_kubernetes_version }}"
+        node_name: "{{ cluster_node_name | default(omit, true) }}"
+        etcd_client_port: "{{ cluster_etcd_client_port | default(omit, true) }}"
+        health: true
+      register: __certificates_observation
+
+    - name: Refuse what would stop the run
+      kubeadm.ha.certificates_plan:
+        hosts: "{{ ansible_play_hosts_all }}"
+        look: __certificates_found
+        observation: __certificates_observation
+        rotate_ca: "{{ certificates_rotate_ca | default('', true) }}"
+      run_once: true
+
 - name: Renew certificates with kubeadm
   hosts: certificates_kubeadm
   gather_facts: false
@@ -136,29 +158,12 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Make a bootstrap token
-      kubeadm.ha.join_credentials:
-      delegate_to: "{{ groups.control_plane | difference(groups.cluster_dead | default([])) | first }}"
-      run_once: true
-      no_log: true # it returns the token
-      register: certificates_credentials
-
-    - name: Renew them, and delete the token in any case
-      block:
-        - name: Renew them and restart the kubelet
-          kubeadm.ha.kubelet_certificate:
-            days: "{{ certificates_days | default(omit) }}"
-            replace_client: "{{ certificates_made.hosts[inventory_hostname].kubelet_other_ca }}"
-            token: "{{ certificates_credentials.token | default(omit) }}"
-          vars:
-            ansible_pipelining: true # without it, Ansible would write the token to a file on the host
-      always:
-        - name: Delete the token
-          kubeadm.ha.join_credentials:
-            state: absent
-            token_id: "{{ certificates_credentials.token_id | default(omit) }}"
-          delegate_to: "{{ groups.control_plane | difference(groups.cluster_dead | default([])) | first }}"
-          run_once: true
+    - name: Renew them with a bootstrap token
+      ansible.builtin.import_tasks: tasks/renew_kubelet_certificate.yml
+      vars:
+        __kubelet_api_host: "{{ groups.control_plane | difference(groups.cluster_dead | default([])) | first }}"
+        __kubelet_days: "{{ certificates_days | default(30) }}"
+        __kubelet_other_ca: "{{ certificates_made.hosts[inventory_hostname].kubelet_other_ca }}"
 
 - name: Renew kubeconfigs on the controller
   hosts: control_plane:!cluster_dead
@@ -186,6 +191,12 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Print a summary
+      ansible.builtin.debug:
+        msg: "{{ certificates_made.summary }}"
+      run_once: true
+      when: not ansible_check_mode
+
     - name: List the certificates again
       ansible.builtin.include_role:
         name: kubeadm.ha.certificates

@@ -133,10 +133,11 @@
       kubeadm.ha.cluster_dns: *dns
       delegate_to: "{{ reboot_made.api_host }}"
 
-    - name: Print the result
+    - name: Print a summary
       ansible.builtin.debug:
-        msg: "Rebooted: {{ reboot_made.hosts | join(', ') }}. The cluster is as healthy as before."
-      when: reboot_made.hosts | length > 0
+        msg: >-
+          {{ 'Would reboot' if ansible_check_mode else 'Rebooted' }}: {{ reboot_made.hosts | join(', ') or 'no host' }}.
+          {{ 'The cluster is as healthy as before.' if reboot_made.hosts and not ansible_check_mode }}
 
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:

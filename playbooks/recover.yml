@@ -49,6 +49,7 @@
       open_snapshot_private_key: "{{ recover_private_key }}"
       open_snapshot_cluster_id: "{{ recover_made.cluster_id }}"
       open_snapshot_dest: /var/backups/kubeadm.ha/recover.db
+      __open_snapshot_kept: false
 
 - name: Check if etcd can be restored
   hosts: recover_restore
@@ -63,6 +64,7 @@
             tasks_from: verify
           vars: &restore
             etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
+            __etcd_restore_replaces: "{{ (recover_confirm | default('', true) | string).partition('-')[2] }}"
             etcd_restore_source: "{{ recover_made.source }}"
             etcd_restore_snapshot: >-
               {{ '/var/backups/kubeadm.ha/recover.db' if inventory_hostname in groups.recover_open_snapshot | default([])
@@ -168,6 +170,29 @@
         name: kubeadm.ha.recover
         tasks_from: nodes
 
+- name: Give kubelets new certificates
+  hosts: recover_kubelet_certificate
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Renew them through the API server
+      ansible.builtin.import_tasks: tasks/renew_kubelet_certificate.yml
+      vars:
+        __kubelet_api_host: "{{ recover_made.api_host }}"
+        __kubelet_days: 0
+        __kubelet_other_ca: false
+
+- name: Create missing ConfigMaps of kubeadm
+  hosts: recover_config_maps
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.control_plane_init
+      __control_plane_init_phases: "{{ recover_made.config_maps.phases }}"
+      control_plane_init_node_name: "{{ recover_made.config_maps.node_name }}"
+      control_plane_init_address: "{{ recover_made.config_maps.address }}"
+      control_plane_init_external_etcd: "{{ recover_made.config_maps.external_etcd }}"
+
 # Without recover_apply or with --check, all hosts are in the group cluster_dead, so that this playbook contacts none. The
 # condition also skips its check of the groups, which would find no control plane.
 - name: Join the hosts that answer, and verify the cluster
@@ -178,14 +203,19 @@
   hosts: localhost
   connection: local
   gather_facts: false
+  vars:
+    # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
+    nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
+    made: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
+    started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"
   tasks:
     - name: Set the statistic recover_made
       ansible.builtin.set_stats:
         data:
           recover_result: &result "{{ made | combine({'seconds': now().strftime('%s') | int - started | int}) }}"
           recovery_made: *result # its name in release 0.1
-      vars:
-        # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
-        nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
-        made: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
-        started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"
+
+    - name: Print a summary
+      ansible.builtin.debug:
+        msg: "{{ lookup('ansible.builtin.template', 'recover_summary.j2').splitlines() }}"
+      when: made.applied

@@ -31,6 +31,8 @@
         endpoint: "{{ item.endpoint }}"
         version: "{{ item.version }}"
         external_etcd: "{{ item.external_etcd }}"
+        rolling: "{{ remove_node_found is not defined }}" # only the first host has to show the workloads
+        health: "{{ remove_node_found is not defined }}"
         node_name: "{{ item.node_name | default(omit) }}"
         address: "{{ item.address | default(omit) }}"
         etcd_data_dir: "{{ item.etcd_data_dir | default(omit) }}"
@@ -102,11 +104,26 @@
   tasks:
     - name: Drain the node, or restore the load balancers
       block:
+        - name: List the workloads of its pods
+          kubeadm.ha.cluster_health: &workloads
+            endpoint: "{{ remove_node_made.endpoint }}"
+            ready: false
+            drains: ["{{ remove_node_made.node }}"]
+          register: __remove_node_before
+
         - name: Evict its pods
           kubeadm.ha.node_drain:
             name: "{{ remove_node_made.node }}"
             timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
           register: remove_node_drained
+
+        - name: Wait until the workloads of the evicted pods are available again
+          kubeadm.ha.cluster_health:
+            <<: *workloads
+            workloads: "{{ __remove_node_before.workloads }}"
+            ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+            timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(300) }}"
+          when: __remove_node_before.workloads is truthy
       rescue: &rescue
         - name: Keep the error for the end of the run
           ansible.builtin.set_fact:

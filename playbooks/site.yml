@@ -150,6 +150,7 @@
     - name: Apply flags, volumes and certificate names
       kubeadm.ha.control_plane_settings:
         cluster: "{{ cluster_plan_made.settings.cluster }}"
+        parts: "{{ cluster_plan_made.hosts[inventory_hostname].settings_parts }}"
 
 - name: Change the settings of kubelets, one at a time
   hosts: plan_kubelet_settings
@@ -161,6 +162,7 @@
     - name: Restart the kubelet with its new configuration
       kubeadm.ha.kubelet_settings:
         configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
+        patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
         endpoint: "{{ cluster_control_plane_endpoint }}"
 
 - name: Change the settings in the cluster, after those of all hosts

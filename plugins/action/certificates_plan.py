@@ -12,11 +12,21 @@ from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry, x509
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks as health
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import ca_rotation, certificates
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import PlanAction, refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+    PlanAction,
+    gather,
+    input_problems,
+    refuse,
+    wanted_of,
+)
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.machine_checks import sort_out
 
 
 class ActionModule(PlanAction):
@@ -25,6 +35,7 @@ class ActionModule(PlanAction):
     OPTIONS = {
         "hosts": {"type": "list", "elements": "str", "required": True},
         "look": {"type": "str", "required": True},
+        "observation": {"type": "str"},
         "days": {"type": "int", "default": expiry.DAYS},
         "renew": {"type": "bool", "default": False},
         "renewed": {"type": "bool", "default": False},
@@ -34,6 +45,16 @@ class ActionModule(PlanAction):
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        inventory = Inventory.of_groups(options["hosts"], task_vars, self._templar)
+        if options["observation"]:
+            given = {**options, "scope": options["hosts"], "network_objects": []}
+            state = State(wanted_of(given, inventory), gather(given, task_vars))
+            findings = health.before_restarts(state, options["hosts"], system_pods=bool(options["rotate_ca"]))
+            errors, warnings = sort_out(findings, {one.problem.host for one in findings}, state.wanted.needs)
+            for line in report(warnings):
+                Display().display(line)
+            refuse(errors)
+            return {"warnings_found": [*map(str, warnings)]}
         looks = {host: _look(task_vars["hostvars"][host].get(options["look"])) for host in options["hosts"]}
         kubeconfigs = filter(None, map(_kubeconfig, options["kubeconfigs"]))
         rotates = bool(options["rotate_ca"] and not options["rotated"])
@@ -46,9 +67,12 @@ class ActionModule(PlanAction):
         refuse(plan.refusals)
         if left:
             raise AnsibleActionFail(describe(left))
+        # A renewal needs no variables. An inventory that does not describe the cluster must not prevent it.
+        checked = plan.untouched if plan.untouched and not input_problems(inventory, first=False) else []
         return {
+            "summary": plan.summary(),
             "certificates": [{"host": host, **one.as_dict()} for host, one in plan.listed],
-            "hosts": {host: _host(plan, host) for host in plan.looks},
+            "hosts": {host: _host(plan, host, checked=host in checked) for host in plan.looks},
             "stage": plan.rotation.stage,
             "ca_id": plan.rotation.id,
             "ca_host": plan.rotation.creator,
@@ -74,11 +98,11 @@ def _kubeconfig(path: str) -> expiry.Expiry | None:
         return None
 
 
-def _host(plan: certificates.Plan, host: str) -> dict[str, Any]:
+def _host(plan: certificates.Plan, host: str, *, checked: bool) -> dict[str, Any]:
     work = plan.work.get(host, certificates.Work())
     step = plan.rotation.steps.get(host, ca_rotation.Step("")) if plan.rotates else ca_rotation.Step("")
     return {
-        "groups": [*work.groups, *step.groups],
+        "groups": [*work.groups, *step.groups, *(["certificates_look_first"] if checked else [])],
         "kubeadm": [*work.kubeadm],
         "requests": [*work.requests.values()],
         "kubelet": [*work.kubelet],

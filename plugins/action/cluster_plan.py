@@ -54,7 +54,7 @@ class ActionModule(PlanAction):
         wanted = replace(wanted_of(options, inventory), details=inventory.details(task_vars["groups"]))
         seen, looks = gather(options, task_vars), registered(options, task_vars)
         failed = module_errors({host: look for host, look in looks.items() if look.get("failed")})
-        expired, expiring = certificates.check_looks(looks)
+        expired, expiring = certificates.check_looks({host: seen[host] for host in looks})
         seconds = time.time() - (options["looked_since"] or time.time())
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring)
         Display().display(site.text(wanted, made))

@@ -31,13 +31,15 @@ class ActionModule(action.PlanAction):
         "observation": {"type": "str", "required": True},
         "directory": {"type": "path"},
         "snapshot_directory": {"type": "path"},
-        "waivers": {"type": "dict", "default": {}},
-        "fail_on": {"type": "str", "choices": [*report.FAILS_ON], "default": "fail"},
+        "waivers": {"type": "raw", "default": {}},
+        "fail_on": {"type": "raw", "default": "fail"},
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
-        action.refuse(action.input_problems(inventory, first=False) + report.wrong_waivers(options["waivers"]))
+        options["waivers"] = options["waivers"] or {}
+        wrong = report.wrong_waivers(options["waivers"]) + report.wrong_threshold(options["fail_on"])
+        action.refuse(action.input_problems(inventory, first=False) + wrong)
         seconds = time.time() - (options["looked_since"] or time.time())
         state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
         failed = action.module_errors(action.registered(options, task_vars))

@@ -40,6 +40,8 @@ _GROUPS = {
     recover.RESTORE: "recover_restore",
     recover.REJOIN: "recover_rejoin",
     recover.START: "recover_start_api_server",
+    recover.RENEW: "recover_kubelet_certificate",
+    recover.UPLOAD: "recover_config_maps",
 }
 
 
@@ -71,7 +73,7 @@ class ActionModule(PlanAction):
             names=inventory.node_names(),
             silence={host: _why(look) for host, look in looks.items() if look.get("unreachable")},
         )
-        expired, expiring = certificates.check_looks(looks)
+        expired, expiring = certificates.check_looks(seen)
         seconds = time.time() - (options["looked_since"] or time.time())
         made = recover.diagnose(wanted, seen, ask, seconds, expired=expired, expiring=expiring)
         Display().display(recover.text(wanted, made, apply=options["apply"]))
@@ -115,6 +117,7 @@ def answer(
         "etcd_host": made.etcd_host,
         "members": made.subjects(recover.REMOVE_MEMBER),
         "nodes": made.subjects(recover.DELETE_NODE),
+        "config_maps": _config_maps(wanted, seen, made),
         "snapshot": f"{constants.SNAPSHOTS}/{made.cluster_id}-{stamp}.db" if made.subjects(recover.SNAPSHOT) else "",
         "endpoints": made.endpoints,
         "source": recover.FROM_SNAPSHOT if ask.snapshot else recover.FROM_DATA,
@@ -125,6 +128,21 @@ def answer(
         "groups": groups(wanted, made, ask, apply=apply),
         "refusals": [str(problem) for problem in sorted(set(made.refusals))],
         "warnings_found": [str(problem) for problem in sorted(set(made.warnings))],
+    }
+
+
+def _config_maps(
+    wanted: recover.Wanted, seen: Mapping[str, recover.Observation | None], made: recover.Recovery
+) -> dict[str, Any]:
+    """What the role control_plane_init needs to create them."""
+    look = seen.get(made.api_host or "")
+    if not made.subjects(recover.UPLOAD) or not look or not made.after:
+        return {}
+    return {
+        "phases": made.subjects(recover.UPLOAD),
+        "node_name": look.node_name,
+        "address": look.address,
+        "external_etcd": wanted.foreign_etcd or made.after.etcd.external(),
     }
 
 

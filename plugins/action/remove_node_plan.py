@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     input_problems,
     observation,
     refuse,
+    wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
 
@@ -89,6 +90,7 @@ def request_of(inventory: Inventory, hosts: Iterable[str], options: Mapping[str,
         virtual_ip=virtual_ip.of(cluster),
         least_voters=options["least_voters"],
         drain_seconds=options["drain_timeout_seconds"],
+        wanted=wanted_of({"scope": inventory.scope, "network_objects": []}, inventory),
     )
 
 

@@ -14,6 +14,7 @@ description:
     change nothing. Unreachable hosts and messages take one line each, and the message of a failed task appears once.
   - After Ansible's recap, it prints the time of each play, unless the run has failed. The summary of the playbook comes
     last. It is the message of a task whose name ends with C(summary).
+  - Every 30 s, it shows what a long task waits for.
   - With C(-v), it shows every result.
 extends_documentation_fragment:
   - default_callback
@@ -27,6 +28,8 @@ from typing import Any
 
 from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._progress.waiting import Watch
 
 MESSAGES = ("debug", "ansible.builtin.debug")
 # The values of a task that failed with a message, and returned nothing else.
@@ -45,10 +48,21 @@ class CallbackModule(Default):
         self._unannounced: Any = None
         self._starts: list[tuple[str, float]] = []
         self._summary: list[str] = []
+        self._watch = Watch(lambda line: self._display.display(line, color=C.COLOR_VERBOSE))
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         # Ansible announces a play before it looks for its hosts.
         self._play = self._unannounced = play
+        self._watch.clear()
+
+    def v2_runner_on_start(self, host: Any, task: Any) -> None:
+        # A host runs one task at a time.
+        self._watch.begin(host.get_name(), task.get_name(), task.action)
+        super().v2_runner_on_start(host, task)
+
+    def v2_runner_on_skipped(self, result: Any) -> None:
+        self._ended(result)
+        super().v2_runner_on_skipped(result)
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         if self._unannounced:
@@ -61,10 +75,13 @@ class CallbackModule(Default):
         pass
 
     def v2_playbook_on_include(self, included_file: Any) -> None:
+        for host in included_file._hosts:
+            self._watch.end(host.get_name())
         if self._display.verbosity:
             super().v2_playbook_on_include(included_file)
 
     def v2_runner_on_ok(self, result: Any) -> None:
+        self._ended(result)
         task, values = _task(result), _values(result)
         if self._display.verbosity or values.get("changed") or values.get("warnings"):
             super().v2_runner_on_ok(result)
@@ -78,6 +95,7 @@ class CallbackModule(Default):
             super().v2_runner_item_on_ok(result)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
+        self._ended(result)
         # Ansible prints the message of a failed task twice, once of them with its place in the code.
         others = {name for name in _values(result) if not name.startswith("_")} - PLAIN_FAILURE
         if self._display.verbosity or ignore_errors or others:
@@ -93,12 +111,14 @@ class CallbackModule(Default):
             self._display_unreachable(result)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
+        self._ended(result)
         if self._display.verbosity:
             super().v2_runner_on_unreachable(result)
         elif "results" not in _values(result):  # those of a loop have their own lines
             self._display_unreachable(result)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
+        self._watch.clear()
         super().v2_playbook_on_stats(stats)
         if self._starts and not stats.failures and not stats.dark:
             self._display.banner("TIME PER PHASE")
@@ -107,6 +127,9 @@ class CallbackModule(Default):
         if self._summary:
             self._display.banner("SUMMARY")
             self._display.display("\n".join(self._summary))
+
+    def _ended(self, result: Any) -> None:
+        self._watch.end((result.host if hasattr(result, "host") else result._host).get_name())
 
     def _display_unreachable(self, result: Any) -> None:
         reason = " ".join(str(_values(result).get("msg", "no answer")).split())

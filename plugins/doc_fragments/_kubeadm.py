@@ -29,4 +29,8 @@ options:
       - The module writes them to C(/etc/kubernetes/patches), and deletes other patches there.
     type: dict
     default: {}
+  kubelet_patch:
+    description: Fields of the KubeletConfiguration for this node only. They become one more patch. Needs kubeadm 1.25.
+    type: dict
+    default: {}
 """

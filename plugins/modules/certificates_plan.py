@@ -29,6 +29,11 @@ options:
     description: Name of the variable in which each host registered its M(kubeadm.ha.certificate_info).
     type: str
     required: true
+  observation:
+    description:
+      - Name of the variable in which each host registered its M(kubeadm.ha.node_info) with C(health).
+      - With it, the module only refuses what keeps the pods of these hosts from restarting, and returns the warnings.
+    type: str
   days:
     description: Renew certificates that expire within this many days.
     type: int
@@ -95,6 +100,10 @@ rotates:
   description: Whether this run does a stage of the replacement.
   returned: success
   type: bool
+summary:
+  description: What the run has done, if it succeeds.
+  returned: success
+  type: str
 signer:
   description: The host that signs requests for certificates of etcd. Empty if there is none.
   returned: success

@@ -162,6 +162,7 @@ hosts:
       as in the printed plan.
     - C(node_ip) is the address for the kubelet. If the node is registered with another address, C(kubelet_flags) is the
       new text of C(kubeadm-flags.env). C(kubelet_configuration) is the changed configuration of the kubelet, or empty.
+      C(settings_parts) is for the option O(kubeadm.ha.control_plane_settings#module:parts).
   returned: when a plan was made
   type: dict
 anchor:

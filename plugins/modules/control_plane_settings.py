@@ -28,6 +28,15 @@ options:
       - The complete ClusterConfiguration, with C(apiVersion) and C(kind).
     type: dict
     required: true
+  parts:
+    description:
+      - V(kubernetes) stands for the three pods above and the certificate.
+      - V(etcd) applies C(etcd.local.extraArgs) and C(etcd.local.dataDir) to the etcd member of this host. The member
+        restarts only while the others have a quorum. Its data moves to a new folder.
+    type: list
+    elements: str
+    choices: [etcd, kubernetes]
+    default: [kubernetes]
   timeout_seconds:
     description: How long to wait for each pod, and before the first change for other API servers and for the lock.
     type: int
@@ -85,6 +94,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     init_phase,
     pod_logs,
     pod_restart,
+    stacked_etcd,
     static_pods,
     stopped_pods,
 )
@@ -114,6 +124,17 @@ class ControlPlane:
             RequestFailed: no API server or etcd member answers.
             Refusal: the API server cannot restart now, or a pod is not healthy with the configuration.
         """
+        changed = []
+        if "etcd" in self._module.params["parts"]:
+            run = self._module.run_command
+            self._diffs += stacked_etcd.apply(self._kubeadm, run, self._host, self._cluster, self._seconds)
+            changed += ["etcd"] if self._diffs else []
+        if "kubernetes" in self._module.params["parts"]:
+            changed += self._kubernetes()
+        return {"changed": bool(self._diffs), "pods": changed, "diff": self._diffs}
+
+    def _kubernetes(self) -> list[str]:
+        """Apply it to the other pods, and return those that have changed."""
         with api_servers.locked(self._seconds):
             refuse(api_servers.restart_problems(api_servers.answering_api(), self._seconds))
             self._certify()
@@ -122,7 +143,7 @@ class ControlPlane:
                 pod_restart.restart_locked(API_SERVER, self._host, self._module.run_command, self._seconds)
             # An interrupted run may have left a manifest with which a pod does not start.
             pod_restart.wait_until_healthy(self._host, self._seconds)
-        return {"changed": bool(self._diffs), "pods": changed, "diff": self._diffs}
+        return changed
 
     def _certify(self) -> None:
         """Replace the API server's certificate if it lacks names."""
@@ -191,13 +212,16 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "cluster": {"type": "dict", "required": True},
+            "parts": {"type": "list", "elements": "str", "choices": ["etcd", "kubernetes"], "default": ["kubernetes"]},
             "timeout_seconds": {"type": "int", "default": 120},
         },
         supports_check_mode=True,
     )
     with reported(module):
         if module.check_mode:
-            found = differences(module.params["cluster"], facts.control_plane())
+            cluster, parts = module.params["cluster"], module.params["parts"]
+            found = stacked_etcd.differences(cluster) if "etcd" in parts else []
+            found += differences(cluster, facts.control_plane()) if "kubernetes" in parts else []
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)
         with alone(check_mode=False) as lock:

@@ -45,6 +45,12 @@ options:
       - The ID of the cluster, as confirmation. C(recover.yml) prints it.
     type: str
     required: true
+  replaces:
+    description:
+      - The ID of a working etcd cluster, in hexadecimal, as confirmation that the snapshot replaces its data.
+      - This host's member has to be the only one. Check mode accepts others, because they can leave afterwards.
+    type: str
+    default: ''
   name:
     description: The expected name of the member. By default, any name is accepted.
     type: str
@@ -138,6 +144,8 @@ def restore(module: AnsibleModule) -> dict[str, Any]:
             etcd_version=options["etcd_version"],
             endpoints=tuple(options["endpoints"]),
             timeout=float(options["timeout_seconds"]),
+            replaces=options["replaces"],
+            preview=module.check_mode,
         ),
         lambda: stopped_pods.restart_kubelet("this host", module.run_command),
     )
@@ -159,6 +167,7 @@ def main() -> None:
             "source": {"type": "str", "choices": ["data", "snapshot"], "required": True},
             "snapshot": {"type": "path"},
             "cluster_id": {"type": "str", "required": True},
+            "replaces": {"type": "str", "default": ""},
             "name": {"type": "str", "default": ""},
             "peer_url": {"type": "str", "default": ""},
             "data_dir": {"type": "path", "default": ""},

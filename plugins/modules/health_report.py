@@ -39,12 +39,13 @@ options:
     type: path
   waivers:
     description: By code, the reason to accept its findings. They stay in the report, and change no status.
-    type: dict
+    type: raw
     default: {}
   fail_on:
-    description: The status from which RV(fails) is true. V(fail) includes what could not be checked.
-    type: str
-    choices: [fail, warn, never]
+    description:
+      - The status from which RV(fails) is true, V(fail), V(warn) or V(never).
+      - V(fail) includes what could not be checked.
+    type: raw
     default: fail
 seealso:
   - module: kubeadm.ha.node_info

@@ -55,6 +55,13 @@ options:
     type: list
     elements: str
     default: []
+  phases:
+    description:
+      - Only run those of these phases whose ConfigMap is missing in the running cluster. This changes no file.
+    type: list
+    elements: str
+    choices: [upload-config/kubeadm, upload-config/kubelet, bootstrap-token]
+    default: []
 """
 
 EXAMPLES = r"""
@@ -181,7 +188,7 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     options = module.params
     version = versions.parse(options["version"])
     refuse(patches.check("patches", options["patches"], version))
-    options = {**options, "node": patches.named_in(options["node"], options["patches"])}
+    options = {**options, "node": patches.named_in(options["node"], options["patches"] or options["kubelet_patch"])}
     description = kubeadm_config.Description.from_options(options)
     module.no_log_values.update(kubeadm_config.secrets([description.node]))
     description.node.update(kubeadm_config.with_node_ip(description.node, options["node_ip"]))
@@ -189,7 +196,12 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     # The argument --skip-phases replaces the list in the configuration, so it needs both lists.
     named = [*(description.node.get("skipPhases") or ()), *options["skip_phases"]]
     skip_phases = kubeadm_config.skipped_phases(description.cluster, named)
-    reason, again = reason_to_run(version, skip_phases, node_name)
+    finished = facts.finished_phases(kube_api.local_admin(), version) if options["phases"] else []
+    missing = [phase for phase in options["phases"] if phase not in finished]
+    if options["phases"]:
+        reason, again = f"no objects of {', '.join(missing)}" if missing else None, True
+    else:
+        reason, again = reason_to_run(version, skip_phases, node_name)
     if reason is None:
         return {"changed": False}
     description.cluster.setdefault("kubernetesVersion", f"v{version}")
@@ -201,7 +213,13 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     if versions.config_api(kubeadm_version) == "v1beta4":
         description.node["timeouts"] = patient(description.node.get("timeouts"))
     documents = kubeadm_config.render_init(description, kubeadm_version)
-    files = patches.changes(options["patches"]) if options["patches"] else []
+    if missing:
+        config, secrets = kubeadm_config.dump(documents), kubeadm_config.secrets(documents)
+        for phase in () if module.check_mode else missing:
+            quiet = ["--skip-token-print"] if phase == "bootstrap-token" else []
+            kubeadm.run(["init", "phase", *phase.split("/"), *quiet], config=config, secrets=secrets)
+        return {"changed": True, "reason": reason, "set_aside": [], "diff": [shown("kubeadm init", documents)]}
+    files = patches.of_options(options)
     data, external_etcd = data_dir(description.cluster), bool(pki.etcd_client_of(description.cluster))
     incomplete = incomplete_files(data, external_etcd) if again else []
     half_started = again and not external_etcd and etcd_data.is_half_started(data)
@@ -234,6 +252,7 @@ def main() -> None:
             **kubeadm_config.ARGUMENT_SPEC,
             "version": {"type": "str", "required": True},
             "skip_phases": {"type": "list", "elements": "str", "default": []},
+            "phases": {"type": "list", "elements": "str", "choices": [*phases.INIT_PHASES[:3]], "default": []},
             **kubeadm_config.NODE_SPEC,
         },
         supports_check_mode=True,

@@ -269,7 +269,7 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     module.no_log_values.update(kubeadm_config.secrets([options["node"]]))
     node = kubeadm_config.with_node_ip(options["node"], options["node_ip"])
     node = kubeadm_config.with_resolv_conf(node, options["resolv_conf"])
-    options = {**options, "node": patches.named_in(node, options["patches"])}
+    options = {**options, "node": patches.named_in(node, options["patches"] or options["kubelet_patch"])}
     action, reason = decide(options)
     if action == NOTHING:
         return {"changed": False}
@@ -278,7 +278,7 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     description = describe(options)
     documents = kubeadm_config.render_join(description, kubeadm_version)
     own_arguments = kubeadm_config.arguments(description.node, kubeadm_version)
-    files = patches.changes(options["patches"]) if options["patches"] else []
+    files = patches.of_options(options)
     if not module.check_mode:
         token = join_tokens.parse_token(options["token"] or "")
         join_tokens.check_ca_hash(options["ca_hash"] or "")

@@ -58,15 +58,10 @@ reason:
   sample: kube-apiserver runs 1.35.6
 """
 
-import contextlib
-import glob
-import json
 import os
 import re
-import shutil
 import socket
-import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -85,9 +80,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     init_phase,
     pod_restart,
     signing,
+    stacked_etcd,
     static_pods,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone, flags
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components
@@ -127,23 +122,6 @@ def look(api: kube_api.KubeApi) -> dict[str, Any]:
     return components.describe(configuration, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
 
 
-@contextlib.contextmanager
-def patched(configuration: str) -> Iterator[str]:
-    """A folder with the host's patches, and one more. With it, etcd does not start a new cluster if it loses its data.
-
-    Args:
-        configuration: the text of the ClusterConfiguration. If it sets the flag itself, it has precedence.
-    """
-    with tempfile.TemporaryDirectory(prefix="kubeadm-patches-") as folder:
-        for path in glob.glob(f"{patches.FOLDER}/*"):
-            shutil.copy2(path, folder)
-        if "initial-cluster-state" not in configuration:
-            flag = {"op": "add", "path": "/spec/containers/0/command/-", "value": "--initial-cluster-state=existing"}
-            with open(f"{folder}/etcd-kubeadm-ha+json.json", "w", encoding="utf-8") as file:
-                json.dump([flag], file)
-        yield folder
-
-
 def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configuration: str, patch_folder: str) -> None:
     """Renew the certificates of this host's etcd member, and restart it if this kubeadm has a newer image.
 
@@ -154,7 +132,7 @@ def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configurati
         kubeadm: the new one.
         host: the name of the node.
         configuration: the text of the ClusterConfiguration.
-        patch_folder: see ``patched``.
+        patch_folder: see ``stacked_etcd.patched``.
 
     Raises:
         Refusal: the image is not available, or see ``pod_restart.change_member``.
@@ -209,7 +187,7 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         raise Refusal([Problem(host, "kubeadm", str(kubeadm.version), str(version), action, "KubeadmVersion")])
     command = ["node"] if found["recorded"] == str(version) else ["apply", f"v{version}", "--yes"]
     configuration = facts.cluster_configuration(api)
-    with patched(configuration) as folder:
+    with stacked_etcd.patched(configuration) as folder:
         server = components.image_version(static_pods.image_of(manifests[constants.CONTROL_PLANE_PODS[0]]))
         if server != version and os.path.exists(constants.ETCD_MANIFEST):
             upgrade_etcd(module, kubeadm, host, configuration, folder)

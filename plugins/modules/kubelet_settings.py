@@ -24,6 +24,11 @@ options:
     description: The complete KubeletConfiguration as YAML.
     type: str
     required: true
+  patch:
+    description:
+      - The fields of O(configuration) that only this node has. They are written to C(/etc/kubernetes/patches), so that
+        upgrades keep them. An empty mapping removes this patch. By default, it stays as it is.
+    type: dict
   endpoint:
     description: The control plane endpoint, C(host:port).
     type: str
@@ -68,6 +73,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
@@ -127,6 +133,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "configuration": {"type": "str", "required": True},
+            "patch": {"type": "dict"},
             "endpoint": {"type": "str", "required": True},
             "timeout_seconds": {"type": "int", "default": 60},
         },
@@ -138,7 +145,13 @@ def main() -> None:
         changed = before != after or facts.kubelet_is_outdated()
         if changed and not module.check_mode:
             apply(module, name, before, after)
-    module.exit_json(changed=changed, name=name, diff=difference(PATH, before, after))
+        kept = [] if module.params["patch"] is None else patches.node_changes(module.params["patch"])
+        for change in () if module.check_mode else kept:
+            change.apply()
+    diff = difference(PATH, before, after)
+    module.exit_json(
+        changed=changed or bool(kept), name=name, diff=[diff, *(change.diff() for change in kept)] if kept else diff
+    )
 
 
 if __name__ == "__main__":

@@ -247,6 +247,7 @@ kubelet:
       its start.
     - The text of its C(flags) from kubeadm, and its C(configuration) as YAML, if they exist. Whether it has to restart
       to read this configuration (C(restarts)).
+    - The fields that patches of kubeadm set (C(patched)), and the C(patch) with the settings of this node.
   returned: success
   type: dict
 control_plane:
@@ -364,7 +365,9 @@ def main() -> None:
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
     with ThreadPoolExecutor(2) as beside:
         running = (
-            beside.submit(host.look, module.run_command, options["timeout_seconds"]) if options["health"] else None
+            beside.submit(host.look, module.run_command, version, options["timeout_seconds"])
+            if options["health"]
+            else None
         )
         probing = beside.submit(_probe_virtual_ip, options)
         found = facts.collect(

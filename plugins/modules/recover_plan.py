@@ -123,6 +123,12 @@ nodes:
   returned: success
   type: list
   elements: str
+config_maps:
+  description:
+    - The C(phases) of kubeadm that create missing ConfigMaps on C(api_host), with its C(node_name), C(address) and
+      C(external_etcd). Empty if there are none.
+  returned: success
+  type: dict
 snapshot:
   description: The path on C(etcd_host) of the snapshot before the first change. It is empty without changes.
   returned: success

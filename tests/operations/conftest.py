@@ -43,8 +43,8 @@ def small_upgrade(hosts, tmp_path_factory):
 
 
 @pytest.fixture(scope="module", autouse=True)
-def upgrade_beside_the_reset(request):
-    """The upgrade has its own hosts, and mostly waits for pods. So it begins with the tests before it."""
+def upgrade_beside_other_tests(request):
+    """The upgrade has its own hosts, and mostly waits for pods. So it begins early, beside other tests that wait."""
     needed = any("small_upgrade" in test.fixturenames for test in request.session.items)
-    if needed and request.path.name == "test_9_reset.py":
+    if needed and request.path.name >= "test_4":
         request.getfixturevalue("small_upgrade")

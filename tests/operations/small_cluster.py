@@ -24,6 +24,11 @@ from release import RELEASE, has_coredns, variables
 from support import Run, host, lab, playbook, rewritten, succeed
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
+MOST_PODS = {CONTROL_PLANE: "41", WORKER: "42"} if RELEASE.minor > 25 else dict.fromkeys(MACHINES, "110")
+OWN = {
+    name: {"cluster_node_kubelet_configuration": {"maxPods": int(pods)}} if pods != "110" else None
+    for name, pods in MOST_PODS.items()
+}
 PREVIOUS = max((one for one in RELEASE.offered if order(one) < order(RELEASE.version)), key=order, default=None)
 OLDER, NEWER = sorted([RELEASE.version, PREVIOUS or RELEASE.other_patch], key=order)
 
@@ -69,7 +74,7 @@ def runner(downloads: str, folder: Path) -> Callable[..., Run]:
             "cluster_kubeconfig_path": str(folder / "kubeconfig"),
         }
         groups = {"control_plane": CONTROL_PLANE, "workers": WORKER}
-        everything["children"] = {group: {"hosts": {name: None}} for group, name in groups.items()}
+        everything["children"] = {group: {"hosts": {name: OWN[name]}} for group, name in groups.items()}
 
     inventory: Path = rewritten(folder, reduce)
     ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
@@ -90,14 +95,16 @@ def versions() -> dict[str, str]:
     manifest = host(CONTROL_PLANE).file("/etc/kubernetes/manifests/kube-apiserver.yaml").content_string
     image = next(line for line in manifest.splitlines() if " image: " in line)
     found = {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes}
+    assert {node["metadata"]["name"]: node["status"]["capacity"]["pods"] for node in nodes} == MOST_PODS
     return {**found, "kube-apiserver": image.rpartition(":")[2]}
 
 
-def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run, Run]:
-    """Return the versions after the build and after the upgrade, and a second run of both."""
+def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run, Run, Run]:
+    """Return the versions after the build and after the upgrade, a second run of both, and the health report."""
     with serve(tree) as downloads:
         run = runner(downloads, folder)
         succeed(run(OLDER, "site.yml"))
         before, unchanged = versions(), succeed(run(OLDER, "site.yml"))
         succeed(run(NEWER, "playbooks/upgrade.yml"))
-        return before, versions(), unchanged, succeed(run(NEWER, "playbooks/upgrade.yml"))
+        again = succeed(run(NEWER, "playbooks/upgrade.yml"))
+        return before, versions(), unchanged, again, run(NEWER, "playbooks/health.yml")

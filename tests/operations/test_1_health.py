@@ -11,11 +11,24 @@ import subprocess
 
 import pytest
 from release import RELEASE
-from support import CONTROL_PLANES, KUBECONFIG, STATE, api, eventually, host, lab, node_is_ready, playbook, succeed
+from support import (
+    CONTROL_PLANES,
+    KUBECONFIG,
+    STATE,
+    api,
+    cluster_id,
+    eventually,
+    host,
+    lab,
+    node_is_ready,
+    playbook,
+    succeed,
+)
 
 pytestmark = pytest.mark.usefixtures("cluster")
 
 MANIFESTS = "/etc/kubernetes/manifests"
+KUBELET = "/var/lib/kubelet/config.yaml"
 CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
 NEXT = ("--check", "-e", f"cluster_kubernetes_version={RELEASE.series}.99")
 WEBHOOK = """
@@ -140,7 +153,10 @@ def test_half_broken_cluster_is_not_called_healthy_and_not_upgraded(undo, tmp_pa
     flag = '{"cluster_configuration": {"apiServer": {"extraArgs": {"event-ttl": "2h"}}}}'
     diagnosis = playbook("-e", flag, book="playbooks/recover.yml")
     assert "No problems." not in diagnosis.output
-    assert {("cluster", "AdmissionWebhook"), ("cluster", "MissingConfigMap"), ("cp3", "RoleLabel")} <= errors(diagnosis)
+    assert {("cluster", "AdmissionWebhook")} <= errors(diagnosis)
+    assert "cluster: lost ConfigMap: cluster_configuration: found other settings" in diagnosis.output
+    assert ("cluster", "MissingConfigMap") in errors(diagnosis)
+    assert "cp3: lost label" in diagnosis.output
     assert "[StrayManifest]" in diagnosis.output
     assert "[StaleEndpoint]" in diagnosis.output
 
@@ -257,3 +273,41 @@ def test_report_is_written_without_an_api(undo, tmp_path):
     assert run.code != 0
     assert found["cluster", "EtcdQuorum"]["status"] == "fail"
     assert {found[key]["status"] for key in (("cp1", "Unreachable"), ("cluster", "NodeNotReady"))} == {"unknown"}
+
+
+@pytest.mark.on_demand
+def test_symptoms_of_kubeadms_troubleshooting_page_are_found(undo, tmp_path):
+    undo(eventually, lambda: is_healthy(tmp_path), "the cluster is healthy")
+    create(undo, WORKLOAD)
+    eventually(ready_replicas, "a pod runs")
+    without_portmap = """echo '{"cniVersion": "0.4.0", "name": "a", "plugins": [{"type": "bridge"}]}'"""
+    run_on(undo, "w1", f"{without_portmap} >/etc/cni/net.d/00-a.conflist", "rm /etc/cni/net.d/00-a.conflist")
+    hairpin = "echo {} | tee /sys/class/net/cni0/brif/*/hairpin_mode"
+    run_on(undo, "w1", hairpin.format(0), hairpin.format(1))
+    run_on(undo, "w2", "systemctl stop containerd", "systemctl start containerd")
+    driver = "sed -i 's/SystemdCgroup = {}/SystemdCgroup = {}/' /etc/containerd/config.toml"
+    run_on(undo, "cp3", driver.format("true", "false"), driver.format("false", "true"))
+    other = "s|authority-data: .*|authority-data: $(base64 -w0 /etc/kubernetes/pki/front-proxy-ca.crt)|"
+    run_on(undo, "cp2", f'mkdir -p .kube; sed "{other}" /etc/kubernetes/admin.conf >.kube/config', "rm .kube/config")
+    run_on(undo, "cp1", f"echo 'podPidsLimit: 99' >>{KUBELET}", f"sed -i /podPidsLimit/d {KUBELET}")
+    data = api().get(f"{CONFIG_MAPS}/kube-proxy")["data"]
+    api().delete(f"{CONFIG_MAPS}/kube-proxy")
+    undo(api().create, CONFIG_MAPS, {"metadata": {"name": "kube-proxy"}, "data": data})
+    _run, found = report(tmp_path)
+    expected = {("w1", "HostPort"), ("w1", "Hairpin"), ("w2", "ComponentDown"), ("cp3", "CgroupDriver")}
+    expected |= {("cp2", "StaleKubeconfig"), ("cp1", "ChangedByHand"), ("cluster", "MissingConfigMap")}
+    assert expected - found.keys() == set()
+    assert {("cp1", "ChangedByHand"), ("cluster", "MissingConfigMap")} <= errors(
+        playbook(*NEXT, book="playbooks/upgrade.yml")
+    )
+
+
+@pytest.mark.on_demand
+def test_removal_and_replacement_of_the_ca_look_first(undo):
+    create(undo, WEBHOOK)
+    copy = f"{MANIFESTS}/kube-scheduler.yaml.bak"
+    run_on(undo, "cp2", f"cp {MANIFESTS}/kube-scheduler.yaml {copy}", f"rm {copy}")
+    removal = playbook("-e", "remove_node_name=w2", book="playbooks/remove_node.yml")
+    assert (errors(removal), removal.changes) == ({("cluster", "AdmissionWebhook")}, set())
+    rotation = playbook("-e", f"certificates_rotate_ca={cluster_id()}", book="playbooks/certificates.yml")
+    assert (errors(rotation), rotation.changes) == ({("cluster", "AdmissionWebhook"), ("cp2", "StrayManifest")}, set())

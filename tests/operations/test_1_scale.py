@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -116,6 +117,10 @@ def dead_worker(cluster: None, dead: list[str]) -> str:
     return DEAD_WORKER
 
 
+def ignore(code):
+    return "-e", json.dumps({"cluster_kubeadm_ignore_preflight_errors": [code]})
+
+
 def test_disruption_budget_stops_the_removal_and_the_worker_stays_schedulable(inventory: Path) -> None:
     spec = {
         "nodeSelector": {"kubernetes.io/hostname": NEW},
@@ -131,7 +136,8 @@ def test_disruption_budget_stops_the_removal_and_the_worker_stays_schedulable(in
     before = guarded_pod()
     assert before
 
-    run = remove(NEW, inventory, "-e", "remove_node_drain_timeout_seconds=5")
+    run = remove(NEW, inventory, "-e", "remove_node_drain_timeout_seconds=5", *ignore("PodDisruptionBudget"))
+    assert "Warning: cluster: PodDisruptionBudget default/guarded: found no eviction allowed" in run.output
     assert run.code != 0
     assert f'pods/"{before["metadata"]["name"]}"' in run.output.replace("\\", "")
     assert "[KubectlFailed]" in run.output
@@ -149,7 +155,8 @@ def test_drains_resets_and_removes_a_running_worker(inventory: Path) -> None:
     api().delete(f"{RELEASE.budgets}/guarded")
     checked = succeed(remove(NEW, inventory, "--check", "--diff"))
     assert nodes().keys() >= {NEW}
-    run = succeed(remove(NEW, inventory, "--diff"))
+    run = succeed(remove(NEW, inventory, "--diff", *ignore("WorkloadUnavailable")))  # its pod fits on no other node
+    assert "default/guarded: found 0 Ready pods" in flat(run)
     assert by_role(checked.changes) == by_role(run.changes)
     assert by_role(checked.subjects) == by_role(run.subjects)
     api().delete(f"{GROUP}/guarded")

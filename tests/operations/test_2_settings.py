@@ -87,3 +87,55 @@ def test_settings_of_all_other_components() -> None:
         assert yaml.safe_load(host(name).file("/var/lib/kubelet/config.yaml").content_string)["maxPods"] == 123
     eventually(answers, "the API answers")
     assert set(succeed(change(**settings)).changed.values()) == {0}
+
+
+ETCD = "/etc/kubernetes/manifests/etcd.yaml"
+KUBELET = "/var/lib/kubelet/config.yaml"
+QUOTA = {"quota-backend-bytes": "8589934592"}
+
+
+def etcd(folder, **more):
+    return {"etcd": {"local": {"dataDir": folder, "extraArgs": {**QUOTA, **more}}}}
+
+
+def test_flags_and_data_folder_of_etcd_change_while_a_client_writes():
+    with Writer("etcd-settings") as writer:
+        succeed(change(configuration=etcd("/var/lib/etcd-disk2")))
+        writer.goes_on()
+    print(f"\nthe longest gap of the API was {writer.longest_gap:.1f} s")
+    assert not writer.lost()
+    for name in CONTROL_PLANES:
+        running = host(name).check_output("pgrep --list-full --exact etcd")
+        assert "--quota-backend-bytes=8589934592" in running
+        assert "--data-dir=/var/lib/etcd-disk2" in running
+        assert host(name).check_output("ls -A /var/lib/etcd") == ""
+    assert change(configuration=etcd("/var/lib/etcd-disk2")).changes == set()
+    assert "Warning: cp" not in succeed(playbook(book="playbooks/health.yml")).output
+
+
+def test_member_gets_its_manifest_and_its_data_back_if_it_does_not_start():
+    before = {name: host(name).file(ETCD).content_string for name in CONTROL_PLANES}
+    with Writer("wrong-etcd-settings") as writer:
+        run = change(configuration=etcd("/var/lib/etcd-disk3", **{"no-such": "flag"}))
+        writer.goes_on()
+    (failure,) = run.failures
+    assert "[EtcdMemberUnhealthy]" in failure
+    assert "no-such" in failure  # from its log
+    assert not writer.lost()
+    assert {name: host(name).file(ETCD).content_string for name in CONTROL_PLANES} == before
+    succeed(change(configuration=etcd("/var/lib/etcd")))
+
+
+def test_one_kubelet_gets_its_own_settings_and_loses_them_again():
+    def most_pods(name):
+        return yaml.safe_load(host(name).file(KUBELET).content_string).get("maxPods")
+
+    usual, own = most_pods("w2"), {"node_kubelet_configuration": {"maxPods": 77}}
+    succeed(change("--limit", "w1", **own))
+    assert (most_pods("w1"), most_pods("w2")) == (77, usual)
+    host("w1").check_output("kubeadm upgrade node phase kubelet-config --patches /etc/kubernetes/patches")
+    assert most_pods("w1") == 77
+    host("w1").check_output("systemctl restart kubelet")
+    assert succeed(change("--limit", "w1", **own)).changes == set()
+    succeed(change("--limit", "w1"))
+    assert most_pods("w1") == usual

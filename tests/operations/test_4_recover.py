@@ -7,14 +7,19 @@ import json
 from typing import Any
 
 import pytest
+from power_loss import expect_answers_without, places
+from release import RELEASE, has_coredns
 from support import CONTROL_PLANES, NODES, Run, answers, api, eventually, host, lab, node_is_ready, playbook, succeed
 from traffic import Writer, expect_service_across_nodes
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 
 pytestmark = pytest.mark.usefixtures("cluster")
 
 BOOK = "playbooks/recover.yml"
 APPLY = ("-e", "recover_apply=true")
 UNUSED_URL = "https://10.210.0.250:2380"
+LABEL = "node-role.kubernetes.io/control-plane"
 PKI = "/etc/kubernetes/pki/etcd"
 
 
@@ -56,11 +61,7 @@ def expect_healthy_cluster() -> None:
     assert "No problems." in again.output
 
 
-def test_reports_no_problems_in_a_healthy_cluster() -> None:
-    assert "No problems." in diagnose()
-
-
-def test_check_mode_only_diagnoses() -> None:
+def test_check_mode_only_diagnoses_and_reports_no_problems_in_a_healthy_cluster() -> None:
     run = repair("--check")
     assert "No problems." in run.output
     assert run.changes == set()
@@ -95,9 +96,26 @@ def test_repairs_lost_data_and_an_unstarted_learner_in_one_run() -> None:
     expect_healthy_cluster()
 
 
-def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation() -> None:
+def break_more():
+    """Faults that the next repair also has to correct. Returns the data of the deleted ConfigMaps, by path."""
+    names = ["kubeadm-config", *(["kubelet-config"] if RELEASE.minor >= 24 else [])]
+    recorded = {path: api().get(path)["data"] for path in (f"{constants.CONFIG_MAPS}/{name}" for name in names)}
+    for path in recorded:
+        api().delete(path)
+    unlabel = f"label node cp3 {LABEL}- node-role.kubernetes.io/master-"
+    host("cp3").check_output(f"kubectl --kubeconfig {constants.ADMIN_CONF} {unlabel}")
+    host("w2").check_output("sysctl net.ipv4.ip_forward=0; rm /var/lib/kubelet/pki/kubelet-client*")
+    host("w2").run("systemctl restart kubelet")
+    return recorded
+
+
+def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation(pytestconfig) -> None:
     with Writer("recover") as writer:
-        lab("power-off", "cp1")
+        if has_coredns():
+            assert "cp1" in places()
+            expect_answers_without("cp1", 25, pytestconfig)  # not the API's gap, because other suites run meanwhile
+        else:
+            lab("power-off", "cp1")
         eventually(lambda: not node_is_ready("cp1"), "cp1 is not Ready")
         output = diagnose()
         assert "cp1: dead: no answer over SSH" in output
@@ -111,8 +129,14 @@ def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation(
         assert nodes() == set(NODES) - {"cp1"}
         writer.goes_on()
         lab("reinstall", "cp1")
-        repair()
+        recorded = break_more()
+        summary = repair().output
         writer.goes_on()
+    for repaired in ("cluster: lost ConfigMap", "w2: lost certificate", "w2: changed settings", "cp3: lost label"):
+        assert f"Repaired: {repaired}" in summary
+    assert {path: api().get(path)["data"] for path in recorded} == recorded
+    assert host("w2").check_output("sysctl --values net.ipv4.ip_forward") == "1"
+    assert LABEL in api().get("/api/v1/nodes/cp3")["metadata"]["labels"]
     print(f"longest gap between acknowledged writes: {writer.longest_gap:.1f} s, of {len(writer.written)} writes")
     assert not writer.lost()
     assert not writer.wrong

@@ -495,7 +495,8 @@ def kubelet() -> dict[str, Any]:
     Returns:
         ``node_ip``: the flag of the running process. ``names``: of all its flags; none if ``flags`` has changed since
         its start, as it does in an interrupted upgrade. ``flags``: the content of kubeadm-flags.env.
-        ``configuration``: its YAML. ``restarts``: it has to restart to read it. Missing ones are left out.
+        ``configuration``: its YAML. ``restarts``: it has to restart to read it. ``patched``: see
+        ``patches.kubelet_fields``. ``patch``: the text of ``patches.OF_NODE``. Missing ones are left out.
     """
     running = next((flags for _pid, flags in static_pods.processes("kubelet")), {})
     flags_file = f"{constants.KUBELET}/kubeadm-flags.env"
@@ -505,6 +506,8 @@ def kubelet() -> dict[str, Any]:
         "flags": read_text(flags_file),
         "configuration": _without_headers(read_text(constants.KUBELET_CONFIGURATION)),
         "restarts": kubelet_is_outdated(),
+        "patched": patches.kubelet_fields(),
+        "patch": read_text(f"{patches.FOLDER}/{patches.OF_NODE}"),
     }
     return {name: value for name, value in found.items() if value}
 
@@ -528,6 +531,7 @@ def control_plane() -> dict[str, Any]:
     Returns:
         ``arguments`` and ``mounts`` by pod, see ``static_pods``. ``names``: those in the API server's certificate.
         ``patched``: by pod, the names of flags in this host's patches for kubeadm. ``server``: its own API server.
+        ``image``: that of the API server.
     """
     found = {pod: read_text(path) for pod, path in zip(constants.CONTROL_PLANE_PODS, constants.POD_MANIFESTS)}
     manifests = {pod: text for pod, text in found.items() if text is not None}
@@ -535,6 +539,7 @@ def control_plane() -> dict[str, Any]:
         "arguments": {pod: static_pods.arguments_of(text) for pod, text in manifests.items()},
         "mounts": {pod: static_pods.mounts_of(text) for pod, text in manifests.items()},
         "names": api_server_names(),
+        "image": static_pods.image_of(manifests.get("kube-apiserver", "")),
         "server": f"https://{static_pods.api_endpoint_of(manifests.get('kube-apiserver', ''))}",
         "patched": {pod: patches.flags(pod) for pod in manifests},
     }

@@ -10,6 +10,7 @@ import glob
 import os
 import re
 import signal
+import time
 from collections.abc import Callable, Iterator
 
 from .._common import constants, wait
@@ -21,7 +22,7 @@ from .._etcd import lock as etcd_lock
 from .._etcd import membership
 from .._etcd.cluster import EtcdCluster
 from .._kubernetes import client as kube_api
-from . import api_servers, static_pods, stopped_pods, systemd
+from . import api_servers, pod_logs, static_pods, stopped_pods, systemd
 
 # A program reads these files when it starts. Some programs also follow changes of some of them.
 _FILES = re.compile(rf"""(?:{constants.KUBERNETES}|{constants.KUBELET}/pki)/[\w./-]+\.(?:crt|key|conf|pem)\b""")
@@ -114,7 +115,7 @@ def change_member(
         # Read the members again under the lock, because another one may have restarted.
         refuse([membership.restart_problem(name, cluster.members(), unavoidable=unavoidable)])
         with _without_api_server(name, run, patience):
-            before, old = read_text(constants.ETCD_MANIFEST), _pids(stopped_pods.ETCD)
+            before, old, began = read_text(constants.ETCD_MANIFEST), _pids(stopped_pods.ETCD), time.time()
             write()
             if read_text(constants.ETCD_MANIFEST) == before:
                 return
@@ -126,14 +127,17 @@ def change_member(
             def serves() -> bool:
                 return bool({*_pids(stopped_pods.ETCD)} - {*old}) and _is_healthy(name, cluster)
 
-            if wait.until(serves, patience, pause=1.0):
+            wait.until(lambda: ends_at_once(stopped_pods.ETCD, began) or serves(), patience, pause=1.0)
+            if wait.until(serves, 0.0):
                 return
+            message = pod_logs.last_message(stopped_pods.ETCD)  # the kubelet soon deletes the log
             put_back()
+            stopped_pods.restart_kubelet(name, run)
             wait.until(lambda: _is_healthy(name, cluster), patience, pause=1.0)
             raise RequestFailed(
-                f"etcd member {name}: found it not healthy {patience:.0f} s after a change of its manifest, expected "
-                "it healthy [EtcdMemberUnhealthy]. Its old manifest was restored. See the kubelet's journal and etcd's "
-                "log, and correct the cause."
+                f"etcd member {name}: found it not healthy after a change of its manifest (its log ends with: "
+                f"{message or 'nothing'}), expected it healthy [EtcdMemberUnhealthy]. Its old manifest was restored. "
+                "See the kubelet's journal and etcd's log, and correct the cause."
             )
 
 

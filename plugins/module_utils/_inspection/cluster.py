@@ -47,6 +47,7 @@ class Cluster:
         conditions: by node, its conditions and taints that are not as they should be, with their messages.
         cordoned: names of nodes.
         pods: the critical ones.
+        missing_config_maps: those that these pods need, and that do not exist.
         without_leader: names of components.
         kubelets: by node, the error of a request from this API server to its kubelet, or empty.
         aggregated: by name, why an aggregated API is not available.
@@ -68,6 +69,7 @@ class Cluster:
     pod_error: str
     requests: list[str]
     budgets: list[dict[str, Any]]
+    missing_config_maps: list[str]
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
@@ -87,10 +89,15 @@ def look(api: KubeApi) -> dict[str, Any]:
     with ThreadPoolExecutor(ASKED_KUBELETS + 2) as pool:
         admitted, leaders = pool.submit(_admit, api), pool.submit(components.without_leader, api)
         kubelets = {name: pool.submit(_ask_kubelet, api, name) for name in sample}
+        critical = components.pods(api, {*up})
+        needed = sorted({name for pod in critical for name in pod.config_maps})
         found = Cluster(
             conditions={name: wrong for name, node in nodes.items() if (wrong := dict(_conditions(node)))},
             cordoned=sorted(name for name, node in nodes.items() if node["spec"].get("unschedulable")),
-            pods=components.pods(api, {*up}),
+            pods=critical,
+            missing_config_maps=[
+                name for name in needed if not api.find(f"/api/v1/namespaces/{name.replace('/', '/configmaps/')}")
+            ],
             aggregated=dict(_aggregated(api)),
             webhooks=[*_webhooks(api)],
             requests=_requests(api),

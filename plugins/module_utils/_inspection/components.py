@@ -39,6 +39,7 @@ class Pod:
         reason: why it is not Ready; empty if it is.
         log: with a reason, the decisive line of its log, if the API server gets it.
         restarts: how often its containers have started again.
+        config_maps: those that it needs as volumes, with their namespace.
         crashed_seconds: how long ago one of them ended with an error; None if none did.
     """
 
@@ -50,6 +51,7 @@ class Pod:
     log: str
     restarts: int
     crashed_seconds: float | None
+    config_maps: list[str]
 
 
 def seconds_since(moment: str) -> float:
@@ -63,11 +65,13 @@ def pods(api: KubeApi, up: Collection[str]) -> list[Pod]:
     daemons = api.get("/apis/apps/v1/daemonsets")["items"]
     namespaces = {one["metadata"]["namespace"] for one in daemons if _is_critical(one["spec"]["template"])}
     found: list[Pod] = []
+    failing = 0
     for namespace in sorted({"kube-system", *namespaces}):
         for pod in api.get(f"/api/v1/namespaces/{namespace}/pods")["items"]:
             node = pod["spec"].get("nodeName", "")
             if _is_critical(pod) and pod_state.is_active(pod) and (not node or node in up):
-                found.append(_describe(api, pod, quote=sum(bool(one.reason) for one in found) < _QUOTED_LOGS))
+                found.append(_describe(api, pod, quote=failing < _QUOTED_LOGS))
+                failing += bool(found[-1].reason)
     return found
 
 
@@ -88,6 +92,7 @@ def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
     ends = [one.get("lastState", {}).get("terminated") or {} for one in containers]
     crashes = [seconds_since(one["finishedAt"]) for one in ends if one.get("exitCode", 0) % 255 and one["finishedAt"]]
     static = metadata.get("labels", {}).get("tier") == "control-plane"
+    mounted = [volume["configMap"] for volume in pod["spec"].get("volumes", ()) if "configMap" in volume]
     return Pod(
         name=f"{metadata['namespace']}/{metadata['name']}",
         node=pod["spec"].get("nodeName", ""),
@@ -97,6 +102,7 @@ def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
         log=log,
         restarts=sum(one["restartCount"] for one in containers),
         crashed_seconds=min(crashes, default=None),
+        config_maps=[f"{metadata['namespace']}/{one['name']}" for one in mounted if not one.get("optional")],
     )
 
 

@@ -6,23 +6,31 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import http.client
 import os
+import re
+import socket
 import subprocess
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from .._common import constants
+from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
-from .._host import certificates, commands, reboot, static_pods
+from .._host import certificates, commands, facts, reboot, static_pods
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
-from . import logs, probes
+from .._pki import x509
+from . import logs, network, probes
 
 _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
+_RUNTIMES = {"containerd": "containerd", "crio": "crio", "cri-dockerd": "cri-docker"}
+"""By the name of a socket, its service."""
+_LARGEST_KUBECONFIG = 1 << 16
 
 
 @dataclass(frozen=True)
@@ -45,11 +53,14 @@ class Host:
     """The state of a host.
 
     Attributes:
-        programs: by name, the kubelet, the static pods and HAProxy, if this host has their files.
+        programs: by name, the kubelet, its runtime, the static pods and HAProxy, if this host has their files.
         servers: by path, the server in the kubeconfigs of the kubelet and the administrator.
         served: the certificates that its servers present; see ``Expiry.as_dict``.
         reboot: why it needs a reboot.
         probes, unprobed: see ``probes.send``.
+        kubeconfigs: by path, what is wrong with the copies of admin.conf in the home folders of users.
+        cgroup_drivers: those of containerd; none if it tells the kubelet its driver itself.
+        unmapped_pods, without_hairpin: see ``network``.
     """
 
     programs: dict[str, Program]
@@ -58,6 +69,10 @@ class Host:
     reboot: list[str]
     probes: dict[str, dict[str, str]]
     unprobed: str
+    kubeconfigs: dict[str, str]
+    cgroup_drivers: list[str]
+    unmapped_pods: list[str]
+    without_hairpin: list[str]
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Host:
@@ -65,11 +80,12 @@ class Host:
         return cls(**{**values, "programs": {name: Program(**one) for name, one in values["programs"].items()}})
 
 
-def look(run: Callable[..., Any], timeout: float) -> dict[str, Any]:
+def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> dict[str, Any]:
     """A ``Host`` as a dictionary.
 
     Args:
         run: runs a command.
+        version: of Kubernetes.
         timeout: seconds for one answer.
     """
     servers = {}
@@ -80,13 +96,68 @@ def look(run: Callable[..., Any], timeout: float) -> dict[str, Any]:
         programs = {name: pool.submit(_static_pod, name, timeout) for name in static_pods.NAMES if _manifest(name)}
         if constants.KUBELET_CONF in servers or os.path.exists(constants.SERVICE_MANAGER):
             programs["kubelet"] = pool.submit(_kubelet, timeout)
+        runtime = (facts.cri_socket(version) or "").removeprefix("unix://") if "kubelet" in programs else ""
+        drivers = pool.submit(_cgroup_drivers, runtime)
+        unmapped = pool.submit(network.unmapped_pods, timeout)
         served = pool.submit(certificates.served, timeout)
         probed, unprobed = probes.send(timeout)
         found = {name: one.result() for name, one in programs.items()}
     if os.path.exists(constants.HAPROXY):
         found["haproxy"] = _service("haproxy", "" if any(static_pods.processes("haproxy")) else "no process")
-    presented = [one.as_dict() for one in served.result()]
-    return asdict(Host(found, servers, presented, reboot.reasons(run), probed, unprobed))
+    for name, service in _RUNTIMES.items():
+        if runtime.endswith(f"/{name}.sock"):
+            found[service] = _service(service, _listens(runtime, timeout))
+    return asdict(
+        Host(
+            programs=found,
+            servers=servers,
+            served=[one.as_dict() for one in served.result()],
+            reboot=reboot.reasons(run),
+            probes=probed,
+            unprobed=unprobed,
+            kubeconfigs=stale_kubeconfigs(),
+            cgroup_drivers=drivers.result(),
+            unmapped_pods=unmapped.result(),
+            without_hairpin=network.without_hairpin(),
+        )
+    )
+
+
+def _listens(path: str, timeout: float) -> str:
+    try:
+        with socket.socket(socket.AF_UNIX) as client:
+            client.settimeout(timeout)
+            client.connect(path)
+    except OSError as error:
+        return f"no connection to {path} ({error.strerror or error})"
+    return ""
+
+
+def _cgroup_drivers(runtime: str) -> list[str]:
+    """From version 3 of its configuration on, which is containerd 2, a current kubelet asks containerd."""
+    with contextlib.suppress(OSError, subprocess.SubprocessError):
+        text = commands.output("containerd", "config", "dump") if runtime.endswith("/containerd.sock") else ""
+        values = re.findall(r"(?im)^ *SystemdCgroup = (\w+)", text) if re.search(r"(?m)^version = 2$", text) else []
+        return sorted({"systemd" if value == "true" else "cgroupfs" for value in values})
+    return []
+
+
+def stale_kubeconfigs(homes: Iterable[str] = ("/root", "/home/*"), admin: str = constants.ADMIN_CONF) -> dict[str, str]:
+    """By path, what is wrong with the kubeconfigs for this cluster in these folders."""
+    found = {}
+    for path in sorted(path for home in homes for path in glob.glob(f"{home}/.kube/config")):
+        # Users own these paths, which can be pipes or devices.
+        with contextlib.suppress(OSError, ValueError, x509.MalformedCertificate):
+            if not os.path.isfile(path) or os.path.getsize(path) > _LARGEST_KUBECONFIG:
+                continue
+            ours, theirs = (kubeconfig.parse(read_text(one) or "") for one in (admin, path))
+            if theirs.server != ours.server or not theirs.ca:
+                continue
+            if not any(one.strip() and one.strip() in ours.ca for one in theirs.ca.split("-----BEGIN")):
+                found[path] = "the CA of another cluster"
+            elif theirs.certificate and x509.parse(theirs.certificate).not_after.timestamp() < time.time():
+                found[path] = "an expired certificate"
+    return found
 
 
 def _manifest(pod: str) -> str:

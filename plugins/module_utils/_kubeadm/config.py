@@ -98,6 +98,7 @@ NODE_SPEC: Document = {
     "node_ip": {"type": "str"},
     "ignore_preflight_errors": {"type": "list", "elements": "str", "default": []},
     "patches": {"type": "dict", "default": {}},
+    "kubelet_patch": {"type": "dict", "default": {}},
 }
 
 

@@ -20,6 +20,7 @@ SECTIONS = {
 """The fields of ClusterConfiguration that describe a control plane pod."""
 
 NONE = "none"
+ETCD_FOLDER = "etcd's data folder"
 
 # The flags that kubeadm itself sets in the three manifests. Source: phases/controlplane/manifests.go of 1.36. The first
 # line is of older versions.
@@ -42,6 +43,13 @@ experimental-watch-progress-notify-interval feature-gates initial-advertise-peer
 initial-cluster-state key-file listen-client-urls listen-metrics-urls listen-peer-urls name peer-cert-file
 peer-client-cert-auth peer-key-file peer-trusted-ca-file snapshot-count trusted-ca-file watch-progress-notify-interval
 """
+# With another value, a running member would lose its data or its place in the cluster, or its clients would lose it.
+FIXED_FOR_ETCD = frozenset(
+    (
+        *("name", "data-dir", "wal-dir", "force-new-cluster", "initial-cluster", "initial-cluster-state"),
+        *("initial-cluster-token", "initial-advertise-peer-urls", "advertise-client-urls", "listen-peer-urls"),
+    )
+)
 
 
 class Difference(NamedTuple):
@@ -111,9 +119,40 @@ def etcd_by_hand(
         for name, value in flags.items()
         if name not in patched and (named[name] != value if name in named else name not in _OF_KUBEADM_FOR_ETCD.split())
     ]
-    recorded = str(find(cluster, "etcd.local.dataDir") or ETCD_DATA_DIR).rstrip("/")
-    moved = folder.rstrip("/") not in ("", recorded, *patched) and "data-dir" not in {*named, *patched}
-    return [*changes, *([Difference("etcd's data folder", folder, recorded)] if moved else [])]
+    recorded = etcd_folder(cluster, folder, patched)
+    return [
+        *changes,
+        *([Difference(ETCD_FOLDER, folder, recorded)] if folder.rstrip("/") not in ("", recorded) else []),
+    ]
+
+
+def etcd_folder(cluster: Mapping[str, Any], folder: str, patched: Collection[str]) -> str:
+    """The folder of the host that a member with this one has after kubeadm has written its manifest again."""
+    if {folder.rstrip("/"), "data-dir"} & {*patched, *dict(arguments(find(cluster, "etcd.local.extraArgs")))}:
+        return folder.rstrip("/")
+    return str(find(cluster, "etcd.local.dataDir") or ETCD_DATA_DIR).rstrip("/")
+
+
+def etcd_differences(
+    cluster: Mapping[str, Any], flags: Mapping[str, str], folder: str, patched: Collection[str]
+) -> list[Difference]:
+    """The flags and the data folder of a ClusterConfiguration that a stacked etcd does not have, and can get.
+
+    Args:
+        cluster: the configuration, which may have only some fields.
+        flags, folder, patched: see ``facts.etcd_files``.
+    """
+    changes = [
+        Difference(f"etcd --{name}", flags.get(name, NONE), value)
+        for name, value in dict(arguments(find(cluster, "etcd.local.extraArgs"))).items()
+        if flags.get(name) != value and name not in {*patched, *FIXED_FOR_ETCD}
+    ]
+    wanted = etcd_folder(cluster, folder, patched) if find(cluster, "etcd.local.dataDir") else folder.rstrip("/")
+    return (
+        [*changes, *([Difference(ETCD_FOLDER, folder, wanted)] if folder.rstrip("/") != wanted else [])]
+        if flags
+        else []
+    )
 
 
 def missing_names(cluster: Mapping[str, Any], names: Iterable[str]) -> list[str]:

@@ -24,6 +24,8 @@ from .._common.problems import CLUSTER, Problem
 from .values import show
 
 FOLDER = "/etc/kubernetes/patches"
+OF_NODE = "kubeletconfigurationzz-kubeadm-ha+merge.json"
+"""It has ``cluster_node_kubelet_configuration``. kubeadm applies the files in the order of their names."""
 
 # Targets of patches, with the first minor of kubeadm that supports them.
 TARGETS = {
@@ -74,15 +76,33 @@ def check(subject: str, patches: Any, version: versions.Version | None, host: st
 
 def changes(patches: Mapping[str, Any]) -> list[Change]:
     """The changes after which the folder contains exactly these patches."""
-    found: list[Change] = []
-    for name, content in sorted(patches.items()):
-        text = content if isinstance(content, str) else json.dumps(content, indent=2, sort_keys=True) + "\n"
-        found += file_change(f"{FOLDER}/{name}", text, 0o600)
+    found = [change for name, content in sorted(patches.items()) for change in _written(name, content)]
     for name in sorted(os.listdir(FOLDER)) if os.path.isdir(FOLDER) else ():
-        path = f"{FOLDER}/{name}"
-        if name not in patches and os.path.isfile(path):
-            found.append(Change(path, read_text(path) or "", "", lambda path=path: os.unlink(path)))
+        found += [] if name in patches else _removed(name)
     return found
+
+
+def of_options(options: Mapping[str, Any]) -> list[Change]:
+    """The changes for the options ``patches`` and ``kubelet_patch``. Without the first one, other files stay."""
+    own = options["kubelet_patch"]
+    return (
+        changes({**options["patches"], **({OF_NODE: own} if own else {})}) if options["patches"] else node_changes(own)
+    )
+
+
+def node_changes(fields: Mapping[str, Any]) -> list[Change]:
+    """The changes after which ``OF_NODE`` has these fields."""
+    return _written(OF_NODE, fields) if fields else _removed(OF_NODE)
+
+
+def _written(name: str, content: Any) -> list[Change]:
+    text = content if isinstance(content, str) else json.dumps(content, indent=2, sort_keys=True) + "\n"
+    return file_change(f"{FOLDER}/{name}", text, 0o600)
+
+
+def _removed(name: str) -> list[Change]:
+    path = f"{FOLDER}/{name}"
+    return [Change(path, read_text(path) or "", "", lambda: os.unlink(path))] if os.path.isfile(path) else []
 
 
 def flags(target: str, folder: str = FOLDER) -> list[str]:
@@ -93,6 +113,12 @@ def flags(target: str, folder: str = FOLDER) -> list[str]:
 def have_path(target: str, path: str, folder: str = FOLDER) -> bool:
     """Whether this host's patches of a pod have this path."""
     return any(path in re.findall(r"/[^\s'\",}]+", text) for text in _texts(target, folder))
+
+
+def kubelet_fields(folder: str = FOLDER) -> list[str]:
+    """The words in this host's patches of the kubelet that can be names of fields."""
+    texts = _texts("kubeletconfiguration", folder)
+    return sorted({name for text in texts for name in re.findall(r"(?:(?<=[\s'\"]/)|\b(?=\w+['\"]? *:))\w+", text)})
 
 
 def _texts(target: str, folder: str) -> list[str]:

@@ -59,6 +59,8 @@ class Wanted:
         etcd_version: of the image, if neither etcd nor the image's tag has it.
         endpoints: client URLs of other members, which may still have a quorum.
         timeout: seconds for one step of etcd or of the kubelet.
+        replaces: the ID of an etcd cluster that a snapshot may replace although it works, in hexadecimal.
+        preview: in check mode. The other members of that cluster leave before the restore.
     """
 
     source: str
@@ -70,6 +72,8 @@ class Wanted:
     etcd_version: str = ""
     endpoints: tuple[str, ...] = ()
     timeout: float = 300.0
+    replaces: str = ""
+    preview: bool = False
 
 
 def kubernetes_ca() -> str | None:
@@ -257,6 +261,8 @@ class Restorer:
         """The voting members that have a quorum now. This host's etcd may be stopped."""
         if step in (TAKE, START, FINISH) or self._member is None:
             return ()
+        if step == STOP and self._is_replaced() and (self._wanted.preview or self._is_alone()):
+            return ()
         if step == STOP and not (self._wanted.source == SNAPSHOT and self._is_empty()):
             endpoints = {*self._wanted.endpoints, *self._listed_endpoints(), self._local}
         else:
@@ -265,6 +271,14 @@ class Restorer:
             endpoints = {*self._wanted.endpoints, *self._stored_endpoints()} - own
         elections = 10 * int(self._member.flags.get("election-timeout", "1000")) / 1000
         return voters_that_agree(sorted(endpoints), self._context, elections)
+
+    def _is_replaced(self) -> bool:
+        if self._wanted.source != SNAPSHOT or not self._wanted.replaces:
+            return False
+        try:
+            return etcd.hexadecimal(self._call("/maintenance/status")["header"]["cluster_id"]) == self._wanted.replaces
+        except RequestFailed:
+            return False
 
     def _is_empty(self) -> bool:
         """Whether this host's etcd is the only member, and has started again without the cluster's data."""

@@ -32,6 +32,7 @@ ALL: Sequence[Check] = (
     working.routes,
     working.pod_network,
     working.names,
+    working.plugins,
     working.kubelets,
     reserves.etcd,
     reserves.etcd_space,
@@ -43,10 +44,14 @@ ALL: Sequence[Check] = (
     drift.stray_manifests,
     drift.processes,
     drift.changed_by_hand,
+    drift.kubelets_by_hand,
     drift.missing_settings,
     drift.config_maps,
+    drift.mounted_config_maps,
     drift.role_labels,
     drift.endpoints,
+    drift.kubeconfigs,
+    drift.cgroup_drivers,
 )
 
 
@@ -67,8 +72,24 @@ def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.F
     """Why pods cannot leave these nodes, or cannot start again."""
     try:
         found = [*working.new_pods.function(state), *working.waiting_budgets(state, nodes)] if nodes else []
+        found += drift.mounted_config_maps.function(state) if nodes else ()
     except NotObserved:  # the run finds out itself, when it waits for the evicted pods
         return []
     # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
     resumes = any(node.get("drained") for node in state.api.nodes.values())
     return [machine_checks.Finding(one.problem, fatal=one.status == FAIL and not resumes) for one in found]
+
+
+def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) -> list[machine_checks.Finding]:
+    """Why the static pods of these hosts cannot restart one after the other.
+
+    Args:
+        system_pods: the run also replaces the pods of kube-system.
+    """
+    found = [*run(state, [running.programs, drift.stray_manifests, drift.processes, reserves.etcd])]
+    ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
+    # A member on a host that does not answer also keeps the others from restarting.
+    ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]
+    if system_pods:
+        ours += [one for one in run(state, [working.new_pods, drift.mounted_config_maps]) if one.status == FAIL]
+    return [machine_checks.Finding(one.problem, fatal=one.status == FAIL) for one in ours]

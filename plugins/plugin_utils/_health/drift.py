@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
@@ -13,10 +14,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
 from .._plan import settings
+from .._plan.state import Observation
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
-_COMPARED = ("clusterDNS", "clusterDomain", "staticPodPath")
-"""Fields of the kubelet that have to be the same on all nodes. Patches may set others for each node."""
+_ADDONS = ("coredns", "kube-proxy")
+_OF_A_NODE = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
+"""kubeadm sets these fields of the kubelet on each node."""
 
 
 @check("StrayManifest", "files among the manifests", "one for each pod")
@@ -47,55 +50,89 @@ def changed_by_hand(state: State) -> Iterator[Finding]:
         if not look.control_plane:
             continue
         programs = look.health.programs if look.health else {}
-        for one in control_plane.added_by_hand(recorded, look.control_plane):
+        found = control_plane.added_by_hand(recorded, look.control_plane)
+        if not find(recorded, "etcd.external"):
+            found += control_plane.etcd_by_hand(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched)
+        for one in found:
+            problem = settings.by_hand(host, one, "An upgrade would undo it.")
             program = programs.get(one.setting.split()[0])
-            action = "An upgrade would remove it. Add it to extraArgs in cluster_configuration, and run site.yml first."
             if program and program.error:
                 action = f"The pod does not work ({program.log or program.error}). Remove the flag from its manifest."
-            found, expected = "a flag that only the manifest has", "the same flag in kubeadm-config"
-            yield Finding(WARN, Problem(host, one.setting, found, expected, action, "ChangedByHand"))
-        if not find(recorded, "etcd.external") and look.etcd.flags:
-            for one in control_plane.etcd_by_hand(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched):
-                action = (
-                    "An upgrade would undo this. Keep it with a patch of etcd in /etc/kubernetes/patches on this host, "
-                    "as in docs/operations/upgrade.md."
-                )
-                expected = f"{one.wanted}, as in kubeadm-config"
-                yield Finding(WARN, Problem(host, one.setting, one.found, expected, action, "ChangedByHand"))
+                problem = replace(problem, action=action)
+            yield Finding(WARN, problem)
+
+
+def _kubelet(state: State, look: Observation) -> tuple[list[control_plane.Difference], list[control_plane.Difference]]:
+    """The fields that a kubelet has with other values than the cluster's, and those that it lacks."""
+    shared = settings.load(state.api.settings.get("kubelet", ""))
+    own = settings.load(look.kubelet.get("configuration", "")) if look.has_run else {}
+    if not shared or not own:
+        return [], []
+    names = sorted({*shared, *own} - {*_OF_A_NODE, *look.kubelet.get("patched", ())})
+    other = settings.kubelet_changes(shared, own, names)
+    lacking = [one for one in settings.kubelet_changes(own, shared, names) if one.found == control_plane.NONE]
+    return [control_plane.Difference(one.setting, one.wanted, one.found) for one in other], lacking
+
+
+@check("ChangedByHand", "configurations of kubelets", "nothing that an upgrade would undo")
+def kubelets_by_hand(state: State) -> Iterator[Finding]:
+    action = (
+        "An upgrade would undo it. To keep it, set it in cluster_node_kubelet_configuration of this host, and run "
+        "site.yml. To replace it now, set it in cluster_kubelet_configuration."
+    )
+    for host, look in state.looks.items():
+        for one in _kubelet(state, look)[0]:
+            expected = f"{one.wanted}, as in {settings.KUBELET_CONFIG}"
+            yield Finding(WARN, Problem(host, f"kubelet {one.setting}", one.found, expected, action, "ChangedByHand"))
 
 
 @check("SettingDiffers", "control planes and kubelets", "the settings of the cluster")
 def missing_settings(state: State) -> Iterator[Finding]:
-    recorded, kubelet = (settings.load(state.api.settings.get(name, "")) for name in ("cluster", "kubelet"))
+    recorded = settings.load(state.api.settings.get("cluster", ""))
     for host, look in state.looks.items():
         found = control_plane.differences(recorded, look.control_plane) if look.control_plane else []
-        own = settings.load(look.kubelet.get("configuration", "")) if look.has_run else {}
-        found += [
-            control_plane.Difference(f"kubelet {name}", str(own.get(name)), str(kubelet[name]))
-            for name in _COMPARED
-            if own and name in kubelet and own.get(name) != kubelet[name]
-        ]
+        of_etcd = control_plane.etcd_differences(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched)
+        found += [one for one in of_etcd if one.found == control_plane.NONE]  # others were changed by hand
+        found += [one._replace(setting=f"kubelet {one.setting}") for one in _kubelet(state, look)[1]]
         for one in found:
             action = "Set the right value in the inventory, and run site.yml."
             expected = f"{one.wanted}, as in the cluster's configuration"
             yield Finding(WARN, Problem(host, one.setting, one.found, expected, action, "SettingDiffers"))
 
 
-@check("MissingConfigMap", "ConfigMaps of kubeadm", "all present")
-def config_maps(state: State) -> Iterator[Finding]:
+def missing_config_maps(state: State) -> dict[str, str]:
+    """By the phase of kubeadm init that creates it, each missing ConfigMap that joins and upgrades need."""
     present = state.api.init_phases
     running = min(filter(None, map(versions.find, state.api.versions.get("control_planes", {}).values())), default=None)
     needed = {"upload-config/kubeadm": "kube-system/kubeadm-config", "bootstrap-token": "kube-public/cluster-info"}
     # Before 1.24, the name has the version, and the observation is of the inventory's version.
     if running and versions.kubelet_config_map(running) == versions.kubelet_config_map(state.wanted.version):
         needed["upload-config/kubelet"] = f"kube-system/{versions.kubelet_config_map(running)}"
-    for phase, name in needed.items() if present else ():  # a cluster without any has lost its data
-        if phase not in present and not {phase, phase.partition("/")[0]} & state.wanted.skip_phases:
-            action = (
-                "Without it, kubeadm cannot join or upgrade a host. Create it again from a copy, or with "
-                f"`kubeadm init phase {phase.replace('/', ' ')} --config FILE`, as in docs/operations/health.md."
-            )
-            yield Finding(FAIL, Problem(CLUSTER, f"ConfigMap {name}", "none", "one", action, "MissingConfigMap"))
+    return {
+        phase: name
+        for phase, name in (needed.items() if present else ())  # a cluster without any has lost its data
+        if phase not in present and not {phase, phase.partition("/")[0]} & state.wanted.skip_phases
+    }
+
+
+@check("MissingConfigMap", "ConfigMaps of kubeadm", "all present")
+def config_maps(state: State) -> Iterator[Finding]:
+    for name in missing_config_maps(state).values():
+        action = (
+            "Without it, kubeadm cannot join or upgrade a host. Restore a copy, or create it again from the inventory "
+            "with recover.yml -e recover_apply=true."
+        )
+        yield Finding(FAIL, Problem(CLUSTER, f"ConfigMap {name}", "none", "one", action, "MissingConfigMap"))
+
+
+@check("MissingConfigMap", "ConfigMaps of critical pods", "all present")
+def mounted_config_maps(state: State) -> Iterator[Finding]:
+    """Running pods keep their copy, so that the cluster fails only when they start again."""
+    for name in state.cluster.missing_config_maps:
+        addon = name.removeprefix("kube-system/")
+        command = f", or run `kubeadm init phase addon {addon} --config FILE`" if addon in _ADDONS else ""
+        action = f"Its pods cannot start again. Restore a copy{command}. See docs/operations/health.md."
+        yield Finding(FAIL, Problem(CLUSTER, f"ConfigMap {name}", "none", "one", action, "MissingConfigMap"))
 
 
 @check("RoleLabel", "labels of control planes", "the role on each one")
@@ -126,3 +163,22 @@ def endpoints(state: State) -> Iterator[Finding]:
             if server not in (wanted, local):
                 action = "Correct the file." + (" Then restart the kubelet." if path == constants.KUBELET_CONF else "")
                 yield Finding(WARN, Problem(host, f"server in {path}", server, wanted, action, "StaleEndpoint"))
+
+
+@check("StaleKubeconfig", "kubeconfigs of users on control planes", "valid for this cluster")
+def kubeconfigs(state: State) -> Iterator[Finding]:
+    for host, found in state.hosts.items():
+        for path, wrong in found.kubeconfigs.items():
+            action = f"kubectl fails with it. Replace it with a copy of {constants.ADMIN_CONF}."
+            yield Finding(WARN, Problem(host, path, wrong, "a valid kubeconfig", action, "StaleKubeconfig"))
+
+
+@check("CgroupDriver", "drivers of control groups", "the same in each kubelet and its containerd")
+def cgroup_drivers(state: State) -> Iterator[Finding]:
+    for host, found in state.hosts.items():
+        own = settings.load(state.looks[host].kubelet.get("configuration", "")).get("cgroupDriver")
+        if own and found.cgroup_drivers and own not in found.cgroup_drivers:
+            action = "Pods stop or restart without a reason. Set cluster_cgroup_driver, and run site.yml."
+            expected = f"{own}, as in the kubelet"
+            problem = Problem(host, "containerd's driver", found.cgroup_drivers[0], expected, action, "CgroupDriver")
+            yield Finding(FAIL, problem)

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .finding import FAIL, PASS, STATUSES, UNKNOWN, WARN, Finding, State, as_record
@@ -35,7 +36,15 @@ def snapshot(folder: str, days: float | None) -> Finding:
     return Finding(status, Problem(CLUSTER, f"snapshots in {folder}", found, expected, action, "SnapshotAge"))
 
 
-def wrong_waivers(waivers: Mapping[str, Any]) -> list[Problem]:
+def wrong_threshold(value: Any) -> list[Problem]:
+    problem = Problem(CLUSTER, "health_fail_on", show(value), "fail, warn or never", "Correct it.", "InvalidVariable")
+    return [] if isinstance(value, str) and value in FAILS_ON else [problem]
+
+
+def wrong_waivers(waivers: Any) -> list[Problem]:
+    if not isinstance(waivers, Mapping):
+        expected, action = "a mapping of codes to reasons", "Write it as in docs/operations/health.md."
+        return [Problem(CLUSTER, "health_waivers", show(waivers), expected, action, "InvalidVariable")]
     expected, action = "a reason as text", "Write why this finding is accepted."
     return [
         Problem(CLUSTER, f"health_waivers.{code}", repr(reason), expected, action, "InvalidVariable")

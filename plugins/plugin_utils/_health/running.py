@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
@@ -48,7 +48,7 @@ def programs(state: State) -> Iterator[Finding]:
     for host, found in state.hosts.items():
         for name, program in found.programs.items():
             if program.error and (name != "haproxy" or host in state.wanted.load_balancers):
-                log = f"`journalctl --unit {name}`" if name in ("kubelet", "haproxy") else "its log in /var/log/pods"
+                log = f"`journalctl --unit {name}`" if name not in static_pods.NAMES else "its log in /var/log/pods"
                 error, action = components.with_log(program.error, program.log), f"See {log} on this host."
                 if name in static_pods.NAMES and not program.log:
                     action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
@@ -65,6 +65,12 @@ def programs(state: State) -> Iterator[Finding]:
 def settings(state: State) -> Iterator[Finding]:
     yield from each(FAIL, (Problem(host, *one) for host, look in state.looks.items() for one in look.unusable))
     yield from each(WARN, host_changes.check(state.wanted, state.seen))
+    for host, look in state.looks.items():
+        if names := [name for name in host_changes.since_preparation(look) if name.startswith("sysctl ")]:
+            action = "recover.yml -e recover_apply=true sets them again."
+            yield Finding(
+                WARN, Problem(host, some(names), "other values", "those of the last run", action, "ChangedHost")
+            )
 
 
 @check("NoLeader", "controller manager and scheduler", "a leader for each")

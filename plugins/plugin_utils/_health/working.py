@@ -129,6 +129,18 @@ def _without_dns(code: str, subject: str) -> Iterator[Finding]:
     yield Finding(WARN, Problem(CLUSTER, subject, "no pods of cluster DNS to ask", "some", action, code))
 
 
+@check("PodNetwork", "plugins of the pod network", "host ports, and pods that reach their own Service")
+def plugins(state: State) -> Iterator[Finding]:
+    for host, found in state.hosts.items():
+        if found.unmapped_pods:
+            subject, action = f"hostPort of {some(found.unmapped_pods)}", "Add the plugin portmap to it."
+            wrong, expected = "a pod network without the capability portMappings in /etc/cni/net.d", "one with it"
+            yield Finding(FAIL, Problem(host, subject, wrong, expected, action, "HostPort"))
+        for bridge in found.without_hairpin:
+            action = "A pod cannot reach itself through its Service. Set hairpinMode in the pod network's settings."
+            yield Finding(WARN, Problem(host, f"bridge {bridge}", "no hairpin mode", "this mode", action, "Hairpin"))
+
+
 @check("KubeletUnreachable", "kubelets", "an answer to each API server")
 def kubelets(state: State) -> Iterator[Finding]:
     views = {host: look.cluster_health for host, look in state.control_planes.items() if look.cluster_health}

@@ -12,13 +12,14 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
 from . import ca_rotation, conflicts
 from .ca_rotation import Rotation, Trust
+from .state import Observation
 
 CONTROLLER = "controller"
 EXPIRES, EXPIRED = "CertificateExpires", "CertificateExpired"
@@ -143,11 +144,32 @@ class Plan:
         self.refusals += ca_rotation.confirm(self.rotation, ca)
 
     @property
+    def untouched(self) -> list[str]:
+        """The hosts whose pods this run restarts, unless an interrupted run has begun with that.
+
+        With expired certificates, much cannot work before the renewal. Then there are none.
+        """
+        if any(one.is_due(look.now, 0) for look in self.looks.values() for one in look.certificates):
+            return []
+        if self.rotates:
+            planes = (host for host, look in self.looks.items() if pki.CLUSTER_CA.private in look.authority_keys)
+            return sorted(planes) if self.rotation.stage == ca_rotation.TRUST else []
+        return sorted(host for host, work in self.work.items() if self.renews and (work.kubeadm or work.requests))
+
+    @property
     def listed(self) -> list[tuple[str, Expiry]]:
         """Every certificate with its host, soonest expiry first."""
         found = [(host, one) for host, look in self.looks.items() for one in look.certificates]
         found += [(CONTROLLER, one) for one in self.kubeconfigs]
         return sorted(found, key=lambda entry: (entry[1].ends, entry[0], entry[1].path))
+
+    def summary(self) -> str:
+        """What the run has done, if it succeeds."""
+        if self.rotates:
+            return f"Stage {self.rotation.stage} of the replacement of the CA is done."
+        if self.work:
+            return f"{'Renewed' if self.renews else 'Due for renewal'}: certificates on {some(sorted(self.work))}."
+        return f"No certificate that the run can renew expires within {self.days} days."
 
     def text(self) -> str:
         """The certificates and the plan for people."""
@@ -260,9 +282,9 @@ def check(found: Mapping[str, Iterable[Expiry]], now: datetime.datetime) -> tupl
     return refusals, warnings
 
 
-def check_looks(looks: Mapping[str, Mapping[str, Any]]) -> tuple[list[Problem], list[Problem]]:
-    """``check`` for results of the module ``node_info``, by inventory name."""
-    found = {host: [*map(Expiry.from_dict, look.get("certificates", ()))] for host, look in looks.items()}
+def check_looks(looks: Mapping[str, Observation | None]) -> tuple[list[Problem], list[Problem]]:
+    """``check`` for the observations of hosts, by inventory name."""
+    found = {host: [*map(Expiry.from_dict, look.certificates)] for host, look in looks.items() if look}
     return check(found, datetime.datetime.now(datetime.timezone.utc))
 
 

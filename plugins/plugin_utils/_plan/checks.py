@@ -486,8 +486,17 @@ def _fixed_settings(run: Run) -> Found:
 
 
 def _changed_settings(run: Run) -> Found:
-    changing = {host: run.nodes[host] for host in run.plan.settings.control_planes}
-    return conflicts.unfinished_ca(changing) + run.plan.settings.refusals, []
+    made = run.plan.settings
+    changing = {host: run.nodes[host] for host in (*made.control_planes, *made.members)}
+    refused = {(problem.host, problem.subject) for problem in made.refusals}
+    undone = [
+        machine_checks.Finding(settings.by_hand(host, one, "This run would undo it."))
+        for host, found in made.undone.items()
+        for one in found
+        if (host, one.setting) not in refused
+    ]
+    errors, warnings = machine_checks.sort_out(undone, made.undone, run.wanted.needs)
+    return conflicts.unfinished_ca(changing) + made.refusals + errors, warnings
 
 
 def _drift(run: Run) -> Found:
@@ -497,13 +506,16 @@ def _drift(run: Run) -> Found:
     state, named = State(run.wanted, run.seen), run.wanted.details.applied["cluster_configuration"]
     found = health.problems(state, [drift.stray_manifests, drift.config_maps, drift.endpoints], run.wanted.scope)
     changes = any(
-        control_plane.differences(named, look.control_plane) for look in run.nodes.values() if look.control_plane
+        control_plane.differences(named, look.control_plane)
+        or control_plane.etcd_differences(named, look.etcd.flags, look.etcd.folder, look.etcd.patched)
+        for look in run.nodes.values()
+        if look.control_plane
     )
 
     def is_fatal(problem: Problem) -> bool:
         if problem.code == "MissingConfigMap":
             return bool(build.joining(run.plan) or (changes and problem.subject.endswith(settings.KUBEADM_CONFIG)))
-        return problem.code == "StrayManifest" and problem.host in run.plan.settings.control_planes
+        return problem.code == "StrayManifest" and bool(run.plan.settings.parts(problem.host))
 
     findings = [machine_checks.Finding(problem, fatal=is_fatal(problem)) for problem in found]
     return machine_checks.sort_out(findings, {problem.host for problem in found}, run.wanted.needs)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
@@ -57,6 +58,12 @@ def since_last_run(wanted: Wanted, seen: Mapping[str, Observation | None]) -> li
         if look and (look.has_run or look.etcd.flags):
             problems += _firewall(wanted, host, look)
     return problems
+
+
+def since_preparation(look: Observation) -> list[str]:
+    """The kernel settings and services of a host that have changed since a run prepared it, without files."""
+    differences = (look.preparation or {}).get("differences", ())
+    return [name for name in differences if re.fullmatch(r"swap|sysctl \S+|[\w-]+\.service", name)]
 
 
 def _firewall(wanted: Wanted, host: str, look: Observation) -> list[Problem]:

@@ -276,12 +276,14 @@ class Inventory:
         return Details(
             applied=self.applied,
             patches=self._by_host("cluster_patches", self.with_kubelet),
+            kubelets=self._by_host(kubeadm_input.OF_NODE, self.with_kubelet),
             nodes=self.nodes,
             runtimes={host: self.runtime(host) for host in self.scope},
             packaged_runtimes=self.packaged_runtimes(),
             hosts_entries=self.having("cluster_hosts_entries"),
             name=cluster["cluster_name"] if "cluster_name" in named else "",
             dns_domain=cluster["cluster_dns_domain"] if "cluster_dns_domain" in named else "",
+            image_repository=cluster["cluster_image_repository"] or "",
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             warnings=(
                 *kubeadm_input.warnings(cluster),

@@ -19,11 +19,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
+OF_NODE = "cluster_node_kubelet_configuration"
 KINDS = {
     "cluster_configuration": "ClusterConfiguration",
     "cluster_init_configuration": "InitConfiguration",
     "cluster_join_configuration": "JoinConfiguration",
     "cluster_kubelet_configuration": "KubeletConfiguration",
+    OF_NODE: "KubeletConfiguration",
     "cluster_kube_proxy_configuration": "KubeProxyConfiguration",
 }
 # These can differ by group or host.
@@ -61,6 +63,11 @@ _OWNED: dict[str, dict[str, str]] = {
         "patches": _SET.format("cluster_patches"),
         "dryRun": "Run with --check instead.",
     },
+    OF_NODE: {
+        "containerRuntimeEndpoint": _SET.format("cluster_cri_socket"),
+        "rotateCertificates": "Remove it. kubeadm sets it.",
+        "staticPodURLHeader": "It can have a password. Set it in cluster_patches.",
+    },
 }
 # The collection relies on these values.
 _FIXED: dict[str, dict[str, Any]] = {
@@ -68,6 +75,7 @@ _FIXED: dict[str, dict[str, Any]] = {
     "cluster_init_configuration": {"localAPIEndpoint.bindPort": 6443},
     "cluster_join_configuration": {"caCertPath": "/etc/kubernetes/pki/ca.crt"},
     "cluster_kubelet_configuration": {"staticPodPath": "/etc/kubernetes/manifests"},
+    OF_NODE: {"staticPodPath": "/etc/kubernetes/manifests"},
 }
 
 # Labels of Kubernetes' own domains that a kubelet can set.
@@ -128,6 +136,9 @@ def check(name: str, body: Any, variables: Mapping[str, Any], host: str = CLUSTE
     problems = config_check.check(KINDS[name], body, version, name, host)
     if not isinstance(body, Mapping):
         return problems
+    if name == OF_NODE and body and version and version.minor < patches.TARGETS["kubeletconfiguration"]:
+        expected = f"none with {version}, whose kubeadm cannot keep the settings of one kubelet"
+        problems.append(Problem(host, name, "a value", expected, "Upgrade to 1.25 first.", "UnsupportedSetting"))
     for path, action in _OWNED.get(name, {}).items():
         if find(body, path) is not None:
             problems.append(Problem(host, f"{name}.{path}", "a value", "none", action, "InvalidVariable"))
@@ -141,6 +152,7 @@ def check(name: str, body: Any, variables: Mapping[str, Any], host: str = CLUSTE
             problems.append(Problem(host, f"{name}.{field}", "nothing", "a mapping", action, "InvalidVariable"))
     contradictions = {
         "cluster_kubelet_configuration": _kubelet,
+        OF_NODE: _kubelet,
         "cluster_kube_proxy_configuration": _kube_proxy,
         "cluster_init_configuration": _node,
         "cluster_join_configuration": _node,

@@ -13,8 +13,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_MANIFEST, POD_MANIFESTS
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
+    ETCD_MANIFEST,
+    KUBELET_CERTIFICATE,
+    POD_MANIFESTS,
+)
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, hexadecimal, quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
@@ -23,7 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._health import checks as health
 from .._health import formats
 from .._health.finding import PASS, UNKNOWN, Finding, State, as_record
-from . import build, conflicts, etcd_hosts, host_changes, machine_checks, settings, site
+from . import build, conflicts, etcd_hosts, host_changes, machine_checks, repairs, settings, site
 from .state import EtcdLook, Observation, Wanted
 
 # Kinds of problems; see docs/operations/recover.md.
@@ -39,6 +43,11 @@ LOAD_BALANCER = "load balancer"
 QUORUM_LOST = "quorum lost"
 UNUSED_SNAPSHOT = "no restore needed"
 INTERRUPTED_RESTORE = "interrupted restore"
+EARLIER_STATE = "earlier state"
+LOST_CERTIFICATE = "lost certificate"
+LOST_CONFIG_MAP = "lost ConfigMap"
+LOST_LABEL = "lost label"
+CHANGED = "changed settings"
 
 # Kinds of actions.
 SNAPSHOT = "take snapshot"
@@ -49,6 +58,8 @@ RESTORE = "restore etcd"
 REJOIN = "rename data and join again"
 START = "start API server"
 STOP = "stop API server"
+RENEW = "renew kubelet certificate"
+UPLOAD = "create ConfigMap"
 BUILD = "run site.yml"
 
 FROM_DATA = "data"
@@ -61,7 +72,7 @@ class Ask:
 
     Attributes:
         forget: dead members and nodes to remove, although the inventory does not have them.
-        confirm: ID of the cluster, to restore it without a quorum.
+        confirm: ID of the cluster, to restore it without a quorum. With a quorum, see ``_go_back``.
         snapshot: restore from a snapshot, and not from the data of a member.
         private_key: the snapshot is encrypted. Otherwise it is on the host that restores etcd.
         survivor: the host on which to restore etcd; empty for the one with the latest data.
@@ -124,7 +135,9 @@ class Action:
             WIPE: f"stop etcd on {self.on}, and rename its data",
             RESTORE: f"restore etcd on {self.on} from {self.title}",
             REJOIN: f"rename the data of etcd on {self.on}, so that it joins again",
-            STOP: f"stop the API server on {self.on}, because its etcd member has lost its data",
+            STOP: f"stop the API server on {self.on}, because {self.title}",
+            RENEW: f"give the kubelet of {self.on} a new certificate",
+            UPLOAD: f"create the ConfigMap {self.title} from the inventory",
             START: f"start the API server on {self.on}",
             BUILD: "run site.yml",
         }[self.kind]
@@ -170,6 +183,7 @@ class Recovery:
         after: the plan of site.yml after the repair; None if it depends on the restored cluster.
         kept: hosts on which site.yml has nothing to prepare.
         findings: of the health report, without those that passed.
+        small: the repairs that do not change etcd's members.
     """
 
     cases: list[Case] = field(default_factory=list)
@@ -186,6 +200,7 @@ class Recovery:
     after: build.Plan | None = None
     kept: set[str] = field(default_factory=set)
     findings: list[Finding] = field(default_factory=list)
+    small: repairs.Repairs = field(default_factory=repairs.Repairs)
 
     @property
     def cluster_id(self) -> str:
@@ -220,6 +235,11 @@ class _Diagnosis:
     leaving: dict[str, Member] = field(default_factory=dict)
     nodes_out: set[str] = field(default_factory=set)
     wiped: set[str] = field(default_factory=set)
+
+    @property
+    def confirmed(self) -> bool:
+        """Whether the user has given the cluster's ID. The confirmation of ``_go_back`` begins with it."""
+        return bool(self.ask.confirm) and self.ask.confirm.partition("-")[0] == self.made.cluster_id
 
     def name(self, host: str) -> str:
         look = self.seen.get(host)
@@ -292,7 +312,10 @@ def diagnose(
         made.refusals += several
         return made
     is_down = lost_quorum or not made.api_host
-    problems = [*expired, *host_changes.check(wanted, seen)]
+    if made.api_host and not is_down:
+        made.small = repairs.decide(wanted, seen, made.api_host)
+    expired = [one for one in expired if not made.small.covers(one)]
+    problems = [one for one in (*expired, *host_changes.check(wanted, seen)) if not made.small.covers(one)]
     since_last_run = host_changes.since_last_run(wanted, seen) if is_down else []
     _check_machines(diagnosis, looked_for_seconds, problems + since_last_run)
     causes = [one for one in problems if one.host in wanted.control_plane | wanted.etcd]
@@ -306,6 +329,9 @@ def diagnose(
     emptied = sorted(host for host, look in nodes.items() if look.api_emptied and host not in lone_members)
     if emptied:
         _restore_empty_etcd(diagnosis, emptied)
+        return made
+    if ask.snapshot and made.etcd_host and ask.confirm == _way_back(made, looks[made.etcd_host]):
+        _go_back(diagnosis, looks[made.etcd_host].members, expired)
         return made
     if not made.api_host:
         if any(look.api_forbids for look in nodes.values()):
@@ -327,7 +353,13 @@ def diagnose(
     _check_unlisted(diagnosis)
     if ask.snapshot:
         evidence, remedy = "etcd has a quorum and its data", "The run does not restore the snapshot."
+        if made.etcd_host:
+            remedy += (
+                " To go back to it, and to lose all later changes, add -e recover_apply=true "
+                f"-e recover_confirm={_way_back(made, looks[made.etcd_host])}."
+            )
         diagnosis.report(UNUSED_SNAPSHOT, "etcd", evidence, remedy, repaired=False)
+    _report_small_repairs(diagnosis)
     _plan_actions(diagnosis)
     _plan_build(diagnosis, looked_for_seconds, expired, expiring)
     return made
@@ -611,6 +643,24 @@ def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Se
         diagnosis.report(UNHEALTHY, problem.host, evidence, problem.action, repaired=False)
 
 
+def _report_small_repairs(diagnosis: _Diagnosis) -> None:
+    small = diagnosis.made.small
+    for host in small.kubelets:
+        evidence = f"{KUBELET_CERTIFICATE} is missing or has expired"
+        diagnosis.report(LOST_CERTIFICATE, host, evidence, "The run gives the kubelet a new one.")
+    for name in small.config_maps.values():
+        diagnosis.report(LOST_CONFIG_MAP, CLUSTER, f"{name} is missing", "The run creates it from the inventory.")
+    for one in small.obstacles:
+        evidence = f"{one.subject}: found {one.found}, expected {one.expected}"
+        diagnosis.report(LOST_CONFIG_MAP, CLUSTER, evidence, one.action, repaired=False)
+    for host, names in small.hosts.items():
+        diagnosis.report(CHANGED, host, f"{some(names)}, since the last run", "site.yml sets them again.")
+    for host in sorted({*small.labels} - {case.subject for case in diagnosis.made.cases if case.kind != CHANGED}):
+        diagnosis.report(
+            LOST_LABEL, host, "its node is not marked as a control plane", "site.yml sets label and taint."
+        )
+
+
 # The repair.
 
 
@@ -632,7 +682,7 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
         left = membership.after([change], left)
     etcd_host, api_host = made.etcd_host or "", made.api_host or ""
     serving = sorted(diagnosis.wiped & diagnosis.wanted.control_plane)
-    made.actions += [Action(STOP, host, host, host) for host in serving]
+    made.actions += [Action(STOP, host, "its etcd member has lost its data", host) for host in serving]
     if etcd_host and (leaving or diagnosis.nodes_out or diagnosis.wiped):
         made.actions.append(Action(SNAPSHOT, etcd_host, etcd_host, etcd_host))
     for member in leaving:
@@ -640,6 +690,8 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
         made.actions.append(Action(REMOVE_MEMBER, member.id, title, etcd_host))
     made.actions += [Action(WIPE, host, host, host) for host in sorted(diagnosis.wiped)]
     made.actions += [Action(DELETE_NODE, name, name, api_host) for name in sorted(diagnosis.nodes_out)]
+    made.actions += [Action(RENEW, host, host, host) for host in made.small.kubelets]
+    made.actions += [Action(UPLOAD, phase, name, api_host) for phase, name in made.small.config_maps.items()]
     made.endpoints = sorted({url for member in left if member.healthy for url in member.client_urls})
     made.actions.append(Action(BUILD, "", "", ""))
 
@@ -660,7 +712,7 @@ def _plan_build(
     prepared = made.after.steps.keys() & (wanted.control_plane | wanted.workers | wanted.etcd)
     joining = {host for host in prepared if made.after.steps[host].action != phases.NOTHING}
     if all(_has_old_address(diagnosis, host) for host in joining):
-        made.kept = prepared - joining
+        made.kept = prepared - joining - made.small.hosts.keys()
 
 
 def _has_old_address(diagnosis: _Diagnosis, host: str) -> bool:
@@ -678,6 +730,7 @@ def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Obs
     """The state of a host after the repair."""
     if look is None:
         return None
+    look = diagnosis.made.small.applied(host, look)
     if host in diagnosis.wiped:
         stopped = {ETCD_MANIFEST, POD_MANIFESTS[0]}
         kept = frozenset(path for path in look.files if path not in stopped and not path.endswith("/member"))
@@ -689,6 +742,44 @@ def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Obs
         members=tuple(member for member in look.members if member.id not in diagnosis.leaving),
         nodes={name: node for name, node in look.nodes.items() if name not in diagnosis.nodes_out},
     )
+
+
+# Back to a snapshot, with a quorum.
+
+
+def _way_back(made: Recovery, look: Observation) -> str:
+    """The confirmation. A restore gives etcd another ID, so the same command does not restore a second time."""
+    return f"{made.cluster_id}-{hexadecimal(look.etcd.cluster_id)}"
+
+
+def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence[Problem]) -> None:
+    """Save the present state, shrink etcd to one member with a quorum at each step, and restore the snapshot there."""
+    made, wanted, seen = diagnosis.made, diagnosis.wanted, diagnosis.seen
+    diagnosis.members, first = tuple(members), diagnosis.ask.survivor or made.etcd_host or ""
+    made.small = repairs.Repairs()
+    made.refusals += expired
+    remedy = "The run saves the present state, and restores the snapshot. All changes since the snapshot are lost."
+    diagnosis.report(EARLIER_STATE, "etcd", "recover_confirm asks for the state of the snapshot", remedy)
+    # Such a host could come back with the later data.
+    for host in sorted(one for one in wanted.control_plane | wanted.etcd if seen.get(one) is None):
+        action = "Start it. Or remove it from the cluster with recover.yml, and from the inventory."
+        made.refusals.append(Problem(host, "connection", "no answer", "an answer", action, conflicts.UNREACHABLE))
+    stays = diagnosis.member(first) if seen.get(first) else None
+    if stays is None or stays.learner or not stays.healthy:
+        expected = f"a host with a healthy member, such as {made.etcd_host}"
+        made.refusals.append(Problem(CLUSTER, "recover_survivor", first, expected, "Correct it.", "InvalidVariable"))
+        return
+    made.refusals += filter(None, [_moved_data(diagnosis, first), _joins_with_unfinished_ca(diagnosis, first)])
+    if made.refusals:
+        return
+    made.restores = made.etcd_host = first
+    made.skipped_hosts |= {host for host, look in seen.items() if look is None}
+    others = sorted((one for one in members if one.id != stays.id), key=lambda one: (one.healthy, one.leader, one.name))
+    made.actions += [Action(STOP, host, "no client may write meanwhile", host) for host in sorted(wanted.control_plane)]
+    made.actions.append(Action(SNAPSHOT, first, first, first))
+    made.actions += [Action(REMOVE_MEMBER, one.id, membership.title(one), first) for one in others]
+    made.actions += [Action(REJOIN, host, host, host) for host in sorted(member_hosts(wanted) - {first})]
+    made.actions += [Action(RESTORE, first, "the snapshot", first), Action(BUILD, "", "", "")]
 
 
 # Without a quorum.
@@ -746,7 +837,7 @@ def _restore_empty_etcd(diagnosis: _Diagnosis, control_planes: Sequence[str]) ->
         remedy = f"Restore a snapshot: {confirm} -e recover_snapshot=FILE -e recover_private_key=FILE."
     else:
         remedy = "Switch off the hosts whose etcd member has lost its data, and run again."
-    confirmed = hosts == {made.etcd_host} and ask.snapshot and ask.confirm == made.cluster_id
+    confirmed = hosts == {made.etcd_host} and ask.snapshot and diagnosis.confirmed
     diagnosis.report(DATA_LOST, "etcd", evidence, remedy, repaired=confirmed)
     if not confirmed:
         made.refusals.append(Problem(CLUSTER, "etcd", "no objects of kubeadm", "the data", remedy, "EtcdDataLost"))
@@ -783,7 +874,7 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
     made, ask = diagnosis.made, diagnosis.ask
     hosts = [one.host for one in made.survivors]
     problem: Problem | None = None
-    if not ask.confirm or ask.confirm != made.cluster_id:
+    if not diagnosis.confirmed:
         found, expected = ask.confirm or "nothing", f"{made.cluster_id}, the ID of this cluster"
         action = "Confirm the restore only if the other members are lost. You cannot undo it."
         problem = Problem(CLUSTER, "recover_confirm", found, expected, action, "Confirmation")
@@ -846,6 +937,7 @@ def _other_findings(made: Recovery) -> list[Finding]:
         for one in made.findings
         if one.problem.host not in made.skipped_hosts
         and (one.problem.host, one.problem.code) not in shown
+        and not made.small.covers(one.problem)
         and not ("recover.yml" in one.problem.action and (made.cases or made.refusals))
         and not (one.status == UNKNOWN and (made.refusals or made.restores))
     ]
@@ -863,6 +955,6 @@ def text(wanted: Wanted, made: Recovery, *, apply: bool = True) -> str:
     if made.after:
         lines.append(site.text(wanted, made.after))
     lines += report((), made.refusals)
-    if len(made.actions) > 1 and not apply:
+    if (len(made.actions) > 1 or made.small.hosts or made.small.labels) and not apply:
         lines.append("This run has changed nothing. To repair the cluster, add -e recover_apply=true.")
     return "\n".join(lines)

@@ -21,9 +21,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from . import conflicts
+from .._health.finding import State
+from . import conflicts, rolling
 from . import endpoint as endpoint_checks
-from .state import Observation, VirtualIp
+from .state import Observation, VirtualIp, Wanted
 
 CONTROL_PLANE = "control plane"
 WORKER = "worker"
@@ -61,6 +62,7 @@ class Request:
         virtual_ip: see ``state.Wanted``.
         least_voters: how many etcd voters must stay.
         drain_seconds: timeout for draining the node.
+        wanted: for the checks of the health report; None to leave them out.
     """
 
     name: str
@@ -71,6 +73,7 @@ class Request:
     virtual_ip: VirtualIp | None = None
     least_voters: int = 2
     drain_seconds: int = 300
+    wanted: Wanted | None = None
 
     def group(self, name: str) -> list[str]:
         """The hosts of a group, sorted."""
@@ -388,6 +391,12 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
         removal.refusals.append(last_control_plane(target.title))
     removal.refusals += _check_quorum(request, target, members)
     removal.refusals += _other_machine(removal, reached, source) + _last_keys(request, target, reached, looks)
+    if removal.drains and request.wanted:
+        drains = rolling.Rolling()
+        drains.refusals, drains.warnings = rolling.blocked_drains(source, [target.node], request.wanted.needs)
+        rolling.look_first(drains, State(request.wanted, {api_host: source}), [], [target.node])
+        removal.refusals += drains.refusals
+        removal.warnings += drains.warnings
     _check_endpoint(removal, request, source)
     _plan_load_balancers(removal, request, source, looks)
     _plan_etcd_endpoints(removal, request, source, members)

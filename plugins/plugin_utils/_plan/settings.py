@@ -18,13 +18,18 @@ from typing import Any
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_DATA_DIR
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import (
+    ETCD_FOLDER,
+    FIXED_FOR_ETCD,
     NONE,
     SECTIONS,
     Difference,
     added_by_hand,
     differences,
+    etcd_by_hand,
+    etcd_differences,
     missing_names,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, arguments, find, show
@@ -64,6 +69,8 @@ class Decision:
         differences: each with the hosts and ConfigMaps that have it.
         cluster: the new ClusterConfiguration, for the control planes.
         control_planes: hosts whose control plane pods or certificates change.
+        members: hosts whose stacked etcd member changes.
+        undone: by host, the changes by hand that kubeadm would undo in this run.
         kubelets: the new configuration of the kubelet, by host.
         kube_proxy: the new configuration of kube-proxy; empty if it does not change.
         objects: parts of ConfigMaps to apply in the cluster.
@@ -73,6 +80,8 @@ class Decision:
     differences: dict[Difference, list[str]] = field(default_factory=dict)
     cluster: Document = field(default_factory=dict)
     control_planes: list[str] = field(default_factory=list)
+    members: list[str] = field(default_factory=list)
+    undone: dict[str, list[Difference]] = field(default_factory=dict)
     kubelets: dict[str, str] = field(default_factory=dict)
     kube_proxy: str = ""
     objects: list[Document] = field(default_factory=list)
@@ -88,11 +97,15 @@ class Decision:
     def groups(self, host: str) -> list[str]:
         """The groups of the plays that change settings on this host, or through it in the cluster."""
         found = {
-            "plan_control_plane_settings": host in self.control_planes,
+            "plan_control_plane_settings": bool(self.parts(host)),
             "plan_kubelet_settings": host in self.kubelets,
             "plan_cluster_settings": bool(self.objects or self.kube_proxy),
         }
         return [name for name, belongs in found.items() if belongs]
+
+    def parts(self, host: str) -> list[str]:
+        """The option of the module ``control_plane_settings``."""
+        return [name for name, hosts in (("etcd", self.members), ("kubernetes", self.control_planes)) if host in hosts]
 
     def lines(self) -> list[str]:
         """Each difference, with the places that have it."""
@@ -115,6 +128,7 @@ def decide(
     etcd_endpoints: list[str],
     *,
     complete: bool = True,
+    of_nodes: Mapping[str, Mapping[str, Any]] | None = None,
 ) -> Decision:
     """Compare the inventory with the cluster and its nodes.
 
@@ -126,11 +140,12 @@ def decide(
         patches: ``cluster_patches`` by host.
         etcd_endpoints: those of an external etcd that this run uses; otherwise empty.
         complete: the run has all control planes.
+        of_nodes: ``cluster_node_kubelet_configuration`` by host.
     """
     made = Decision()
     _control_planes(made, variables["cluster_configuration"], recorded, nodes, etcd_endpoints, complete=complete)
     made.refusals += _other_version(version, made.cluster) or rejected_flags(version, nodes.values())
-    _kubelets(made, variables["cluster_kubelet_configuration"], version, recorded, nodes, patches)
+    _kubelets(made, variables["cluster_kubelet_configuration"], version, recorded, nodes, patches, of_nodes or {})
     if complete:  # its pods restart on all nodes
         _kube_proxy(made, variables["cluster_kube_proxy_configuration"], recorded)
     return made
@@ -146,9 +161,11 @@ def _control_planes(
     complete: bool,
 ) -> None:
     before, named = load(recorded.get("cluster", "")), _sections(configuration)
-    if not before or not named:
+    etcd = etcd_fields(configuration) if find(before, "etcd.local") else {}
+    if not before or not (named or etcd):
         return
     after = combined(before, _converted(before, named))
+    after = combined(after, {"etcd": _converted(before, etcd["etcd"])}) if etcd else after
     if etcd_endpoints and find(after, "etcd.external"):
         # An earlier step of this run may have changed them.
         after = combined(after, {"etcd": {"external": {"endpoints": etcd_endpoints}}})
@@ -157,16 +174,48 @@ def _control_planes(
     hidden = [] if found else changes(before, _converted(before, named))
     is_recorded = not found and not hidden
     # Otherwise the control planes outside of this run would not get the hidden changes in a later one.
-    if complete and made.add(KUBEADM_CONFIG, found + hidden):
+    # The name only stands for a manifest.
+    flags_before = {"name": "", **dict(arguments(find(before, "etcd.local.extraArgs")))}
+    of_etcd = etcd_differences(etcd, flags_before, str(find(before, "etcd.local.dataDir") or ETCD_DATA_DIR), ())
+    if complete and made.add(KUBEADM_CONFIG, found + hidden + of_etcd):
         made.objects.append(_config_map(KUBEADM_CONFIG, {"ClusterConfiguration": dump(after)}))
     for host, look in sorted(nodes.items()):
         own = differences(named, look.control_plane) if look.control_plane else []
         if look.control_plane and (made.add(host, own + hidden) or not is_recorded):
             made.control_planes.append(host)
-            removed = added_by_hand(after, look.control_plane)
-            made.add(host, removed)
-            made.refusals += lost_encryption(host, removed) + _other_subnets(own)
-    made.cluster = after if made.control_planes else {}
+            made.undone[host] = added_by_hand(after, look.control_plane)
+            made.refusals += lost_encryption(host, made.undone[host]) + _other_subnets(own)
+        member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
+        if made.add(host, wanted := etcd_differences(etcd, *member)):
+            made.members.append(host)
+            settled = {one.setting for one in wanted}
+            made.undone[host] = [
+                *made.undone.get(host, ()),
+                *(one for one in etcd_by_hand(after, *member) if one.setting not in settled),
+            ]
+        made.add(host, made.undone.get(host, ()))
+    made.cluster = after if made.control_planes or made.members else {}
+
+
+def etcd_fields(configuration: Mapping[str, Any]) -> Document:
+    """The part of ``cluster_configuration`` that a run applies to a running stacked etcd; empty if it has none."""
+    given = arguments(find(configuration, "etcd.local.extraArgs"))
+    local = {
+        "extraArgs": {name: value for name, value in given if name not in FIXED_FOR_ETCD},
+        "dataDir": find(configuration, "etcd.local.dataDir"),
+    }
+    return {"etcd": {"local": {name: value for name, value in local.items() if value}}} if any(local.values()) else {}
+
+
+def by_hand(host: str, one: Difference, effect: str) -> Problem:
+    """A setting of a manifest that ``kubeadm-config`` lacks. The effect says what would undo it."""
+    pod = one.setting.split()[0]
+    field = "etcd.local.dataDir" if one.setting == ETCD_FOLDER else f"{SECTIONS.get(pod, 'etcd.local')}.extraArgs"
+    action = f"{effect} To keep it, set it in {field} of cluster_configuration, and run site.yml."
+    if pod in SECTIONS:
+        found, expected = "a flag that only the manifest has", f"the same flag in {KUBEADM_CONFIG}"
+        return Problem(host, one.setting, found, expected, action, "ChangedByHand")
+    return Problem(host, one.setting, one.found, f"{one.wanted}, as in {KUBEADM_CONFIG}", action, "ChangedByHand")
 
 
 def flags(configuration: Mapping[str, Any]) -> dict[str, list[str]]:
@@ -274,23 +323,42 @@ def _kubelets(
     recorded: Mapping[str, Any],
     nodes: Mapping[str, Observation],
     patches: Mapping[str, Mapping[str, Any]],
+    of_nodes: Mapping[str, Mapping[str, Any]],
 ) -> None:
+    if not recorded:
+        return
     before = load(recorded.get("kubelet", ""))
     named = {name: value for name, value in named.items() if name not in _NOT_APPLIED}
-    if not before or not named:
-        return
-    if made.add(KUBELET_CONFIG, changes(before, named, "kubelet ")):
-        text = dump(combined(before, named))
-        made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": text}))
+    shared = combined(before, named)
+    if before and made.add(KUBELET_CONFIG, changes(before, named, "kubelet ")):
+        made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": dump(shared)}))
     for host, look in sorted(nodes.items()):
-        text = look.kubelet.get("configuration", "")
+        text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")
+        if not text or not (named or own or kept):
+            continue
+        present, former = load(text), json.loads(kept or "{}")
+        # A field that the node no longer has for itself gets the value of all nodes again.
+        after = {name: value for name, value in present.items() if name not in former}
+        after |= {name: shared[name] for name in former if name in shared}
         # A patch of kubeadm has precedence on its host.
-        own = {name: value for name, value in named.items() if name not in _patched(patches.get(host, {}))}
-        found = changes(load(text), own, "kubelet ")
+        patched = _patched(patches.get(host, {}))
+        after = combined(combined(after, {name: value for name, value in named.items() if name not in patched}), own)
+        found = changes(present, after, "kubelet ")
+        dropped = (one for one in kubelet_changes(after, present, former) if one.found == NONE)
+        found += [Difference(f"kubelet {one.setting}", one.wanted, NONE) for one in dropped]
+        wanted = dump(after) if found else text
+        if former != own and not found:
+            found.append(Difference("kubelet settings that upgrades keep", _brief([*former]), _brief([*own])))
         if look.kubelet.get("restarts"):
             found.append(Difference("kubelet", "started before its configuration changed", "a restart"))
-        if text and made.add(host, found):
-            made.kubelets[host] = dump(combined(load(text), own))
+        if made.add(host, found):
+            made.kubelets[host] = wanted
+
+
+def kubelet_changes(found: Mapping[str, Any], other: Mapping[str, Any], names: Iterable[str]) -> list[Difference]:
+    """Like ``changes`` for these fields of another configuration, without the empty values that kubeadm writes."""
+    fields = {name: other[name] for name in names if name in other}
+    return [one for one in changes(found, fields) if one.wanted not in ("0", "0s", "''", NONE)]
 
 
 def _patched(patches: Mapping[str, Any]) -> set[str]:
@@ -336,8 +404,10 @@ def unapplied(configuration: Mapping[str, Any], recorded: Mapping[str, Any]) -> 
     if not before:
         return []
     others = {name: value for name, value in configuration.items() if name not in SECTIONS.values()}
-    etcd = find(others, "etcd.local")
-    if etcd:
+    etcd = {name: value for name, value in (find(others, "etcd.local") or {}).items() if name != "dataDir"}
+    if find(others, "etcd.local"):
+        fixed_flags = {name: value for name, value in arguments(etcd.get("extraArgs")) if name in FIXED_FOR_ETCD}
+        etcd["extraArgs"] = fixed_flags or None
         others["etcd"] = _converted(before, {"local": etcd})
     return [
         Problem(

@@ -97,7 +97,14 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
     complete = wanted.scope >= wanted.control_plane
     recorded = run.source.settings
     return settings.decide(
-        details.applied, wanted.version, recorded, nodes, details.patches, endpoints, complete=complete
+        details.applied,
+        wanted.version,
+        recorded,
+        nodes,
+        details.patches,
+        endpoints,
+        complete=complete,
+        of_nodes=details.kubelets,
     )
 
 
@@ -212,6 +219,7 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "has_runtime": host_software.has_runtime(look, wanted.details.runtimes.get(host, CONTAINERD)),
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
+        "settings_parts": plan.settings.parts(host),
     }
 
 

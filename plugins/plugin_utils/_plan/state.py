@@ -22,6 +22,8 @@ from .installation import Installation
 from .machine_checks import Needs
 from .subnets import Network
 
+_OF_API = ("nodes", "labels", "subnets", "network", "dns", "versions", "settings", "budgets", "servers")
+
 
 @dataclass(frozen=True)
 class EtcdLook:
@@ -75,13 +77,16 @@ class EtcdLook:
     @classmethod
     def from_results(cls, etcd: Mapping[str, Any], files: Mapping[str, Any]) -> EtcdLook:
         """From the results of ``facts.etcd_state`` and ``facts.etcd_files``."""
-        data = files.get("data") or {}
+        data = files["data"]
         others = {
-            "cluster_id": etcd.get("cluster_id") or data.get("cluster_id", ""),
+            **{name: etcd[name] if etcd else None for name in ("answers", "leader", "keys")},
+            "cluster_id": (etcd and etcd["cluster_id"]) or (data and data["cluster_id"]),
             "data": bool(data),
-            "data_cluster": data.get("initial_cluster", ""),
+            "formed": data and data["formed"],
+            "member_id": data and data["member_id"],
+            "data_cluster": data and data["initial_cluster"],
         }
-        return cls(**_of(cls, {**data, **files, **etcd, **others}))
+        return cls(**_of(cls, {**files, **others}))
 
 
 @dataclass(frozen=True)
@@ -195,8 +200,12 @@ class Observation:
 
     @classmethod
     def from_result(cls, result: Mapping[str, Any]) -> Observation:
-        """From the return values of the module ``node_info``."""
-        api, endpoint, etcd = result["api"] or {}, result["endpoint"], result["etcd"] or {}
+        """From the return values of the module ``node_info``.
+
+        Raises:
+            KeyError: a value is missing. Its default could hide a fault.
+        """
+        api, endpoint, etcd, health = result["api"], result["endpoint"], result["etcd"] or {}, result["health"]
         others = {
             "address": result["address"] or "",
             "files": frozenset(result["kubeadm_files"]),
@@ -204,25 +213,27 @@ class Observation:
             "endpoint_answers": endpoint["answers"],
             "endpoint_ca": endpoint["ca"],
             "endpoint_error": endpoint["error"],
-            "api_answers": api.get("answers", False),
-            "api_error": api.get("error", ""),
-            "api_forbids": api.get("forbids", False),
-            "api_emptied": api.get("emptied", False),
-            "init_phases": frozenset(api.get("finished_phases", ())),
-            "etcd_record": api.get("etcd", {}),
-            "members": tuple(map(Member.from_dict, etcd.get("members", ()))),
-            "etcd": EtcdLook.from_results(etcd, result.get("etcd_files") or {}),
-            "external_etcd": Look.from_result(result.get("external_etcd")),
+            "members": tuple(map(Member.from_dict, etcd["members"] if etcd else ())),
+            "etcd": EtcdLook.from_results(etcd, result["etcd_files"]),
+            "external_etcd": Look.from_result(result["external_etcd"]),
+            "health": health and Host.from_dict(health["host"]),
+            "cluster_health": health and health["cluster"] and Cluster.from_dict(health["cluster"]),
+            "cluster_health_error": health and health["error"],
+            **dict.fromkeys((*_OF_API, "api_error", "api_forbids", "init_phases", "etcd_record")),
+            "api_answers": api and api["answers"],
+            "api_emptied": api and api["emptied"],
         }
-        if health := result.get("health"):
-            others["health"], others["cluster_health_error"] = Host.from_dict(health["host"]), health["error"]
-            others["cluster_health"] = health["cluster"] and Cluster.from_dict(health["cluster"])
-        return cls(**_of(cls, {**api, **result, **others}))
+        if api and api["answers"]:
+            others |= {name: api[name] for name in _OF_API}
+            others |= {"init_phases": frozenset(api["finished_phases"]), "etcd_record": api["etcd"]}
+        elif api:
+            others |= {"api_error": api["error"], "api_forbids": api["forbids"]}
+        return cls(**_of(cls, {**result, **others}))
 
 
 def _of(cls: type, values: Mapping[str, Any]) -> dict[str, Any]:
     """The values for the attributes of a class, by their names. None stands for the default, and lists are tuples."""
-    found = {one.name: values.get(one.name) for one in fields(cls)}
+    found = {one.name: values[one.name] for one in fields(cls)}
     return {name: tuple(one) if isinstance(one, list) else one for name, one in found.items() if one is not None}
 
 
@@ -253,24 +264,28 @@ class Details:
     Attributes:
         applied: see ``Inventory.applied``.
         patches: ``cluster_patches`` by host.
+        kubelets: ``cluster_node_kubelet_configuration`` by host.
         nodes: see ``Inventory.nodes``.
         runtimes: the container runtime by host.
         packaged_runtimes: see ``Inventory.packaged_runtimes``.
         hosts_entries: the hosts with ``cluster_hosts_entries``.
         name: of the cluster; empty if the inventory has none.
         dns_domain: empty if the inventory has none.
+        image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
         warnings: those that follow from the inventory alone.
     """
 
     applied: Mapping[str, Mapping[str, Any]] = field(default_factory=lambda: {name: {} for name in APPLIED})
     patches: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    kubelets: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     runtimes: Mapping[str, str] = field(default_factory=dict)
     packaged_runtimes: Mapping[str, str] = field(default_factory=dict)
     hosts_entries: frozenset[str] = frozenset()
     name: str = ""
     dns_domain: str = ""
+    image_repository: str = ""
     sealed: bool = False
     warnings: tuple[Problem, ...] = ()
 

@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import Difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import ETCD_FOLDER, Difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -239,7 +239,10 @@ def _look_first(made: Upgrade, state: State) -> None:
         findings.append(machine_checks.Finding(problem))
     for problem in health.problems(state, [drift.changed_by_hand], rewritten):
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])
-        findings.append(machine_checks.Finding(problem, ignorable=not loses_data))
+        findings.append(machine_checks.Finding(problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))
+    findings += map(
+        machine_checks.Finding, health.problems(state, [drift.kubelets_by_hand], {*rewritten, *made.kubelets})
+    )
     rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 
 

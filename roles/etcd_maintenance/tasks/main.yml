@@ -33,8 +33,8 @@
   run_once: true
   register: etcd_maintenance_made
 
-- name: Print the result
+- name: Print a summary
   ansible.builtin.debug:
-    msg: "Defragmented: {{ etcd_maintenance_made.defragmented | join(', ') }}."
-  when: etcd_maintenance_made.defragmented | length > 0 and not ansible_check_mode
+    msg: "Defragmented: {{ etcd_maintenance_made.defragmented | join(', ') or 'no member' }}."
+  when: not ansible_check_mode
   run_once: true

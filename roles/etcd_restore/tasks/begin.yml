@@ -4,6 +4,7 @@
     source: "{{ etcd_restore_source }}"
     snapshot: "{{ etcd_restore_snapshot or omit }}"
     cluster_id: "{{ etcd_restore_cluster_id }}"
+    replaces: "{{ __etcd_restore_replaces | default('') }}" # from recover.yml
     name: "{{ etcd_restore_node_name }}"
     peer_url: "{{ etcd_restore_peer_url }}"
     data_dir: "{{ etcd_restore_data_dir }}"

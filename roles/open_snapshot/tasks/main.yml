@@ -11,3 +11,8 @@
     dest: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_dest') }}"
     files_dest: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_files_dest') or omit }}"
   register: open_snapshot_done
+
+- name: Print a summary
+  ansible.builtin.debug:
+    msg: "The snapshot is decrypted in {{ lookup('kubeadm.ha.renamed', 'open_snapshot_dest') }} on {{ inventory_hostname }}. It has all Secrets."
+  when: not ansible_check_mode and __open_snapshot_kept | default(true)

@@ -33,7 +33,7 @@
             restore_seconds: "{{ rehearse_restore_made.restore_seconds }}"
         per_host: false
 
-    - name: Print it
+    - name: Print a summary
       ansible.builtin.debug:
         msg: >-
           {{ rehearse_restore_made.file }} can be restored. It has {{ rehearse_restore_made.objects.snapshot }} objects, and the

@@ -81,6 +81,6 @@
             header: "{{ __snapshot_taken.header }}"
         per_host: false
 
-    - name: Print where it is
+    - name: Print a summary
       ansible.builtin.debug:
         msg: "{{ __snapshot_file }} ({{ __snapshot_taken.size_bytes }} bytes, etcd revision {{ __snapshot_taken.manifest.etcd.revision }})"

@@ -11,6 +11,7 @@
     node: "{{ worker_join_node }}"
     ignore_preflight_errors: "{{ worker_join_ignore_preflight_errors }}"
     patches: "{{ worker_join_patches }}"
+    kubelet_patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
   vars:
     ansible_pipelining: true # otherwise Ansible writes the credentials to a temporary file on the host
   register: worker_join_result

@@ -3,12 +3,14 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, durations
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._progress import waiting
 
 
 @pytest.fixture
@@ -42,3 +44,31 @@ def test_unreachable_host_of_a_loop_is_one_line(shown: tuple[CallbackModule, lis
 def test_batches_of_a_play_share_one_duration() -> None:
     starts = [("Plan", 0.0), ("Workers", 2.0), ("Workers", 12.0)]
     assert durations(starts, 32.0) == {"Plan": 2.0, "Workers": 30.0, "in all": 32.0}
+
+
+def test_long_task_shows_what_it_waits_for_every_30_seconds_until_it_ends():
+    now = [0.0]
+    watch = waiting.Watch(print, lambda: now[0])
+    watch._thread = "not started"
+    for host in ("w2", "w1"):
+        watch.begin(host, "Drain the node", "kubeadm.ha.node_drain")
+
+    def at(seconds):
+        now[0] = seconds
+        return watch.lines()
+
+    assert at(29) == []
+    assert at(30) == [
+        "waiting: [w1, w2]: Drain the node, since 30 s, for evicted pods to end, and PodDisruptionBudgets"
+    ]
+    watch.end("w2")
+    assert at(59) == []
+    assert at(60)[0].startswith("waiting: [w1]: Drain the node, since 60 s")
+    watch.end("w1")
+    assert at(90) == []
+
+
+def test_each_module_with_a_timeout_says_what_it_waits_for():
+    modules = Path(waiting.__file__).parents[2] / "modules"
+    waits = {path.stem for path in modules.glob("*.py") if '"timeout_seconds": {' in path.read_text()}
+    assert waits - waiting.AWAITED.keys() == set()

@@ -24,6 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init, kubeadm_join
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
 
 ENDPOINT = "192.0.2.10:6443"
 VERSION = versions.parse("1.20.2")
@@ -155,7 +156,7 @@ class SimulatedCluster:
         if not self.admin_has_rights:
             api = {"answers": False, "forbids": True, "error": "403 nodes is forbidden"}
         silent = {"answers": False, "error": "connection refused"}
-        return build.Observation.from_result(
+        return observation(
             {
                 "node_name": name,
                 "address": host.address,

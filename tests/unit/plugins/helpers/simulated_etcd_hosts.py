@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.etcd_settings import EtcdSettings
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
 
 VERSION = versions.parse("1.20.2")
 ENDPOINT = "192.0.2.10:6443"
@@ -179,7 +180,7 @@ class SimulatedEtcdHosts:
             "etcd": self._record(),
         }
         flags = {"initial-cluster": host.initial_cluster, "initial-cluster-state": host.initial_state}
-        return build.Observation.from_result(
+        return observation(
             {
                 "node_name": name,
                 "address": host.address,

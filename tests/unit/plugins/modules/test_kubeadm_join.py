@@ -290,7 +290,14 @@ def joined(monkeypatch: pytest.MonkeyPatch, version: str, action: str, **other: 
     monkeypatch.setattr(kubeadm_join, "speed_up_bootstrap", lambda _host, _module: steps.done.append("kubelet"))
     monkeypatch.setattr(kubeadm_join.stopped_pods, "restart_kubelet", lambda _host, _run: steps.done.append("restart"))
     monkeypatch.setattr(kubeadm_join.etcd_join, "join", lambda _cluster, **_more: steps.done.append("etcd"))
-    options = {**OPTIONS, "version": version, "patches": {}, "ignore_preflight_errors": [], **other}
+    options = {
+        **OPTIONS,
+        "version": version,
+        "patches": {},
+        "kubelet_patch": {},
+        "ignore_preflight_errors": [],
+        **other,
+    }
     module = SimpleNamespace(params=options, check_mode=False, no_log_values=set(), run_command=None)
     assert kubeadm_join.join(module, None)["changed"]  # type: ignore[arg-type]
     return steps.done

@@ -82,12 +82,12 @@ def test_patches_of_the_host_are_applied_and_etcd_starts_no_new_cluster(
 ) -> None:
     (tmp_path / "kube-apiserver0+merge.yaml").write_text("spec: {}\n")
     monkeypatch.setattr(patches, "FOLDER", str(tmp_path))
-    with kubeadm_upgrade.patched("") as folder:
+    with kubeadm_upgrade.stacked_etcd.patched("") as folder:
         names = {path.name: path for path in Path(folder).iterdir()}
         (added,) = json.loads(names.pop("etcd-kubeadm-ha+json.json").read_text())
         assert {*names} == {"kube-apiserver0+merge.yaml"}
     assert added["value"] == "--initial-cluster-state=existing"
-    with kubeadm_upgrade.patched("  extraArgs:\n  - name: initial-cluster-state\n") as folder:
+    with kubeadm_upgrade.stacked_etcd.patched("  extraArgs:\n  - name: initial-cluster-state\n") as folder:
         assert len([*Path(folder).iterdir()]) == 1
 
 

@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, pod_network
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import VALID_FROM, Identity, authority
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
 
 VERSION = versions.parse("1.20.2")
 
@@ -155,7 +156,7 @@ def unused_endpoint() -> str:
 @pytest.mark.usefixtures("empty_host")
 def test_empty_host_has_an_empty_state() -> None:
     found = collect(unused_endpoint())
-    look = build.Observation.from_result({"node_name": "cp1", **found})
+    look = observation({"node_name": "cp1", **found})
     assert look == build.Observation("cp1", "127.0.0.1", found["package_manager"], endpoint_addresses=("127.0.0.1",))
 
 

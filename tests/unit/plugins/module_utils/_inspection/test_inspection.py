@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import socket
 import threading
 from types import SimpleNamespace
@@ -10,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, logs, probes
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, logs, network, probes
 
 MANIFEST = """\
 metadata:
@@ -101,3 +102,19 @@ def test_old_lease_of_a_component_without_an_election_is_no_fault(tmp_path, monk
     monkeypatch.setattr(components, "_RENEWAL_SECONDS", 0)
     lease = {"spec": {"holderIdentity": "cp1", "renewTime": "2020-01-01T00:00:00Z", "leaseDurationSeconds": 15}}
     assert components.without_leader(SimpleNamespace(find=lambda _path: lease)) == ["kube-controller-manager"]
+
+
+@pytest.mark.parametrize(
+    ("plugins", "maps"),
+    [
+        ([{"type": "bridge"}], False),
+        ([{"type": "flannel"}, {"type": "portmap"}], False),
+        ([{"type": "flannel"}, {"type": "portmap", "capabilities": {"portMappings": True}}], True),
+        ([{"type": "cilium-cni"}], True),
+        ("damaged", True),
+    ],
+)
+def test_host_ports_need_the_capability_in_the_first_configuration(tmp_path, plugins, maps):
+    (tmp_path / "10-first.conflist").write_text(json.dumps({"plugins": plugins}))
+    (tmp_path / "99-loopback.conf").write_text('{"type": "loopback"}')
+    assert network.maps_ports(str(tmp_path)) == maps

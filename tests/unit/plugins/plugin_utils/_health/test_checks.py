@@ -24,11 +24,14 @@ WANTED = Wanted(Version(34, 3), ENDPOINT, frozenset(PLANES), workers=frozenset({
 NODES = {name: {"ready": True, "control_plane": name in PLANES, "kubelet": "v1.34.3"} for name in (*PLANES, "w1")}
 MEMBERS = tuple(Member(name, name, (name,), (name,), learner=False, healthy=True) for name in PLANES)
 PROBES = {"service": {"10.96.0.1": ""}, "dns": {"10.96.0.10": ""}, "pod": {"10.244.0.2 on cp1": ""}}
-HOST = Host({"kubelet": Program("", "", [])}, {"kubelet.conf": f"https://{ENDPOINT}"}, [], [], PROBES, "")
-CLUSTER = Cluster({}, [], [], [], dict.fromkeys(NODES, ""), {}, [], "", [], [])
-PROXY = Pod("kube-system/kube-proxy-a", "w1", False, True, "", "", 0, None)
+HOST = Host(
+    {"kubelet": Program("", "", [])}, {"kubelet.conf": f"https://{ENDPOINT}"}, [], [], PROBES, "", {}, [], [], []
+)
+CLUSTER = Cluster({}, [], [], [], dict.fromkeys(NODES, ""), {}, [], "", [], [], [])
+PROXY = Pod("kube-system/kube-proxy-a", "w1", False, True, "", "", 0, None, [])
 HOOK = {"name": "a.example.com", "configuration": "c", "service": "a/b", "rejects": True, "pods": True}
 BUDGET = {"name": "shop/db", "nodes": ["w1"], "others": {"db-1": "CrashLoopBackOff"}, "stuck": True}
+KUBELET = "kind: KubeletConfiguration\ncgroupDriver: systemd\n"
 NOW = datetime.datetime(2030, 1, 2, tzinfo=datetime.timezone.utc)
 
 
@@ -41,7 +44,7 @@ def state(cluster=None, planes=None, **hosts):
         "init_phases": frozenset(INIT_PHASES),
         "dns": {"pods": 2, "ready": ["cp1", "w1"], "starting": {}},
         "versions": {"control_planes": dict.fromkeys(PLANES, "1.34.3")},
-        "settings": {"cluster": "kubernetesVersion: v1.34.3"},
+        "settings": {"cluster": "kubernetesVersion: v1.34.3", "kubelet": KUBELET},
         "control_plane": {"arguments": {}, "mounts": {}, "patched": {}, "names": []},
         "cluster_health": replace(CLUSTER, **cluster or {}),
         **(planes or {}),
@@ -49,6 +52,10 @@ def state(cluster=None, planes=None, **hosts):
     common = {"health": HOST, "endpoint_answers": True, "machine": {"time": 0.0}}
     seen = {name: Observation(name, name, **common, **(shown if name in PLANES else {})) for name in NODES}
     return State(WANTED, seen | {name: one and replace(seen[name], **one) for name, one in hosts.items()})
+
+
+def kubelet(more="", **others):
+    return {"has_run": True, "kubelet": {"configuration": KUBELET + more, **others}}
 
 
 def found(given):
@@ -89,6 +96,25 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         (state(w1={"health": replace(HOST, programs={"etcd": Program("", "", ["v"])})}), "warn w1 ProcessDiffers"),
         (state(w1={"health": replace(HOST, probes={}, unprobed="401")}), "unknown w1 NoAPIServer"),
         (state(w1={"endpoint_answers": False}), "fail w1 EndpointUnreachable"),
+        (state({"missing_config_maps": ["kube-system/coredns"]}), "fail cluster MissingConfigMap"),
+        (state(w1={"health": replace(HOST, unmapped_pods=["shop/web"])}), "fail w1 HostPort"),
+        (state(w1={"health": replace(HOST, without_hairpin=["cni0"])}), "warn w1 Hairpin"),
+        (state(cp1={"health": replace(HOST, kubeconfigs={"config": "expired"})}), "warn cp1 StaleKubeconfig"),
+        (state(w1={**kubelet(), "health": replace(HOST, cgroup_drivers=["cgroupfs"])}), "fail w1 CgroupDriver"),
+        (state(w1={**kubelet(), "health": replace(HOST, cgroup_drivers=["cgroupfs", "systemd"])}), ""),
+        (state(w1=kubelet("maxPods: 250")), "warn w1 ChangedByHand"),
+        (state(w1=kubelet("failSwapOn: false")), "warn w1 ChangedByHand"),
+        (state(w1=kubelet("maxPods: 250", patched=["maxPods"])), ""),
+        (state(w1=kubelet("syncFrequency: 0s\nresolvConf: /run/a\nlogging: {verbosity: 0}")), ""),
+        (
+            state(w1={"has_run": True, "kubelet": {"configuration": "kind: KubeletConfiguration"}}),
+            "warn w1 SettingDiffers",
+        ),
+        (
+            state(w1={"preparation": {"differences": ["sysctl net.ipv4.ip_forward", "/etc/hosts"]}}),
+            "warn w1 ChangedHost",
+        ),
+        (state(w1={"preparation": {"differences": ["/etc/hosts"]}}), ""),
         (state(w1=None), "unknown w1 Unreachable"),
         (state(w1=None, cp1={"health": replace(HOST, probes={"pod": {"a on w1": "lost"}})}), "unknown w1 Unreachable"),
         (state(planes={"init_phases": frozenset(INIT_PHASES[:-1])}), "warn cluster MissingKubeProxy"),
@@ -108,6 +134,19 @@ def test_drains_are_refused_unless_the_run_continues_an_interrupted_one():
     assert checks.before_drains(state(broken), set()) == []
     drained = {"nodes": {**NODES, "cp1": {**NODES["cp1"], "drained": True}}}
     assert [one.fatal for one in checks.before_drains(state(broken, drained), {"w1"})] == [False, False]
+
+
+def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members():
+    def refused(given, hosts, *, system_pods=False):
+        return [one.problem.code for one in checks.before_restarts(given, hosts, system_pods=system_pods) if one.fatal]
+
+    crashing = state(cp2={"health": replace(HOST, programs={"kube-scheduler": Program("no process", "", [])})})
+    assert refused(state(), PLANES, system_pods=True) == refused(crashing, ["cp1"]) == []
+    assert refused(crashing, PLANES) == ["ComponentDown"]
+    dead = state(planes={"members": (*MEMBERS[:2], replace(MEMBERS[2], healthy=False))}, cp3=None)
+    assert refused(dead, ["cp1"]) == ["EtcdMemberUnhealthy"]
+    assert refused(state({"webhooks": [HOOK]}), PLANES) == []
+    assert refused(state({"webhooks": [HOOK]}), PLANES, system_pods=True) == ["AdmissionWebhook"]
 
 
 def test_waived_finding_stays_in_the_report_and_changes_no_status():

@@ -11,21 +11,24 @@ from ansible.template import Templar
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action, build
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import complete
 
-LOOK = {
-    "changed": False,
-    "node_name": "cp1",
-    "address": "192.0.2.11",
-    "package_manager": "dnf",
-    "kubeadm_files": [],
-    "ca": None,
-    "problems": [],
-    "has_run": False,
-    "identity": None,
-    "endpoint": {"answers": False, "ca": None, "error": None},
-    "api": None,
-    "etcd": None,
-}
+LOOK = complete(
+    {
+        "changed": False,
+        "node_name": "cp1",
+        "address": "192.0.2.11",
+        "package_manager": "dnf",
+        "kubeadm_files": [],
+        "ca": None,
+        "problems": [],
+        "has_run": False,
+        "identity": None,
+        "endpoint": {"answers": False, "ca": None, "error": None},
+        "api": None,
+        "etcd": None,
+    }
+)
 
 
 def test_result_of_node_info_becomes_the_state_of_the_host() -> None:

@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, machine_checks, site, subnets
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import complete, observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     ADMIN_CONF,
     ENDPOINT,
@@ -1083,7 +1084,7 @@ def test_skipped_phase_is_not_resumed() -> None:
 
 
 def test_observation_of_an_empty_host() -> None:
-    look = build.Observation.from_result(
+    look = observation(
         {
             "node_name": "cp1",
             "address": None,
@@ -1099,6 +1100,17 @@ def test_observation_of_an_empty_host() -> None:
         }
     )
     assert look == build.Observation("cp1", "", "apt")
+
+
+@pytest.mark.parametrize("key", ["stray_manifests", "certificates", "health", "api.nodes", "etcd_files.damaged"])
+def test_missing_key_of_an_observation_is_an_error(key):
+    found = {"address": "", "kubeadm_files": [], "problems": [], "endpoint": dict.fromkeys(("answers", "ca", "error"))}
+    result = complete({**found, "node_name": "cp1", "api": {"answers": True}, "etcd": None})
+    assert build.Observation.from_result(result).api_answers
+    part, _dot, name = key.rpartition(".")
+    del (result[part] if part else result)[name]
+    with pytest.raises(KeyError, match=name):
+        build.Observation.from_result(result)
 
 
 def test_observation_of_a_control_plane() -> None:

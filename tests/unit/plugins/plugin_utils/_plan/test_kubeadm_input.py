@@ -21,7 +21,7 @@ VARIABLES = {
     "cluster_pod_subnet": "10.244.0.0/16",
     "cluster_service_subnet": "10.96.0.0/12",
 }
-CLUSTER_CONFIGURATION, INIT, JOIN, KUBELET, KUBE_PROXY = kubeadm_input.KINDS
+CLUSTER_CONFIGURATION, INIT, JOIN, KUBELET, OF_NODE, KUBE_PROXY = kubeadm_input.KINDS
 
 
 def check(name: str, body: Any, **variables: Any) -> list[Problem]:

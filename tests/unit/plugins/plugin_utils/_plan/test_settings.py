@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from typing import Any
 
 import pytest
@@ -10,7 +11,7 @@ import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import settings
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Details, EtcdLook, Observation
 
 CLUSTER = """\
 apiServer:
@@ -275,7 +276,7 @@ def test_kube_proxy_does_not_change_in_a_limited_run() -> None:
 @pytest.mark.parametrize(
     ("field", "subjects"),
     [
-        ({"etcd": {"local": {"extraArgs": {"quota-backend-bytes": 1}}}}, ["etcd.local.extraArgs"]),
+        ({"etcd": {"local": {"extraArgs": {"initial-cluster-token": 1}}}}, ["etcd.local.extraArgs"]),
         ({"featureGates": {"ControlPlaneKubeletLocalMode": True}}, ["featureGates.ControlPlaneKubeletLocalMode"]),
         ({"dns": {"disabled": False}, "apiServer": {"certSANs": ["a"]}}, []),
     ],
@@ -292,3 +293,55 @@ def test_text_that_go_reads_as_a_number_is_quoted() -> None:
 @pytest.mark.parametrize(("domain", "codes"), [("cluster.local", []), ("k8s.local", ["FixedSetting"]), (None, [])])
 def test_dns_domain_is_fixed(domain: str | None, codes: list[str]) -> None:
     assert [problem.code for problem in settings.fixed(domain, RECORDED)] == codes
+
+
+STACKED = {"cluster": f"{CLUSTER}etcd:\n  local:\n    dataDir: /var/lib/etcd\n"}
+QUOTA = {"quota-backend-bytes": "8"}
+
+
+def member(folder="/var/lib/etcd", patched=(), **flags):
+    own = EtcdLook(flags={"name": "cp", **flags}, folder=folder, patched=patched)
+    return dataclasses.replace(control_plane(), etcd=own)
+
+
+def test_inventory_keeps_what_a_person_has_changed_in_etcd_and_restarts_only_the_other_members():
+    nodes = {"cp1": member("/disk2", **QUOTA), "cp2": member(), "cp3": member("/own", ("/own",), **QUOTA)}
+    made = decide(nodes, STACKED, cluster={"etcd": {"local": {"dataDir": "/disk2/", "extraArgs": QUOTA}}})
+    assert made.lines() == [
+        "etcd --quota-backend-bytes: none → 8 (kubeadm-config, cp2)",
+        "etcd's data folder: /var/lib/etcd → /disk2 (kubeadm-config, cp2)",
+    ]
+    assert [made.parts(host) for host in nodes] == [[], ["etcd"], []]
+    wanted = {"dataDir": "/disk2/", "extraArgs": [{"name": "quota-backend-bytes", "value": "8"}]}
+    assert applied(made, "ClusterConfiguration")["etcd"]["local"] == made.cluster["etcd"]["local"] == wanted
+
+
+def test_changed_flag_of_etcd_names_the_changes_by_hand_that_it_would_undo():
+    nodes = {"cp1": member("/disk2", **{"log-level": "warn", "quota-backend-bytes": "4"})}
+    made = decide(nodes, STACKED, cluster={"etcd": {"local": {"extraArgs": QUOTA}}})
+    assert [one.setting for one in made.undone["cp1"]] == ["etcd --log-level", "etcd's data folder"]
+
+
+def test_flags_with_which_a_member_would_lose_its_data_are_not_applied():
+    given = {"etcd": {"local": {"extraArgs": {"wal-dir": "/wal"}}}}
+    assert decide({"cp1": member()}, STACKED, cluster=given).lines() == []
+    assert [one.code for one in settings.unapplied(given, STACKED)] == ["FixedSetting"]
+    assert settings.unapplied({"etcd": {"local": {"dataDir": "/disk2", "extraArgs": QUOTA}}}, STACKED) == []
+
+
+@pytest.mark.parametrize(
+    ("present", "kept", "own", "shared", "lines", "after"),
+    [
+        ("", "", {"maxPods": 50}, {}, ["kubelet maxPods: none → 50 (w1)"], 50),
+        ("maxPods: 50\n", '{"maxPods": 50}', {"maxPods": 50}, {"maxPods": 9}, [], None),
+        ("maxPods: 50\n", "", {"maxPods": 50}, {}, ["kubelet settings that upgrades keep: none → maxPods (w1)"], 50),
+        ("maxPods: 50\n", '{"maxPods": 50}', {}, {"maxPods": 9}, ["kubelet maxPods: 50 → 9 (w1)"], 9),
+        ("maxPods: 50\n", '{"maxPods": 50}', {}, {}, ["kubelet maxPods: 50 → none (w1)"], None),
+    ],
+)
+def test_kubelet_settings_of_one_node_have_precedence_and_can_be_removed(present, kept, own, shared, lines, after):
+    look = Observation("w1", "192.0.2.21", kubelet={"configuration": KUBELET + present, "patch": kept})
+    variables = {**Details().applied, "cluster_kubelet_configuration": shared}
+    made = settings.decide(variables, versions.parse("1.36.2"), RECORDED, {"w1": look}, {}, [], of_nodes={"w1": own})
+    assert [line for line in made.lines() if "w1" in line] == lines
+    assert settings.load(made.kubelets.get("w1", "")).get("maxPods") == after

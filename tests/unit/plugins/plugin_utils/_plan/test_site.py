@@ -134,6 +134,7 @@ def test_return_value_for_a_host() -> None:
         "node_ip": "",
         "resolv_conf": "",
         "kubelet_configuration": "",
+        "settings_parts": [],
     }
 
 

@@ -1,0 +1,145 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Let kubeadm write the manifest of a control plane's etcd member again, with other flags or another data folder."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import json
+import os
+import shutil
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from .._common import constants
+from .._common.changes import difference
+from .._common.files import read_text, write_atomic
+from .._common.problems import Problem, Refusal
+from .._etcd import data_dir as etcd_data
+from .._kubeadm import config as kubeadm_config
+from .._kubeadm import control_plane, patches
+from .._kubeadm.command import Kubeadm
+from . import facts, init_phase, pod_restart, static_pods, stopped_pods, systemd
+
+_COPY = "member.incomplete"
+
+
+@contextlib.contextmanager
+def patched(configuration: str, image: str = "") -> Iterator[str]:
+    """A folder with the host's patches, and one more. With it, etcd does not start a new cluster if it loses its data.
+
+    Args:
+        configuration: the text of the ClusterConfiguration. If it sets the flag itself, it has precedence.
+        image: the image that the member keeps; empty for that of kubeadm.
+    """
+    flag = {"op": "add", "path": "/spec/containers/0/command/-", "value": "--initial-cluster-state=existing"}
+    operations = [] if "initial-cluster-state" in configuration else [flag]
+    operations += [{"op": "replace", "path": "/spec/containers/0/image", "value": image}] if image else []
+    with tempfile.TemporaryDirectory(prefix="kubeadm-patches-") as folder:
+        for path in glob.glob(f"{patches.FOLDER}/*"):
+            shutil.copy2(path, folder)
+        if operations:
+            with open(f"{folder}/etcd-kubeadm-ha+json.json", "w", encoding="utf-8") as file:
+                json.dump(operations, file)
+        yield folder
+
+
+def differences(cluster: Mapping[str, Any]) -> list[control_plane.Difference]:
+    """The settings of a ClusterConfiguration that this host's member does not have."""
+    own = facts.etcd_files()
+    return control_plane.etcd_differences(cluster, own["flags"], own["folder"], own["patched"])
+
+
+def apply(
+    kubeadm: Kubeadm, run: systemd.Runner, host: str, cluster: Mapping[str, Any], patience: float
+) -> list[dict[str, str]]:
+    """Restart the member if it has such differences, and return the diff.
+
+    Raises:
+        Refusal: its data cannot be moved, or see ``pod_restart.change_member``.
+        KubeadmFailed: kubeadm refuses the configuration.
+        RequestFailed: see ``pod_restart.change_member``.
+    """
+    if not differences(cluster):
+        return []
+    own, before = facts.etcd_files(), read_text(constants.ETCD_MANIFEST) or ""
+    old = own["folder"]
+    new = control_plane.etcd_folder(cluster, old, own["patched"])
+    moves = os.path.realpath(new) != os.path.realpath(old)
+    if moves:
+        _check_folder(host, old, new)
+    text, stale = kubeadm_config.dump([dict(cluster)]), f"member-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
+
+    def switch(source: str, target: str, write: Callable[[], None]) -> None:
+        with _moved(run, host, source, target, stale) if moves else contextlib.nullcontext():
+            write()
+
+    with patched(text, static_pods.image_of(before)) as folder:
+        config = init_phase.configuration(kubeadm, host, text, folder)
+        name, members = pod_restart.own_member(host, patience)
+        pod_restart.change_member(
+            name,
+            members,
+            run,
+            patience,
+            lambda: switch(old, new, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)),
+            lambda: switch(new, old, lambda: write_atomic(constants.ETCD_MANIFEST, before.encode(), 0o600)),
+            unavoidable=True,
+        )
+    if moves:
+        shutil.rmtree(f"{old}/{stale}")
+    return [difference(constants.ETCD_MANIFEST, before, read_text(constants.ETCD_MANIFEST) or "")]
+
+
+def _check_folder(host: str, old: str, new: str) -> None:
+    """An interrupted move can have left a copy of this member's data in the new folder."""
+    subject, found, own = f"etcd's data folder {new}", etcd_data.look(new), etcd_data.look(old) or {}
+    if found and (not found["member_id"] or found["member_id"] != own.get("member_id")):
+        action = "Choose another folder, or move this data away."
+        raise Refusal([Problem(host, subject, "data of another member", "none", action, "InvalidVariable")])
+    nearest = new
+    while not os.path.exists(nearest):
+        nearest = os.path.dirname(nearest)
+    size = sum(map(os.path.getsize, glob.glob(f"{glob.escape(old)}/member/*/*")))
+    free = shutil.disk_usage(nearest).free
+    if free < 2 * size:
+        expected, action = f"{2 * size >> 20} MiB, twice the size of the data", "Free some space."
+        raise Refusal([Problem(host, subject, f"{free >> 20} MiB free", expected, action, "DiskSpace")])
+
+
+@contextlib.contextmanager
+def _moved(run: systemd.Runner, host: str, source: str, target: str, stale: str) -> Iterator[None]:
+    """Stop the member and copy its data, so that the caller can change the manifest.
+
+    At any time, the folder in the manifest has the member's latest data. A rename would leave it empty for a moment,
+    and the first control plane would then start a new cluster.
+    """
+
+    def call(*argv: str) -> None:
+        code, _output, error = run([*argv])
+        if code:
+            action = "The member keeps its folder. Correct the cause, and run again."
+            raise Refusal([Problem(host, " ".join(argv), error.strip(), "success", action, "ServiceFailed")])
+
+    flag = static_pods.flags_of(read_text(constants.ETCD_MANIFEST) or "")["data-dir"]
+    try:
+        call("systemctl", "stop", "kubelet.service")  # it would start the member again
+        stopped_pods.end(host, [stopped_pods.ETCD], 60.0, data_dir=flag)
+        os.makedirs(target, exist_ok=True)
+        os.chmod(target, 0o700)
+        os.chown(target, os.stat(source).st_uid, os.stat(source).st_gid)
+        shutil.rmtree(f"{target}/{_COPY}", ignore_errors=True)
+        call("cp", "--archive", f"{source}/member", f"{target}/{_COPY}")
+        if os.path.lexists(f"{target}/member"):
+            os.rename(f"{target}/member", f"{target}/{stale}.earlier")
+        os.rename(f"{target}/{_COPY}", f"{target}/member")
+        call("sync", "--file-system", target)
+        yield
+        call("sync", "--file-system", constants.ETCD_MANIFEST)
+        os.rename(f"{source}/member", f"{source}/{stale}")
+    finally:
+        run(["systemctl", "start", "kubelet.service"])

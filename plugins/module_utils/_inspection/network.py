@@ -1,0 +1,65 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Settings of this node's pod network whose effect only a pod would notice."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import json
+import os
+
+from .._common import constants
+from .._common.files import read_text
+from .._common.https_json import RequestFailed
+from .._host import facts
+from .._kubernetes import client as kube_api
+from .._kubernetes import kubeconfig
+from .._kubernetes import pods as pod_state
+
+# Others, such as Cilium, can implement host ports themselves.
+_WITHOUT_HOST_PORTS = {"bridge", "ptp", "flannel", "calico", "weave-net", "bandwidth", "firewall", "tuning", "portmap"}
+_PROMISCUOUS = 0x100  # IFF_PROMISC, which has the same effect as hairpin mode
+
+
+def maps_ports(folder: str = "/etc/cni/net.d") -> bool:
+    """Whether the pod network may implement ``hostPort``. Runtimes use the first configuration."""
+    paths = sorted(path for path in glob.glob(f"{folder}/*") if path.endswith((".conf", ".conflist", ".json")))
+    with contextlib.suppress(ValueError, LookupError, AttributeError, TypeError):
+        configuration = json.loads(read_text(paths[0]) or "")
+        plugins = configuration.get("plugins", [configuration])
+        if {plugin["type"] for plugin in plugins} <= _WITHOUT_HOST_PORTS:
+            return any(plugin.get("capabilities", {}).get("portMappings") for plugin in plugins)
+    return True
+
+
+def unmapped_pods(timeout: float) -> list[str]:
+    """The pods of this node whose ``hostPort`` has no effect. ``probes.send`` reports an API that does not answer."""
+    if maps_ports():
+        return []
+    try:
+        server = kubeconfig.parse(read_text(constants.KUBELET_CONF) or "").server.removeprefix("https://")
+        listed = kube_api.kubelet_api(server, timeout).get(
+            f"/api/v1/pods?fieldSelector=spec.nodeName={facts.identity()}"
+        )
+    except (RequestFailed, ValueError):
+        return []
+    return sorted(
+        f"{pod['metadata']['namespace']}/{pod['metadata']['name']}"
+        for pod in listed["items"]
+        if pod_state.is_active(pod)
+        and not pod["spec"].get("hostNetwork")
+        and any(port.get("hostPort") for one in pod["spec"]["containers"] for port in one.get("ports", ()))
+    )
+
+
+def without_hairpin(folder: str = "/sys/class/net") -> list[str]:
+    """The bridges of pods that do not send a packet back to the pod from which it came."""
+    found = []
+    for bridge in ("cni0", "cbr0"):
+        with contextlib.suppress(OSError, ValueError):  # a pod has just ended
+            modes = [int(read_text(path) or "") for path in glob.glob(f"{folder}/{bridge}/brif/veth*/hairpin_mode")]
+            if not all(modes) and not int(read_text(os.path.join(folder, bridge, "flags")) or "", 16) & _PROMISCUOUS:
+                found.append(bridge)
+    return found

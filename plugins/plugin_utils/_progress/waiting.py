@@ -1,0 +1,114 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lines that tell what long tasks wait for. A module can report nothing until it ends."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
+
+SECONDS = 30
+
+_PACKAGES = "the package manager's lock, and downloads"
+_OTHER_SERVERS = "the other API servers, and then the restarted pods"
+AWAITED = {
+    "api_server_etcd": _OTHER_SERVERS,
+    "before_shutdown": "the quorum of etcd and another API server",
+    "cluster_ca_published": "the restarted pods of kube-system",
+    "cluster_dns": "Ready pods of cluster DNS on other nodes",
+    "cluster_health": "Ready nodes, healthy etcd members, leaders, cluster DNS and evicted workloads",
+    "cluster_node": "an API server",
+    "cluster_snapshot": "etcd's database, and its encryption",
+    "control_plane_pods": "the kubelet, which stops or starts the control plane",
+    "control_plane_settings": _OTHER_SERVERS,
+    "etcd_image": "the image, the quorum, and the restarted member",
+    "etcd_maintenance": "the defragmentation, and healthy members",
+    "etcd_member": "the lock in etcd, and healthy members",
+    "etcd_member_info": "answers of the members",
+    "etcd_restore": "the restored etcd, and its API server",
+    "etcd_snapshot": "etcd's database",
+    "etcd_static_pod": "the image, and a healthy member",
+    "etcd_wipe": "the pods of the control plane to stop",
+    "held_packages": _PACKAGES,
+    "host_packages": _PACKAGES,
+    "interrupted_packages": _PACKAGES,
+    "kube_proxy_settings": "the new pods of kube-proxy, one node at a time",
+    "kubeadm_init": "images, etcd and the first API server",
+    "kubeadm_join": "images, the kubelet's certificate, and on a control plane its turn to join etcd",
+    "kubeadm_reset": "the containers to stop",
+    "kubeadm_upgrade": "images, and the new pods of etcd and the control plane",
+    "kubelet_certificate": "the kubelet's new certificate",
+    "kubelet_settings": "the restarted kubelet, and a Ready node",
+    "kubelet_upgrade": "a Ready node with the new version",
+    "node_drain": "evicted pods to end, and PodDisruptionBudgets",
+    "node_info": "answers of the host, its API server, etcd and download servers",
+    "node_labels": "the nodes to register",
+    "node_ready": "a Ready node",
+    "package": _PACKAGES,
+    "reboot": "the host to start again",
+    "reboot_info": _PACKAGES,
+    "rehearse_restore": "a temporary etcd and API server",
+    "static_pod_restart": _OTHER_SERVERS,
+    "support_bundle": "logs and objects of one host after the other",
+    "user_access": "signed certificates",
+    "verified_binaries": "downloads",
+    "virtual_ip_info": "answers in the subnet",
+}
+"""By module, what it waits for."""
+
+
+@dataclass
+class _Running:
+    host: str
+    task: str
+    module: str
+    began: float
+
+
+class Watch:
+    """Shows a line for each task that has run for ``SECONDS``, and again after each such period."""
+
+    def __init__(self, show: Callable[[str], None], clock: Callable[[], float] = time.monotonic) -> None:
+        self._show, self._clock = show, clock
+        self._running: dict[str, _Running] = {}
+        self._shown: dict[str, float] = {}
+        self._thread: threading.Thread | None = None
+
+    def begin(self, host: str, task: str, action: str) -> None:
+        self._running[host] = _Running(host, task, action.rpartition(".")[2], self._clock())
+        if self._thread is None:
+            self._thread = threading.Thread(target=self._watch, daemon=True)
+            self._thread.start()
+
+    def end(self, host: str) -> None:
+        self._running.pop(host, None)
+
+    def clear(self) -> None:
+        """At the end of a play."""
+        self._running.clear()
+
+    def lines(self) -> list[str]:
+        """Those that are due now."""
+        now = self._clock()
+        by_task: dict[str, list[_Running]] = {}
+        for one in [*self._running.values()]:
+            by_task.setdefault(one.task, []).append(one)
+        found = []
+        for task, each in by_task.items():
+            began = min(one.began for one in each)
+            if now - max(began, self._shown.get(task, began)) >= SECONDS:
+                self._shown[task] = now
+                hosts, awaited = some(sorted(one.host for one in each)), AWAITED.get(each[0].module, "its end")
+                found.append(f"waiting: [{hosts}]: {task}, since {now - began:.0f} s, for {awaited}")
+        return found
+
+    def _watch(self) -> None:
+        while True:
+            time.sleep(1)
+            for line in self.lines():
+                self._show(line)

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A healthy cluster goes back to a snapshot after a namespace was deleted."""
+
+from __future__ import annotations
+
+import json
+import re
+
+import pytest
+from owner import create_owner
+from support import CONTROL_PLANES, api, cluster_id, eventually, host, playbook, succeed
+
+pytestmark = [pytest.mark.on_demand, pytest.mark.usefixtures("cluster")]
+
+NAMESPACES = "/api/v1/namespaces"
+CONFIG_MAPS = f"{NAMESPACES}/default/configmaps"
+
+
+def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
+    owner = create_owner(tmp_path)
+    api().create(NAMESPACES, {"metadata": {"name": "deleted"}})
+    succeed(owner.take())
+    api().delete(f"{NAMESPACES}/deleted")
+    eventually(lambda: not api().find(f"{NAMESPACES}/deleted"), "the namespace is gone")
+    api().create(CONFIG_MAPS, {"metadata": {"name": "after-the-snapshot"}})
+
+    def recover(confirm, snapshot=owner.snapshots[0]):
+        given = {"recover_snapshot": str(snapshot), "recover_private_key": str(owner.private), "recover_apply": True}
+        return playbook("-e", json.dumps({**given, "recover_confirm": confirm}), book="playbooks/recover.yml")
+
+    # This confirmation is for a lost quorum, and users repeat it.
+    unconfirmed = succeed(recover(cluster_id()))
+    assert unconfirmed.changes == set()
+    confirm = re.search(r"To go back to it.*recover_confirm=([\w-]+)", unconfirmed.output)[1]
+
+    (tmp_path / "cut.tar.age").write_bytes(owner.snapshots[0].read_bytes()[:-999])
+    assert recover(confirm, tmp_path / "cut.tar.age").code != 0
+    assert api().find(f"{CONFIG_MAPS}/after-the-snapshot")
+
+    run = succeed(recover(confirm))
+    assert api().find(f"{NAMESPACES}/deleted")
+    assert not api().find(f"{CONFIG_MAPS}/after-the-snapshot")
+    saved, name = re.search(r"The state before the repair is in (\S+) on (\w+)\.", run.output).groups()
+    assert host(name).run(f"grep -q after-the-snapshot {saved}").rc == 0
+    assert all(f"etcd member {one}: healthy" in run.output for one in CONTROL_PLANES)
+
+    api().delete(f"{NAMESPACES}/deleted")
+    api().create(CONFIG_MAPS, {"metadata": {"name": "after-the-restore"}})
+    assert succeed(recover(confirm)).changes == set()
+    api().delete(f"{CONFIG_MAPS}/after-the-restore")
+    succeed(playbook(book="playbooks/health.yml"))
