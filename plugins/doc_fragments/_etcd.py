@@ -12,7 +12,9 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   endpoints:
-    description: Client URLs of members. The module tries one after the other until one answers.
+    description:
+      - Client URLs of members. The module tries one after the other until one answers.
+      - If this host's member listens on C(::1) instead of C(127.0.0.1), the module uses that address.
     type: list
     elements: str
     default: [https://127.0.0.1:2379]

@@ -67,7 +67,6 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods, stopped_pods
@@ -94,7 +93,7 @@ def check(options: dict[str, Any]) -> None:
         if member.data_dir != options["data_dir"]:
             subject, action = "etcd's --data-dir", "Correct the option data_dir."
             problems.append(Problem(host, subject, member.data_dir, options["data_dir"], action, "InvalidVariable"))
-        endpoints = sorted({url("127.0.0.1", member.client_port), *options["endpoints"]})
+        endpoints = sorted({member.local_url, *options["endpoints"]})
         context = restore.client_context()
         agreeing = restore.voters_that_agree(endpoints, context, LOOK_SECONDS)
         if member.name in agreeing:

@@ -10,11 +10,14 @@ false. An unstarted member therefore has no name.
 from __future__ import annotations
 
 import base64
+import re
 import ssl
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 
+from .._common import constants
+from .._common.files import read_text
 from .._common.https_json import Document, JsonClient, RequestFailed
 from .._common.problems import CLUSTER, Problem
 
@@ -104,6 +107,25 @@ def hexadecimal(number: str) -> str:
 def encoded(text: str) -> str:
     """A key or value in the form of the gateway: base64."""
     return base64.b64encode(text.encode()).decode()
+
+
+def loopback(listen_urls: str) -> str:
+    """The loopback address of a member with these ``--listen-client-urls``.
+
+    kubeadm chooses the one in the family of the advertised address (phases/etcd/local.go).
+    """
+    return "::1" if "//[::1]:" in listen_urls and "//127.0.0.1:" not in listen_urls else "127.0.0.1"
+
+
+def local_address() -> str:
+    """The loopback address of this host's member, from its manifest."""
+    found = re.search(r"--listen-client-urls=(\S+)", read_text(constants.ETCD_MANIFEST) or "")
+    return loopback(found[1] if found else "")
+
+
+def on_this_host(endpoints: Iterable[str]) -> list[str]:
+    """The same endpoints, in which 127.0.0.1 means this host's member, also if it has only IPv6."""
+    return [one.replace("//127.0.0.1:", "//[::1]:") if local_address() == "::1" else one for one in endpoints]
 
 
 def local_context() -> ssl.SSLContext:

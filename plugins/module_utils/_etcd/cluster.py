@@ -299,7 +299,7 @@ def from_options(options: Document, patience: float = 300.0) -> EtcdCluster:
         OSError: a file is missing, or is no certificate or key.
     """
     context = etcd.client_context(options["ca_file"], options["cert_file"], options["key_file"])
-    return EtcdCluster(options["endpoints"], context, patience=patience)
+    return EtcdCluster(etcd.on_this_host(options["endpoints"]), context, patience=patience)
 
 
 def supports_learners(members: list[Member]) -> bool:

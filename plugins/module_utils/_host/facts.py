@@ -467,7 +467,7 @@ def etcd_state(timeout: float, port: int = constants.ETCD_CLIENT_PORT, prefix: s
         - ``keys``: the number of keys; None if they were not counted. Counting needs the quorum.
         - ``error``: only without an answer.
     """
-    endpoint = f"https://127.0.0.1:{port}"
+    endpoint = https_json.url(etcd.local_address(), port)
     found: dict[str, Any] = {"answers": False, "members": [], "cluster_id": "", "leader": False, "keys": None}
     try:
         context = etcd.local_context()

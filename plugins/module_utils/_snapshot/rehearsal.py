@@ -27,7 +27,6 @@ from urllib.parse import urlsplit
 
 from .._common import constants, wait
 from .._common.files import read_text
-from .._common.https_json import url
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._host import pod_logs, static_pods, stopped_pods
@@ -97,7 +96,7 @@ def api_server_flags(flags: Mapping[str, str], member: restore_steps.Member) -> 
         "authorization-mode": "RBAC",
         "disable-admission-plugins": "MutatingAdmissionWebhook,ValidatingAdmissionWebhook",
         "endpoint-reconciler-type": "none",
-        "etcd-servers": url("127.0.0.1", member.client_port),
+        "etcd-servers": member.local_url,
     }
 
 
@@ -121,7 +120,7 @@ def look() -> ControlPlane:
         if not pids[name]
     ]
     refuse(problems)
-    status = etcd.call(url("127.0.0.1", member.client_port), etcd.local_context(), "/maintenance/status", 10.0)
+    status = etcd.call(member.local_url, etcd.local_context(), "/maintenance/status", 10.0)
     # The decrypted file, and the data directory with its log.
     refuse(stream.space_problems(f"{FOLDER}/", 2 * int(status.get("dbSize", 0)) + restore_steps.LOG_BYTES))
     return ControlPlane(
@@ -224,7 +223,7 @@ class Rehearsal:
 
     def _start_etcd(self) -> None:
         member, context = self._own.member, etcd.local_context()
-        endpoint = url("127.0.0.1", member.client_port)
+        endpoint = member.local_url
         flags = restore_steps.flags_alone(member, f"{FOLDER}/data")
         self._start(ETCD, flags, lambda: restore.is_alone(endpoint, context, member))
         answer = etcd.call(endpoint, context, "/kv/range", self._timeout, {"key": "AA==", "count_only": True})

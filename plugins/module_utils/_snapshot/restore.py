@@ -160,7 +160,7 @@ class Restorer:
         self._target = f"{self._work}/new"
         self._former, self._own = f"{self._work}/member", f"{self._data_dir}/member"
         self._context = client_context()
-        self._local = url("127.0.0.1", self._member.client_port if self._member else 2379)
+        self._local = self._member.local_url if self._member else url("127.0.0.1", 2379)
         self._running = self._running_version()
         self._release = restore_steps.release(
             wanted.etcd_version or self._running or (self._member.tag if self._member else "")

@@ -22,6 +22,7 @@ from urllib.parse import urlsplit
 
 from .._common.https_json import url
 from .._common.problems import Problem
+from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
 from .._etcd import static_pod as etcd_pod
 from .._host import pod_logs, static_pods
@@ -132,6 +133,15 @@ class Member:
     @property
     def client_port(self) -> int:
         return _port(self.flags.get("listen-client-urls", ""), 2379)
+
+    @property
+    def loopback(self) -> str:
+        return etcd.loopback(self.flags.get("listen-client-urls", ""))
+
+    @property
+    def local_url(self) -> str:
+        """The URL for clients on the same host."""
+        return url(self.loopback, self.client_port)
 
     @property
     def peer_port(self) -> int:
@@ -246,8 +256,8 @@ def flags_alone(member: Member, target: str) -> dict[str, str]:
     return {
         **{name: value for name, value in member.flags.items() if name not in _NOT_PASSED_ON},
         "data-dir": target,
-        "listen-client-urls": url("127.0.0.1", member.client_port),
-        "listen-peer-urls": url("127.0.0.1", member.peer_port),
+        "listen-client-urls": member.local_url,
+        "listen-peer-urls": url(member.loopback, member.peer_port),
     }
 
 

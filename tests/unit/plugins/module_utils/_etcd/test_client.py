@@ -236,3 +236,21 @@ def test_client_certificate_needs_all_files(etcd_pki: Path, name: str) -> None:
     assert etcd.has_client_certificate()
     (etcd_pki / name).unlink()
     assert not etcd.has_client_certificate()
+
+
+@pytest.mark.parametrize(
+    ("listens", "host"),
+    [
+        ("https://[::1]:2379,https://[fd00::11]:2379", "[::1]"),
+        ("https://127.0.0.1:2379,https://[fd00::11]:2379", "127.0.0.1"),
+        ("https://0.0.0.0:2379", "127.0.0.1"),
+    ],
+)
+def test_own_member_has_the_loopback_address_of_its_manifest(
+    listens: str, host: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    manifest = tmp_path / "etcd.yaml"
+    manifest.write_text(f"    - --listen-client-urls={listens}\n    - --listen-metrics-urls=http://127.0.0.1:2381\n")
+    monkeypatch.setattr(etcd.constants, "ETCD_MANIFEST", str(manifest))
+    other = "https://192.0.2.12:2379"
+    assert etcd.on_this_host(["https://127.0.0.1:2379", other]) == [f"https://{host}:2379", other]

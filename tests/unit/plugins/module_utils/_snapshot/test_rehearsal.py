@@ -21,3 +21,8 @@ def test_flags_for_connections_to_other_servers_are_removed() -> None:
     assert flags["etcd-servers"] == "https://127.0.0.1:12379"
     assert flags["endpoint-reconciler-type"] == "none"
     assert set(others) & set(flags) == {"etcd-servers"}
+
+
+def test_member_with_ipv6_is_reached_at_its_loopback_address() -> None:
+    member = Member({"listen-client-urls": "https://[::1]:2379,https://[fd00::11]:2379"}, "")
+    assert rehearsal.api_server_flags({}, member)["etcd-servers"] == "https://[::1]:2379"
