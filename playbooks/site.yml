@@ -69,12 +69,14 @@
     - role: kubeadm.ha.preflight
       preflight_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
       preflight_more_packages: >-
-        {{ cluster_plan_made.hosts[inventory_hostname].packages
-        + ([] if container_runtime_repository or cluster_plan_made.hosts[inventory_hostname].has_runtime else container_runtime_packages) }}
+        {{ cluster_plan_made.hosts[inventory_hostname].packages + cluster_plan_made.hosts[inventory_hostname].kernel_packages
+        + ([] if container_runtime_repository or cluster_plan_made.hosts[inventory_hostname].has_runtime
+        or cluster_plan_made.hosts[inventory_hostname].upstream_runtime else container_runtime_packages) }}
       preflight_hosts: "{{ cluster_plan_made.addresses }}"
       preflight_hosts_complete: "{{ cluster_plan_made.is_complete }}"
     - role: kubeadm.ha.container_runtime
       container_runtime_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      container_runtime_upstream: "{{ cluster_plan_made.hosts[inventory_hostname].upstream_runtime }}"
       container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # preflight installs the distribution's packages
     - role: kubeadm.ha.kubernetes_packages
       kubernetes_packages_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
@@ -216,6 +218,10 @@
         tasks_from: cluster
         apply:
           delegate_to: "{{ cluster_plan_made.api_host }}"
+      vars:
+        cni_node_address: >-
+          {{ cluster_plan_made.virtual_ip | length > 0
+          and groups.load_balancers | default([]) | intersect(groups.control_plane + groups.workers | default([])) | length > 0 }}
       run_once: true
 
 - name: Copy the shared certificates to joining control planes, encrypted

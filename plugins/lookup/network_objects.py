@@ -37,6 +37,10 @@ options:
     description: The Kubernetes version. The default manifest depends on it.
     type: str
     required: true
+  node_address:
+    description: Whether V(flannel) uses the address of each node. Otherwise it chooses one of the host's addresses.
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""
@@ -82,4 +86,6 @@ class LookupModule(LookupBase):
         if problems:
             raise AnsibleLookupError(describe(problems))
         network = asked["cluster_network"]
+        if network == pod_network.FLANNEL and self.get_option("node_address"):
+            pod_network.use_node_address(objects)
         return [pod_network.record(network, objects), *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

@@ -300,6 +300,7 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
         credentials=credentials,
         cri=options["cri_settings"],
         settings=options["settings"],
+        crio_base=next(iter(glob.glob(runtime_files.CRIO_PACKAGE_CONFIG)), ""),
     )
     if name == CONTAINERD and version:
         files = beside_others(module, version, wanted)

@@ -35,6 +35,8 @@ options:
     description:
       - Kernel settings. The module writes them to a file in C(/etc/sysctl.d) that systemd-sysctl reads late. If an even
         later file has another value, the module fails.
+      - With IPv6 forwarding, Linux drops a default route from router advertisements. So the module first sets
+        C(accept_ra) to 2 for the interfaces that have such a route.
     type: dict
     default: {}
   iptables:
@@ -47,6 +49,16 @@ options:
     type: str
     choices: [permissive, keep]
     default: keep
+  selinux_booleans:
+    description: Booleans of the SELinux policy to turn on. They are ignored if SELinux is off, or does not have them.
+    type: list
+    elements: str
+    default: []
+  unmanaged_interfaces:
+    description: Names of interfaces that NetworkManager must not manage, if the host has it. They can end with C(*).
+    type: list
+    elements: str
+    default: []
   hosts:
     description: Addresses by name, for one block in C(/etc/hosts). If it is empty, the module does not change the file.
     type: dict
@@ -85,11 +97,14 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed, file_change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import settings
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms, settings
 
 MODULES_CONF = "/etc/modules-load.d/kubeadm-ha.conf"
 SELINUX_CONF = "/etc/selinux/config"
 SELINUX_ENFORCE = "/sys/fs/selinux/enforce"
+SELINUX_BOOLEANS = "/sys/fs/selinux/booleans"
+# setsebool -P writes this file.
+SELINUX_KEPT = "/var/lib/selinux/*/active/booleans.local"
 TOOLS = ("iptables", "ip6tables", "arptables", "ebtables")
 # Services that turn swap on without a swap unit: Debian's zram-tools, Ubuntu's zram-config, and dphys-swapfile.
 SWAP_SERVICES = ("zramswap.service", "zram-config.service", "dphys-swapfile.service")
@@ -146,7 +161,8 @@ class Settings:
             if witness in filesystems or os.path.exists(witness) or os.path.isdir(f"/sys/module/{name}"):
                 continue
             code, text = self._run("modprobe", "--dry-run", name)
-            if code != 0:
+            # Check mode has not installed the package with the modules.
+            if code != 0 and not (self._module.check_mode and platforms.kernel_packages()):
                 self.problems.append(
                     f"kernel module {name}: found neither it nor {witness} ({text}), expected one of them "
                     "[KernelModule]. Install the package with the kernel's modules, or another kernel."
@@ -165,6 +181,8 @@ class Settings:
         """Set sysctls, now and after a reboot."""
         if not wanted:
             return
+        first = self._advertisements(wanted)
+        wanted = {**first, **wanted}
         ordered = settings.sysctl_order(
             [
                 settings.SYSCTL_CONF,
@@ -179,7 +197,7 @@ class Settings:
                 f"{os.path.basename(settings.SYSCTL_CONF)}."
             )
         yield from file_change(settings.SYSCTL_CONF, settings.sysctl_conf(wanted), 0o644)
-        for name, value in sorted(wanted.items()):
+        for name, value in sorted(wanted.items(), key=lambda item: (item[0] not in first, item[0])):
             path = settings.sysctl_path(name)
             found = read_text(path)
             # br_netfilter adds the settings of the bridge. The module may load it in this run.
@@ -191,6 +209,19 @@ class Settings:
             elif found is None or not settings.same_value(found, value):
                 before = "absent" if found is None else found.strip()
                 yield Change(f"sysctl {name}", before, str(value), lambda p=path, v=value: self._write(p, v))
+
+    @staticmethod
+    def _advertisements(wanted: dict[str, object]) -> dict[str, object]:
+        """The settings with which the default routes from router advertisements stay."""
+        if not settings.same_value(wanted.get("net.ipv6.conf.all.forwarding"), 1):
+            return {}
+        names = {*map(settings.accept_ra, settings.advertised_interfaces(read_text("/proc/net/ipv6_route") or ""))}
+        # A router can be silent during a later run.
+        written = settings.sysctl_settings(read_text(settings.SYSCTL_CONF) or "")
+        for path in glob.glob("/proc/sys/net/ipv6/conf/*/accept_ra"):
+            if written.get(path) == "2":
+                names.add(settings.accept_ra(path.split("/")[-2]))
+        return dict.fromkeys(names, 2)
 
     @staticmethod
     def _write(path: str, value: object) -> None:
@@ -221,6 +252,24 @@ class Settings:
         if (read_text(SELINUX_ENFORCE) or "").strip() == "1":
             yield Change("SELinux", "enforcing", "permissive", lambda: self._write(SELINUX_ENFORCE, 0))
 
+    def selinux_booleans(self, names: list[str]) -> Iterator[Change]:
+        """Turn booleans on, now and after a reboot."""
+        kept = {line for path in glob.glob(SELINUX_KEPT) for line in (read_text(path) or "").split()}
+        for name in names:
+            now = read_text(f"{SELINUX_BOOLEANS}/{name}")
+            if now is not None and not (now.startswith("1") and f"{name}=1" in kept):
+                yield Change(f"SELinux {name}", "off", "on", lambda n=name: self._must_run("setsebool", "-P", n, "on"))
+
+    def network_manager(self, interfaces: list[str]) -> Iterator[Change]:
+        """Keep NetworkManager away from these interfaces."""
+        path = settings.NETWORK_MANAGER_CONF
+        if interfaces and self._module.get_bin_path("NetworkManager"):
+            for change in file_change(path, settings.network_manager_conf(interfaces), 0o644):
+                yield change
+                if self._run("systemctl", "is-active", "NetworkManager")[0] == 0:
+                    reload = ("systemctl", "reload", "NetworkManager")
+                    yield Change("NetworkManager", "running", "reloaded", lambda argv=reload: self._must_run(*argv))
+
     @staticmethod
     def hosts(entries: dict[str, str], *, complete: bool) -> Iterator[Change]:
         """Add the cluster's hosts to /etc/hosts."""
@@ -241,6 +290,8 @@ def main() -> None:
             "sysctls": {"type": "dict", "default": {}},
             "iptables": {"type": "str", "choices": ["legacy", "nft", "keep"], "default": "keep"},
             "selinux": {"type": "str", "choices": ["permissive", "keep"], "default": "keep"},
+            "selinux_booleans": {"type": "list", "elements": "str", "default": []},
+            "unmanaged_interfaces": {"type": "list", "elements": "str", "default": []},
             "hosts": {"type": "dict", "default": {}},
             "hosts_complete": {"type": "bool", "default": True},
         },
@@ -257,6 +308,8 @@ def main() -> None:
             *host.sysctls(options["sysctls"]),
             *([] if options["iptables"] == "keep" else host.iptables(options["iptables"])),
             *([] if options["selinux"] == "keep" else host.selinux()),
+            *host.selinux_booleans(options["selinux_booleans"]),
+            *host.network_manager(options["unmanaged_interfaces"]),
             *host.hosts(options["hosts"], complete=options["hosts_complete"]),
         ]
         if host.problems:

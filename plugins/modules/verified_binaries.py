@@ -11,6 +11,7 @@ short_description: Download programs and verify their checksums
 version_added: 1.0.0
 description:
   - Downloads programs or archives, verifies their SHA-256 checksums, and installs them.
+  - Tries a download up to three times, unless the server refuses it.
   - Contacts no server if the installed program has the wanted version, and the checksum if one is set.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -25,7 +26,9 @@ options:
     required: true
     suboptions:
       url:
-        description: The URL of a program, or of an archive (C(.tgz) or C(.tar.gz)).
+        description:
+          - The URL of a program, or of an archive (C(.tgz) or C(.tar.gz)).
+          - The module replaces C({architecture}) with that of the host, such as V(amd64) or V(arm64).
         type: str
         required: true
       sha256:
@@ -40,6 +43,11 @@ options:
         required: true
       members:
         description: Required files of an archive. Each one must accept O(binaries[].version_command).
+        type: list
+        elements: str
+        default: []
+      versioned:
+        description: Those of O(binaries[].members) that must have O(binaries[].version). If it is empty, all of them.
         type: list
         elements: str
         default: []
@@ -83,13 +91,21 @@ import os
 import re
 import shutil
 import tarfile
+import time
+from http.client import HTTPException
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.urls import fetch_file
+from ansible.module_utils.urls import open_url
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
+
+ATTEMPTS = 3
+PAUSE_SECONDS = 2.0
 
 
 def is_archive(url: str) -> bool:
@@ -111,6 +127,7 @@ class Installer:
         if binary["sha256"] and not is_archive(binary["url"]) and self._module.sha256(paths[0]) != binary["sha256"]:
             return "another checksum"
         wanted = self.wanted(binary)
+        paths = [os.path.join(binary["dest"], member) for member in binary.get("versioned") or ()] or paths
         versions = (self._version(path, binary) for path in paths if binary["version"] is not None)
         return next((version for version in versions if version != wanted), wanted)
 
@@ -142,7 +159,7 @@ class Installer:
         Raises:
             ChangeFailed: the download, or the program in it, is not the expected one.
         """
-        url, dest = binary["url"], binary["dest"]
+        url, dest = platforms.for_this_host(binary["url"]), binary["dest"]
         expected = binary["sha256"] or self._published_checksum(url)
         path = self._fetch(url)
         digest = self._module.sha256(path)
@@ -164,7 +181,29 @@ class Installer:
         # With pipelining, Ansible's default folder is missing on a new host. Ansible would create it with a warning.
         with contextlib.suppress(OSError, RuntimeError):
             os.makedirs(Path.home() / ".ansible/tmp", mode=0o700, exist_ok=True)
-        return fetch_file(self._module, url, timeout=self._timeout)
+        path = os.path.join(self._module.tmpdir, "download")
+        for attempt in range(1, ATTEMPTS + 1):
+            try:
+                self._download(url, path)
+                break
+            except (OSError, HTTPException, ValueError) as error:
+                is_refused = isinstance(error, HTTPError) and error.code < 500 and error.code != 429
+                if is_refused or attempt == ATTEMPTS:
+                    raise ChangeFailed(
+                        without_secrets(
+                            f"Failure downloading {url}: found {error}, expected the file [PackageRepository]. "
+                            "Check the version, the server and the proxy."
+                        )
+                    ) from error
+                time.sleep(PAUSE_SECONDS * attempt)
+        return path
+
+    def _download(self, url: str, path: str) -> None:
+        response = open_url(url, timeout=self._timeout, http_agent="ansible-httpget")
+        with contextlib.closing(response), open(path, "wb") as file:
+            shutil.copyfileobj(response, file)
+            if getattr(response, "length", None):  # Python does not report a connection that ends too early
+                raise HTTPException("an incomplete answer")
 
     def _published_checksum(self, url: str) -> str:
         with open(self._fetch(f"{url}.sha256"), encoding="ascii", errors="replace") as file:
@@ -204,6 +243,7 @@ def main() -> None:
                     "sha256": {"type": "str"},
                     "dest": {"type": "path", "required": True},
                     "members": {"type": "list", "elements": "str", "default": []},
+                    "versioned": {"type": "list", "elements": "str", "default": []},
                     "version": {"type": "str"},
                     "version_command": {"type": "list", "elements": "str", "default": ["--version"]},
                 },

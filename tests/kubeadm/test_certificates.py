@@ -78,7 +78,7 @@ def role_without_packages(folder: Path) -> None:
     """Copy the role without its tasks that install packages, because they would change this machine."""
     shutil.copytree(ROOT / "roles" / "etcd", folder / "roles" / "etcd")
     path = folder / "roles" / "etcd" / "tasks" / "certificates.yml"
-    tasks = [task for task in yaml.safe_load(path.read_text()) if "ansible.builtin.package" not in task]
+    tasks = [task for task in yaml.safe_load(path.read_text()) if "kubeadm.ha.host_packages" not in task]
     path.write_text(yaml.safe_dump(tasks, sort_keys=False))
 
 

@@ -51,3 +51,8 @@ def test_configuration_matches_its_fixture_and_is_probed_where_haproxy_listens(n
     value = evaluator("load_balancer", **{"load_balancer_backends": BACK_ENDS, **variables})
     assert value("{{ __load_balancer_settings }}") == (GOLDEN / f"{name}.cfg").read_text()
     assert value("{{ load_balancer_probe }}") == probe
+
+
+def test_socket_is_in_a_folder_that_the_package_of_red_hat_has() -> None:
+    value = evaluator("load_balancer", __load_balancer_installed={"package_manager": "dnf"})
+    assert value("{{ __load_balancer_socket }}") == "/var/lib/haproxy/admin.sock"

@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
 DOWNLOADERS = {
     *(f"ansible.builtin.{name}" for name in ("apt", "dnf", "get_url", "package", "pip", "rpm_key", "uri")),
-    *(f"kubeadm.ha.{name}" for name in ("held_packages", "verified_binaries")),
+    *(f"kubeadm.ha.{name}" for name in ("held_packages", "host_packages", "verified_binaries")),
 }
 Task = Mapping[str, Any]
 

@@ -31,7 +31,7 @@ CONFIGURE = ("dpkg", "--configure", "-a", "--force-confdef", "--force-confold")
 ENVIRONMENT = {"LC_ALL": "C", "DEBIAN_FRONTEND": "noninteractive"}
 STATUS_FORMAT = "${Package}\\t${Version}\\t${db:Status-Want}\\t${db:Status-Status}\\n"
 _ARMOUR = "-----BEGIN PGP PUBLIC KEY BLOCK-----"
-_LOCKED = re.compile(r"Could not get lock|lock was locked by|is another process using it")
+LOCKED = re.compile(r"Could not get lock|lock was locked by|is another process using it")
 
 
 @dataclass(frozen=True)
@@ -146,7 +146,7 @@ def run(module: AnsibleModule, argv: list[str], patience: float) -> None:
         code, output, error = module.run_command(argv, environ_update=ENVIRONMENT)
         if code == 0:
             return
-        if not _LOCKED.search(error) or time.monotonic() > deadline:
+        if not LOCKED.search(error) or time.monotonic() > deadline:
             lines = (error.strip() or output.strip()).splitlines()
             raise ChangeFailed("\n".join(lines[-10:]) or f"{' '.join(argv[:2])}: exit code {code}")
         time.sleep(1)

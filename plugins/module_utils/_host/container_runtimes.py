@@ -186,6 +186,10 @@ def deprecated(host: str, reported: str, kubernetes: versions.Version) -> list[P
     2.0 on. It is no error, because earlier dates for this change were put off.
     """
     name, _separator, version = reported.partition("://")
+    if name == "cri-o" and not version.startswith(f"1.{kubernetes.minor}."):
+        expected = f"1.{kubernetes.minor}, because its minor versions follow those of Kubernetes"
+        action = "This run does not upgrade it. Afterwards, drain the node and install this version."
+        return [Problem(host, "CRI-O", version, expected, action, "ContainerRuntimeVersion")]
     if name != CONTAINERD or not version.startswith("1.") or kubernetes.minor < 38:
         return []
     action = "Install containerd 2 first. Otherwise, kubeadm may refuse the host, or its kubelet may not start."

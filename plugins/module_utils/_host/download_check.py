@@ -12,19 +12,24 @@ from http.client import HTTPException
 from urllib.error import HTTPError
 from urllib.request import Request, build_opener
 
+from . import platforms
+
 _TIMEOUT_SECONDS = 5
+# With other statuses, the download may still work: it tries again, and can log in.
+_REFUSED = (403, 404, 407, 410)
 
 
 def unavailable(programs: Mapping[str, str]) -> dict[str, str]:
-    """Programs that do not exist, and whose server does not answer.
+    """Programs that do not exist, and whose download is not available.
 
     Args:
-        programs: paths, each with the URL of its server. Other URLs than those of HTTP are left out.
+        programs: paths, each with the URL of a file that its installation needs. Only URLs of HTTP are asked.
 
     Returns:
         By path, the server and the reason.
     """
     lacking = {path: url for path, url in programs.items() if url.startswith("http") and not os.path.exists(path)}
+    lacking = {path: platforms.for_this_host(url) for path, url in lacking.items()}
     urls = {*lacking.values()}
     with ThreadPoolExecutor() as pool:
         failures = dict(zip(urls, pool.map(_failure, urls)))
@@ -33,9 +38,11 @@ def unavailable(programs: Mapping[str, str]) -> dict[str, str]:
 
 def _failure(url: str) -> str:
     try:
-        build_opener().open(Request(url, method="HEAD"), timeout=_TIMEOUT_SECONDS).close()
-    except HTTPError:
-        return ""  # the server answers, and does not list its folders
+        # Not HEAD, which the signed URLs behind redirects can refuse. The content is not read.
+        build_opener().open(Request(url, headers={"User-Agent": "ansible-httpget"}), timeout=_TIMEOUT_SECONDS).close()
+    except HTTPError as error:
+        has_login = os.path.exists(os.environ.get("NETRC") or os.path.expanduser("~/.netrc"))
+        return f"status {error.code}" if error.code in _REFUSED and not has_login else ""
     except (OSError, HTTPException, ValueError) as error:
         return str(getattr(error, "reason", error))
     return ""

@@ -20,7 +20,7 @@ from typing import Any
 
 from .._common import constants
 from .._common.files import WRITTEN, read_text
-from . import commands, settings, systemd
+from . import commands, platforms, settings, systemd
 from .container_runtimes import RUNTIMES
 
 # State of a listening socket in /proc/net/tcp (proc(5), include/net/tcp_states.h).
@@ -53,6 +53,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
 
     Returns:
         - ``hostname``, ``os`` (ID and version), ``kernel`` (release), ``cpus``, ``memory_mb``.
+        - ``architecture``, ``kernel_packages``: see ``platforms``.
         - ``container``: it is a container.
         - ``machine_id``, ``product_uuid``, ``mac`` (of the interface with the default route): each None if missing.
         - ``cgroups``: see ``cgroups``.
@@ -76,6 +77,8 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "hostname": platform.node(),
         "os": " ".join(release.get(key, "").strip("\"'") for key in ("ID", "VERSION_ID")).strip(),
         "kernel": platform.release(),
+        "kernel_packages": platforms.kernel_packages(),
+        "architecture": platforms.architecture(),
         "container": os.path.exists("/run/systemd/container"),
         "cpus": os.cpu_count() or 0,
         "memory_mb": memory_mb(read_text("/proc/meminfo") or ""),

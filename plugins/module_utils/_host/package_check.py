@@ -5,18 +5,21 @@
 
 from __future__ import annotations
 
+import glob
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import time
 from collections.abc import Collection, Mapping
 
-from . import apt
+from . import apt, dnf_check
 
 # Ansible's module apt first updates lists that are older than the roles allow with cache_valid_time.
 _LISTS = ("/var/lib/apt/periodic/update-success-stamp", "/var/lib/apt/lists")
 _VALID_SECONDS = 86400
+_INDEXES = "/var/lib/apt/lists/*_Packages*"
 
 # `apt-get update` would run hooks. On Ubuntu, one of them marks the lists of the host as updated.
 _HELPER = "/usr/lib/apt/apt-helper"
@@ -38,8 +41,8 @@ def unavailable(packages: Mapping[str, str]) -> dict[str, str]:
     Returns:
         By name, the repository that does not answer, with the reason. Empty if no repository has the package.
     """
-    if not os.path.exists(_HELPER):
-        return {}
+    if not (shutil.which("apt-get") and os.path.exists(_HELPER)):
+        return dnf_check.unavailable(packages)
     status = apt.parse_status(_run("dpkg-query", "--show", f"--showformat={apt.STATUS_FORMAT}", *packages))
     lacking = {name: url for name, url in packages.items() if name not in status}
     return _ask(lacking) if lacking else {}
@@ -82,7 +85,7 @@ def _fetch(uris: Collection[str]) -> tuple[set[str], dict[str, str]]:
 
 def _lists_are_valid() -> bool:
     updated = next((os.path.getmtime(path) for path in _LISTS if os.path.exists(path)), 0)
-    return time.time() - updated < _VALID_SECONDS
+    return time.time() - updated < _VALID_SECONDS and bool(glob.glob(_INDEXES))
 
 
 def _run(*argv: str) -> str:

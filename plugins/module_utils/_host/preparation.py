@@ -31,6 +31,7 @@ _PATHS = (
     "/etc/modules-load.d/*",
     "/etc/sysctl.d/*",
     "/etc/selinux/config",
+    settings.NETWORK_MANAGER_CONF,
     "/etc/apt/preferences.d/*",
     "/etc/crictl.yaml",
     *(f"{runtime.folder}/**" for runtime in _RUNTIMES),

@@ -29,6 +29,7 @@ CONTAINERD_CONFIG = "/etc/containerd/config.toml"
 CONTAINERD_ORIGINAL = "/etc/containerd/config.toml.orig"
 CONTAINERD_DROP_INS = "/etc/containerd/conf.d/*.toml"
 CONTAINERD_HOSTS = "/etc/containerd/certs.d"
+CRIO_PACKAGE_CONFIG = "/etc/crio/crio.conf.d/10-crio.conf"
 CRIO_CONFIG = "/etc/crio/crio.conf.d/90-kubeadm-ha.conf"
 CRIO_REGISTRIES = "/etc/containers/registries.conf.d/90-kubeadm-ha.conf"
 CRIO_CERTIFICATES = "/etc/containers/certs.d"
@@ -110,6 +111,7 @@ class Wanted:
         cri: settings of containerd's CRI plugin, with their names in containerd 1 for any version.
         cri_of_others: settings of containerd's CRI plugin that other tools have added. They stay.
         settings: more settings in the format of the runtime's file. They override all others.
+        crio_base: the file of CRI-O's package, which defines its runtimes; empty without one.
     """
 
     sandbox_image: str
@@ -121,6 +123,7 @@ class Wanted:
     cri: Mapping[str, Any] = field(default_factory=dict)
     cri_of_others: Mapping[str, Any] = field(default_factory=dict)
     settings: Mapping[str, Any] = field(default_factory=dict)
+    crio_base: str = ""
 
 
 def render(runtime: str, version: RuntimeVersion, wanted: Wanted) -> list[RuntimeFile]:
@@ -291,7 +294,9 @@ def _crio(_version: RuntimeVersion, wanted: Wanted) -> Iterator[RuntimeFile]:
         },
         wanted.settings,
     )
-    validate = ("crio", "--config", "%s", "--config-dir", "", "config")
+    # CRI-O reads --config-dir last, and accepts a single file there.
+    first, last = (wanted.crio_base, "%s") if wanted.crio_base else ("%s", "")
+    validate = ("crio", "--config", first, "--config-dir", last, "config")
     yield RuntimeFile(CRIO_CONFIG, HEADER + toml.dump(_sorted(config)), read_at_start=True, validate=validate)
     if wanted.mirrors:
         registries = [

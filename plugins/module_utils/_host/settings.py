@@ -15,6 +15,7 @@ from . import systemd
 HEADER = "# Written by kubeadm.ha.\n"
 # Its name comes after 99-sysctl.conf, which is a link to /etc/sysctl.conf in some distributions.
 SYSCTL_CONF = "/etc/sysctl.d/99-zz-kubeadm-ha.conf"
+NETWORK_MANAGER_CONF = "/etc/NetworkManager/conf.d/99-kubeadm-ha.conf"
 HOSTS_BEGIN = "# BEGIN kubeadm.ha\n"
 HOSTS_END = "# END kubeadm.ha\n"
 
@@ -131,6 +132,23 @@ def undone_sysctls(wanted: Mapping[str, object], later: Mapping[str, str]) -> li
         for name, value in sorted(wanted.items())
         if sysctl_path(name) in last and not same_value(last[sysctl_path(name)][0], value)
     ]
+
+
+def advertised_interfaces(routes: str) -> list[str]:
+    """The interfaces whose default route the kernel has from a router advertisement, from /proc/net/ipv6_route."""
+    rows = [line.split() for line in routes.splitlines()]
+    from_advertisement = 0x40000  # RTF_ADDRCONF
+    return sorted({row[9] for row in rows if len(row) > 9 and row[1] == "00" and int(row[8], 16) & from_advertisement})
+
+
+def accept_ra(interface: str) -> str:
+    """The name of the sysctl ``accept_ra`` of an interface."""
+    return f"net.ipv6.conf.{interface.replace('.', '/')}.accept_ra"
+
+
+def network_manager_conf(interfaces: Iterable[str]) -> str:
+    """A file for NetworkManager.conf(5) that adds to the unmanaged devices of other files."""
+    return f"{HEADER}[keyfile]\nunmanaged-devices+={';'.join(f'interface-name:{name}' for name in interfaces)}\n"
 
 
 def with_hosts(hosts: str, entries: Mapping[str, str], *, complete: bool) -> str:

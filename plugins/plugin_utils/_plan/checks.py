@@ -462,6 +462,7 @@ def _expiring_certificates(run: Run) -> Found:
 
 def _software(run: Run) -> Found:
     missing = host_software.missing_packages(run.wanted.details.packaged_runtimes, run.seen)
+    missing += host_software.wrong_architectures(run.wanted, run.seen)
     return missing + host_software.unmanaged_services(run.wanted, run.seen), []
 
 

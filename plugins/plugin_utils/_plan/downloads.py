@@ -13,6 +13,7 @@ import yaml
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
 from . import installation, virtual_ip
 from .inventory import Inventory
@@ -28,6 +29,8 @@ _OF_ROLES = (
     *(f"container_runtime_{name}" for name in ("packages", "repository")),
     *(f"kubernetes_packages_{name}" for name in ("method", "repository", "bin_dir", "cni_bin_dir")),
     *(f"kubernetes_packages_{name}_url" for name in ("release", "crictl", "cni_plugins")),
+    *(f"kubernetes_packages_{name}" for name in ("version", "crictl_version", "cni_plugins_version")),
+    *(f"kubernetes_packages_{name}" for name in ("architecture", "checksums")),
 )
 _KUBERNETES = "https://pkgs.k8s.io/core:/stable:/v1.{}/deb/"
 _CRIO = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.{}/deb/"
@@ -68,12 +71,21 @@ def _programs(inventory: Inventory, host: str) -> dict[str, str]:
     wanted = inventory.installations.get(host)
     if wanted is None or wanted.method != installation.BINARIES:
         return {}
-    paths = {
-        f"{wanted.bin_dir}/kubeadm": "cluster_release_url",
-        f"{wanted.bin_dir}/crictl": "cluster_crictl_url",
-        f"{wanted.cni_bin_dir}/bridge": "cluster_cni_plugins_url",
+
+    def value(name: str) -> str:
+        return str(inventory.value(host, f"cluster_{name}") or DEFAULTS[f"cluster_{name}"])
+
+    cpu, crictl, plugins = wanted.architecture or ARCHITECTURE, value("crictl_version"), value("cni_plugins_version")
+    release = f"v{inventory.cluster['cluster_kubernetes_version']}"
+    files = {
+        "kubeadm": f"{value('release_url')}/{release}/bin/linux/{cpu}/kubeadm",
+        "crictl": f"{value('crictl_url')}/{crictl}/crictl-{crictl}-linux-{cpu}.tar.gz",
+        "cni_plugins": f"{value('cni_plugins_url')}/{plugins}/cni-plugins-linux-{cpu}-{plugins}.tgz",
     }
-    return {path: inventory.value(host, name) or DEFAULTS[name] for path, name in paths.items()}
+    paths = (f"{wanted.bin_dir}/kubeadm", f"{wanted.bin_dir}/crictl", f"{wanted.cni_bin_dir}/bridge")
+    # A mirror needs no file with a checksum that the inventory has.
+    urls = (url if name in (wanted.checksums or ()) else f"{url}.sha256" for name, url in files.items())
+    return dict(zip(paths, urls))
 
 
 def unavailable(seen: Mapping[str, Observation | None]) -> Iterator[Finding]:
@@ -88,6 +100,11 @@ def unavailable(seen: Mapping[str, Observation | None]) -> Iterator[Finding]:
             if error:
                 found, code = f"no answer from {error}", "PackageRepository"
                 action = "Check the server and the proxy. Set cluster_proxy, or use a mirror that this host can reach."
+                if error.endswith("(status 404)"):
+                    found, action = f"no {error}", "Check the version, and whether the server has it for this host."
+            elif names[0].startswith(KERNEL_PACKAGE):
+                found, code = "no modules for the running kernel", "KernelModule"
+                action = f"Run `dnf upgrade kernel && dnf install {KERNEL_PACKAGE}` on this host, and reboot it."
             else:
                 found, code = "no such package", "MissingPackage"
                 action = "Run `apt-get update` on this host. If this does not help, add a repository that has it."

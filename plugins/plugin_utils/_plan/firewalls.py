@@ -18,6 +18,8 @@ from . import pod_network
 # Ports of pod networks between nodes, where they are known.
 _NETWORK_PORTS: Mapping[str, Collection[str]] = {pod_network.BRIDGE: (), pod_network.FLANNEL: ("8472/udp",)}
 _UNKNOWN = "the ports of the pod network"
+# What Calico's own manifest needs. The rules of a firewall are not checked for it.
+_CALICO = "179/tcp and IP-in-IP of Calico"
 
 
 def needed(ports: Iterable[int], network: str | None = None, *, is_new: bool = True) -> list[str]:
@@ -25,7 +27,8 @@ def needed(ports: Iterable[int], network: str | None = None, *, is_new: bool = T
 
     Other pod networks than these add their own rules for pods when the node joins.
     """
-    of_pods = [*_NETWORK_PORTS.get(network, (_UNKNOWN,)), POD_TRAFFIC] if network else []
+    unchecked = _CALICO if network == pod_network.CALICO else _UNKNOWN
+    of_pods = [*_NETWORK_PORTS.get(network, (unchecked,)), POD_TRAFFIC] if network else []
     return [*(f"{port}/tcp" for port in ports), *(of_pods if is_new or network in _NETWORK_PORTS else ())]
 
 
@@ -49,7 +52,7 @@ def check(
     """
     blocked = [one for one in wanted if one in machine.get("blocked", ())]
     active = sorted(set(machine.get("services", ())) & set(FIREWALLS))
-    if not blocked and not (active and _UNKNOWN in wanted):
+    if not blocked and not (active and {_UNKNOWN, _CALICO} & {*wanted}):
         return
     drops = blocked == [POD_TRAFFIC] and RUNTIMES[DOCKER].command in machine.get("runtimes", ())
     for name in active or ["Docker" if drops else "firewall"]:
@@ -58,6 +61,8 @@ def check(
             action = f"Open them: `{' && '.join(commands)}`."
         else:
             action = "Add rules that accept them. `nft list ruleset` and `iptables --list-rules` show the present ones."
+        if name == "firewalld" and _CALICO in wanted:
+            action = "Calico does not support firewalld. Disable it: `systemctl disable --now firewalld`."
         yield Problem(
             host=host,
             subject=name,

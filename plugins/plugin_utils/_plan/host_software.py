@@ -11,14 +11,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, DOCKER, RUNTIMES
 
+from . import installation
 from .state import Observation, Wanted
 
 _RESOLVER = "systemd-resolved"
-# Container runtimes that the Red Hat family does not have, and what to do about it.
-_NOT_IN_RED_HAT = {
-    CONTAINERD: "Set cluster_containerd_repository and cluster_containerd_key, or install containerd on the host.",
-    DOCKER: "Install Docker on the host, or set cluster_container_runtime to containerd.",
-}
+_RED_HAT = ("dnf", "yum")
 
 
 def has_runtime(look: Observation | None, runtime: str) -> bool:
@@ -42,14 +39,39 @@ def missing_packages(runtimes: Mapping[str, str], seen: Mapping[str, Observation
             subject=f"package {runtime}",
             found=f"none in the repositories of {look.machine.get('os') or 'the host'}",
             expected="one",
-            action=_NOT_IN_RED_HAT[runtime],
+            action="Install Docker on the host, or set cluster_container_runtime to containerd.",
             code="MissingPackage",
         )
         for host, runtime in sorted(runtimes.items())
-        if runtime in _NOT_IN_RED_HAT
+        if runtime == DOCKER
         and (look := seen.get(host))
-        and look.package_manager in ("dnf", "yum")
+        and look.package_manager in _RED_HAT
         and not has_runtime(look, runtime)
+    ]
+
+
+def needs_upstream(look: Observation | None, runtime: str | None) -> bool:
+    """Whether a host gets containerd from Docker's repository, because the Red Hat family has no such package.
+
+    Args:
+        look: the host.
+        runtime: its container runtime; None if the user has chosen its packages or their repository.
+    """
+    is_red_hat = look is not None and look.package_manager in _RED_HAT
+    return runtime == CONTAINERD and is_red_hat and not has_runtime(look, CONTAINERD)
+
+
+def wrong_architectures(wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[Problem]:
+    """Hosts that would get programs for another processor."""
+    action = "Remove the variable. The run then uses the architecture of each host."
+    return [
+        Problem(host, "cluster_architecture", one.architecture, f"{own}, as the host has", action, "Architecture")
+        for host, one in sorted(wanted.installations.items())
+        if one.method == installation.BINARIES
+        and one.architecture
+        and (look := seen.get(host))
+        and (own := look.machine.get("architecture", one.architecture)) != one.architecture
+        and (one.architecture, own) != ("arm", "arm64")  # a system of 32 bits can have a kernel of 64
     ]
 
 

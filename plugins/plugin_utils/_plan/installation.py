@@ -47,6 +47,7 @@ class Installation:
         key: the repository's key, or its URL; None for the key in the repository.
         checksums: SHA-256 by name of the download.
         downgrade: newer packages can be replaced.
+        architecture: of the downloads; None for that of the host.
     """
 
     method: str = BINARIES
@@ -56,6 +57,7 @@ class Installation:
     key: str | None = None
     checksums: Mapping[str, Any] | None = None
     downgrade: bool = False
+    architecture: str | None = None
 
     @classmethod
     def from_variables(cls, variables: Mapping[str, Any]) -> Installation:
@@ -68,6 +70,7 @@ class Installation:
             "key": variables.get("cluster_package_key"),
             "checksums": variables.get("cluster_checksums"),
             "downgrade": variables.get("cluster_package_downgrade"),
+            "architecture": variables.get("cluster_architecture"),
         }
         return cls(**{key: value for key, value in given.items() if value is not None})
 

@@ -319,7 +319,7 @@ class Inventory:
         passwords = {self.value(host, "cluster_virtual_ip_password") for host in self.groups["load_balancers"]}
         return [
             *virtual_ip.check_places(address, {host: self.values(host, virtual_ip.PLACES) for host in everyone}),
-            *virtual_ip.check_passwords(passwords),
+            *virtual_ip.check_passwords(passwords, address),
         ]
 
 

@@ -36,7 +36,8 @@ DISK_FREE_SHARE = 0.15
 CLOCKS_APART_SECONDS = 60.0
 
 # Supported systems and versions, by the ID in os-release.
-_REDHAT = ("8", "9", "10")
+# Version 8 of the Red Hat family has dnf only for Python 3.6, which ansible-core 2.18 and 2.19 refuse.
+_REDHAT = ("9", "10")
 SYSTEMS = {
     "debian": ("12", "13"),
     "ubuntu": ("22.04", "24.04"),
@@ -48,8 +49,10 @@ _CONTROLLERS = {
     1: ("cpu", "cpuacct", "cpuset", "devices", "freezer", "memory", "pids"),
     2: ("cpu", "cpuset", "memory", "pids"),
 }
-# Long-term kernels that system-validators accepts from 1.10 on, which kubeadm uses from 1.34 on.
+# From 1.34 on, kubeadm warns of other kernels before 6.0 than these (k8s.io/system-validators 1.10.1).
 _LONG_TERM = ((5, 4), (5, 10), (5, 15))
+# Red Hat maintains this kernel for the whole life of version 9.
+_VENDOR_KERNEL = re.compile(r"5\.14\..*\.el9")
 
 OWN_ADDRESS = "AdvertiseAddress"
 IGNORE_VARIABLE = "cluster_kubeadm_ignore_preflight_errors"
@@ -227,15 +230,20 @@ def _system(candidate: Candidate) -> Iterator[Finding]:
     supported = SYSTEMS.get(name, ())
     if version in supported or (supported == _REDHAT and version.split(".")[0] in supported):
         return
+    is_newer = bool(supported) and _numbers(version) > _numbers(supported[-1])
     problem = Problem(
         host=candidate.host,
         subject="operating system",
         found=candidate.machine["os"] or "unknown",
-        expected="Debian 12 or 13, Ubuntu 22.04 or 24.04, or version 8, 9 or 10 of the Red Hat family",
-        action="Install a supported system.",
+        expected="Debian 12 or 13, Ubuntu 22.04 or 24.04, or version 9 or 10 of the Red Hat family",
+        action="This newer release may work, but is not tested." if is_newer else "Install a supported system.",
         code="OperatingSystem",
     )
-    yield Finding(problem)
+    yield Finding(problem, fatal=not is_newer)
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"[0-9]+", version)]
 
 
 def _size(candidate: Candidate) -> Iterator[Finding]:
@@ -346,14 +354,16 @@ def _kernel(candidate: Candidate, version: Version) -> Iterator[Finding]:
         return
     kernel = int(match[1]), int(match[2])
     if version.minor >= 34:
-        accepted, versions = kernel in _LONG_TERM or kernel >= (6, 0), "5.4, 5.10, 5.15, or 6.0 and later"
+        accepted = kernel in _LONG_TERM or kernel >= (6, 0) or bool(_VENDOR_KERNEL.match(release))
+        versions = "5.4, 5.10, 5.15, or 6.0 and later"
     else:
         oldest = (4, 19) if version.minor >= 32 else (3, 10)
         accepted, versions = kernel >= oldest, "{}.{} or later".format(*oldest)
     if not accepted:
-        expected = f"{versions}, as kubeadm 1.{version.minor} requires"
+        fatal = version.minor < 34
+        expected = f"{versions}, as kubeadm 1.{version.minor} {'requires' if fatal else 'recommends'}"
         problem = Problem(candidate.host, "kernel", release, expected, "Install another kernel.", "SystemVerification")
-        yield Finding(problem)
+        yield Finding(problem, fatal=fatal)
 
 
 def _control_groups(candidate: Candidate, version: Version, needs: Needs) -> Iterator[Finding]:

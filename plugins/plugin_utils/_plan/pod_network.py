@@ -41,7 +41,13 @@ _CALICO_RELEASES = (
 )
 _FLANNEL_RELEASES = ((20, "v0.28.9", "e875824be2f552b45711dbda91af81b17eb961d00025d914d9fef18fad8f09c0"),)
 
+_CILIUM_COMMAND = (
+    "helm template cilium cilium --repo https://helm.cilium.io --version 1.19.5 --namespace kube-system"
+    " --set ipam.mode=kubernetes"
+)
+
 _NET_CONF = "net-conf.json "
+_FLANNEL_CHOICE = re.compile(r"-iface|-public-ip|FLANNELD_(IFACE|PUBLIC_IP)")
 _CHECKSUM = re.compile(r"^sha256:[0-9a-f]{64}$")
 # Kinds with a pod template.
 _POD_TEMPLATES = ("DaemonSet", "Deployment", "StatefulSet", "Job")
@@ -164,7 +170,7 @@ def _no_manifest(network: str, manifests: Sequence[Any], variables: Mapping[str,
     except ValueError:
         return []  # input.py refuses the version
     hint = {
-        CILIUM: " To create one, run helm template cilium cilium/cilium --namespace kube-system.",
+        CILIUM: f" To create one, run `{_CILIUM_COMMAND}`. For IPv6, add `--set ipv6.enabled=true`.",
         CALICO: f" No release of Calico with a manifest supports Kubernetes {version}.",
     }.get(network, "")
     return [
@@ -226,6 +232,7 @@ def prepare(
         problems.append(Problem(CLUSTER, f"manifest of {network}", found, expected, action, "InvalidManifest"))
     for document in objects:
         problems += _other_subnets(document, seen[name(document)], pods)
+        problems += _disabled_families(document, seen[name(document)], pods)
         problems += _other_plugin_folders(document, seen[name(document)], cni_bin_dir)
     return objects, problems
 
@@ -379,6 +386,37 @@ def _other_subnets(document: Mapping[str, Any], place: str, pods: Sequence[subne
         for key, text in _pod_networks(document)
         if not _agrees(key, text, pods)
     ]
+
+
+def _disabled_families(document: Mapping[str, Any], place: str, pods: Sequence[subnets.Network]) -> list[Problem]:
+    """Families of the pod subnet for which Cilium would give pods no address."""
+    if name(document).rpartition("/")[2] != "cilium-config":
+        return []
+    return [
+        Problem(
+            host=CLUSTER,
+            subject=f"{name(document)} in {place}",
+            found=f"{key}: {text}",
+            expected=f"true, because {constants.POD_SUBNET} has {pod}",
+            action=f"Render the manifest with `--set ipv{pod.version}.enabled=true`.",
+            code="ManifestConflict",
+        )
+        for pod in pods
+        for key, text in _pairs(document.get("data"), (f"enable-ipv{pod.version}",))
+        if text == "false"
+    ]
+
+
+def use_node_address(objects: Iterable[Document]) -> None:
+    """Let Flannel use the address of its node, unless the manifest chooses one.
+
+    It prefers a permanent address to one from DHCP, and so would take keepalived's virtual IP (pkg/ip/iface.go).
+    """
+    for document in objects:
+        for container in _containers(document, ("containers",)):
+            if container.get("name") == "kube-flannel" and not _FLANNEL_CHOICE.search(str(container)):
+                own = {"name": "FLANNELD_IFACE", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}}
+                container["env"] = [*_mappings(container.get("env")), own]
 
 
 def _agrees(key: str, text: str, pods: Sequence[subnets.Network]) -> bool:

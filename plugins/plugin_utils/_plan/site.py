@@ -209,6 +209,8 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "join_role": f"{step.role.replace(' ', '_')}_join",
         "groups": plan.groups[host],
         "packages": _packages(wanted, plan, host),
+        "kernel_packages": list(look.machine.get("kernel_packages", ())) if look else [],
+        "upstream_runtime": host_software.needs_upstream(look, wanted.details.packaged_runtimes.get(host)),
         "has_runtime": host_software.has_runtime(look, wanted.details.runtimes.get(host, CONTAINERD)),
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),

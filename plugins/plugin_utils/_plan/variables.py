@@ -102,7 +102,7 @@ class Variable:
 
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
 VARIABLES: dict[str, Variable] = {
-    "cluster_architecture": Variable(str, "amd64", _ARCHITECTURES),
+    "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=TYPES["path"]),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),

@@ -181,10 +181,13 @@ def _in_pods(variables: Mapping[str, Any], groups: Mapping[str, Collection[str]]
     return problems
 
 
-def check_passwords(passwords: Collection[Any]) -> list[Problem]:
+def check_passwords(passwords: Collection[Any], address: str = "") -> list[Problem]:
     """Check ``cluster_virtual_ip_password`` of all hosts. The problem never contains a part of it."""
     texts = {"" if password is None else str(password) for password in passwords}
     longest = max(map(len, texts), default=0)
+    if longest and ":" in address:
+        expected, action = "none, because VRRP for IPv6 has no passwords", "Remove it."
+        return [Problem(CLUSTER, "cluster_virtual_ip_password", "a password", expected, action, "ConflictingVariables")]
     found = ""
     if len(texts) > 1:
         found = "different values on the hosts"

@@ -102,6 +102,7 @@ def node_networks(endpoint: str) -> Iterator[Nodes]:
 def request(endpoint: str, path: str) -> http.client.HTTPResponse:
     """A response with status 200. This reads the certificate each time, because the kubelet renews it."""
     context = ssl.create_default_context(cafile=CA)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13 would refuse CAs that Kubernetes accepts
     context.load_cert_chain(CERTIFICATE)
     connection = http.client.HTTPSConnection(endpoint, context=context, timeout=CONNECT_SECONDS)
     connection.connect()

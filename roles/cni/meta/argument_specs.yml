@@ -45,6 +45,11 @@ argument_specs:
             V(manifest) must already have it.
           - Defaults to C(cluster_pod_subnet), or else to V(10.244.0.0/16).
         type: str
+      cni_node_address:
+        description:
+          - Whether V(flannel) uses the address of each node. Otherwise it chooses one, which can be a virtual IP.
+        type: bool
+        default: false
       cni_kubernetes_version:
         description:
           - The Kubernetes version, which selects the release of V(calico) or V(flannel).
@@ -85,6 +90,11 @@ argument_specs:
             V(manifest) must already have it.
           - Defaults to C(cluster_pod_subnet), or else to V(10.244.0.0/16).
         type: str
+      cni_node_address:
+        description:
+          - Whether V(flannel) uses the address of each node. Otherwise it chooses one, which can be a virtual IP.
+        type: bool
+        default: false
       cni_kubernetes_version:
         description:
           - The Kubernetes version, which selects the release of V(calico) or V(flannel).

@@ -4,3 +4,4 @@ __cni_manifests:
   manifests: "{{ cni_manifests }}"
   pod_subnet: "{{ cni_pod_subnet }}"
   kubernetes_version: "{{ cni_kubernetes_version }}"
+  node_address: "{{ cni_node_address | bool }}"

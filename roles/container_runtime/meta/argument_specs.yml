@@ -26,7 +26,7 @@ argument_specs:
       container_runtime_package_manager:
         description:
           - Name of the Ansible module that installs packages, such as V(apt).
-          - With V(auto), M(ansible.builtin.package) finds it out, which takes more time.
+          - With V(auto), M(kubeadm.ha.host_packages) finds it out, which takes more time.
         type: str
         default: auto
       container_runtime_packages:
@@ -39,6 +39,12 @@ argument_specs:
         description: Whether this role installs the packages. Set it to V(false) if an earlier role does so.
         type: bool
         default: true
+      container_runtime_upstream:
+        description:
+          - Whether dnf installs containerd from Docker's repository, if no other repository is set. The Red Hat family
+            has no package of containerd.
+        type: bool
+        default: false
       container_runtime_repository:
         description:
           - URL of the signed package repository, with a slash at its end. For apt, it must be a flat repository. If it

@@ -4,11 +4,17 @@ __container_runtime_key_name: "{{ {'deb': 'Release.key', 'rpm': 'repodata/repomd
 __container_runtime_crio_upstream: >-
   https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v{{
   container_runtime_kubernetes_version.split('.')[:2] | join('.') }}/{{ __container_runtime_format }}/
+# dnf replaces the two variables.
+__container_runtime_docker_rpm: https://download.docker.com/linux/rhel/$releasever/$basearch/stable/
 __container_runtime_repositories:
-  containerd: "{{ cluster_containerd_repository | default('', true) }}"
+  containerd: >-
+    {{ cluster_containerd_repository | default('', true)
+    or (__container_runtime_docker_rpm if container_runtime_upstream | bool and __container_runtime_format == 'rpm' else '') }}
   crio: "{{ __container_runtime_crio_upstream if cluster_crio_repository | default(none) is none else cluster_crio_repository }}"
 __container_runtime_keys:
-  containerd: "{{ cluster_containerd_key | default('', true) }}"
+  containerd: >-
+    {{ cluster_containerd_key | default('', true)
+    or ('https://download.docker.com/linux/rhel/gpg' if container_runtime_repository == __container_runtime_docker_rpm else '') }}
   crio: "{{ cluster_crio_key | default('', true) }}"
 __container_runtime_settings:
   containerd: "{{ cluster_containerd_settings | default({}, true) }}"

@@ -1,20 +1,12 @@
 ---
 - name: certificates | Install the package for decryption
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: python3-cryptography
     use: "{{ control_plane_join_package_manager }}"
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
 
 - name: certificates | Install the package for encryption
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: python3-cryptography
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
   delegate_to: "{{ control_plane_join_exporter }}"
   run_once: true
 

@@ -1,13 +1,9 @@
 ---
 - name: certificates | Install the packages for creating keys
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: "{{ etcd_packages }}"
     use: "{{ etcd_package_manager }}"
   when: etcd_packages | length > 0
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
 
 - name: certificates | Create missing keys, and request certificates
   kubeadm.ha.certificate_request:

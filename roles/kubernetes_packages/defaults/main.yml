@@ -4,7 +4,7 @@ kubernetes_packages_version: "v{{ cluster_kubernetes_version }}"
 kubernetes_packages_only_kubeadm: false
 
 # binaries
-kubernetes_packages_architecture: "{{ cluster_architecture | default('amd64', true) }}"
+kubernetes_packages_architecture: "{{ cluster_architecture | default('', true) }}"
 kubernetes_packages_bin_dir: "{{ cluster_bin_dir | default('/usr/local/bin', true) }}"
 kubernetes_packages_checksums: "{{ cluster_checksums | default({}, true) if kubernetes_packages_version == 'v' ~ cluster_kubernetes_version else {} }}"
 kubernetes_packages_release_url: "{{ cluster_release_url | default('https://dl.k8s.io/release', true) }}"

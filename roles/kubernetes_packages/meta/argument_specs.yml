@@ -30,7 +30,7 @@ argument_specs:
       kubernetes_packages_architecture:
         description:
           - The processor architecture in the URLs of the downloads, such as V(amd64) or V(arm64).
-          - Defaults to C(cluster_architecture), or else to V(amd64).
+          - Defaults to C(cluster_architecture), or else to an empty text, which means that of the host.
         type: str
       kubernetes_packages_bin_dir:
         description:

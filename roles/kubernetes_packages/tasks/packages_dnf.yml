@@ -7,6 +7,7 @@
     gpgcheck: true
     gpgkey: "{{ kubernetes_packages_key }}"
     exclude: "{{ __kubernetes_packages_apt | list }}"
+  register: __kubernetes_packages_added
 
 - name: Install the packages
   ansible.builtin.dnf:
@@ -14,3 +15,4 @@
     disable_excludes: kubernetes
     allow_downgrade: "{{ kubernetes_packages_downgrade }}"
     install_weak_deps: false
+  when: not (ansible_check_mode and __kubernetes_packages_added is changed) # dnf does not know the repository yet

@@ -1,6 +1,8 @@
 ---
+# The module verified_binaries replaces this word on the host.
+__kubernetes_packages_architecture: "{{ kubernetes_packages_architecture or '{architecture}' }}"
 __kubernetes_packages_url: >-
-  {{ kubernetes_packages_release_url }}/{{ kubernetes_packages_version }}/bin/linux/{{ kubernetes_packages_architecture }}
+  {{ kubernetes_packages_release_url }}/{{ kubernetes_packages_version }}/bin/linux/{{ __kubernetes_packages_architecture }}
 __kubernetes_packages_binaries:
   - url: "{{ __kubernetes_packages_url }}/kubeadm"
     sha256: "{{ kubernetes_packages_checksums.kubeadm | default(omit) }}"
@@ -17,20 +19,23 @@ __kubernetes_packages_binaries:
     sha256: "{{ kubernetes_packages_checksums.kubelet | default(omit) }}"
     dest: "{{ kubernetes_packages_bin_dir }}/kubelet"
     version: "{{ kubernetes_packages_version }}"
+# Each start of a Calico pod replaces all of these plugins but bridge. Users can also install Calico themselves.
+__kubernetes_packages_shares_plugins: "{{ cluster_network | default('bridge', true) in ['calico', 'manifest', 'none'] }}"
 __kubernetes_packages_archives:
   - url: >-
       {{ kubernetes_packages_crictl_url }}/{{ kubernetes_packages_crictl_version }}/crictl-{{
-      kubernetes_packages_crictl_version }}-linux-{{ kubernetes_packages_architecture }}.tar.gz
+      kubernetes_packages_crictl_version }}-linux-{{ __kubernetes_packages_architecture }}.tar.gz
     sha256: "{{ kubernetes_packages_checksums.crictl | default(omit) }}"
     dest: "{{ kubernetes_packages_bin_dir }}"
     members: [crictl]
     version: "{{ kubernetes_packages_crictl_version }}"
   - url: >-
       {{ kubernetes_packages_cni_plugins_url }}/{{ kubernetes_packages_cni_plugins_version }}/cni-plugins-linux-{{
-      kubernetes_packages_architecture }}-{{ kubernetes_packages_cni_plugins_version }}.tgz
+      __kubernetes_packages_architecture }}-{{ kubernetes_packages_cni_plugins_version }}.tgz
     sha256: "{{ kubernetes_packages_checksums.cni_plugins | default(omit) }}"
     dest: "{{ kubernetes_packages_cni_bin_dir }}"
     members: [loopback, host-local, portmap, bridge]
+    versioned: "{{ ['bridge'] if __kubernetes_packages_shares_plugins else [] }}"
     version: "{{ kubernetes_packages_cni_plugins_version }}"
     version_command: []
 

@@ -1,12 +1,14 @@
 ---
 - name: Install HAProxy
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: "{{ load_balancer_packages }}"
     use: "{{ load_balancer_package_manager }}"
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
+  register: __load_balancer_installed
+
+- name: Let HAProxy use all ports with SELinux
+  kubeadm.ha.node_settings:
+    selinux_booleans: [haproxy_connect_any]
+  when: __load_balancer_is_red_hat
 
 - name: Configure HAProxy
   kubeadm.ha.service_config:

@@ -1,12 +1,8 @@
 ---
 - name: Install the packages that kubeadm and the kubelet need
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: "{{ preflight_packages + preflight_more_packages }}"
     use: "{{ preflight_package_manager }}"
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
 
 - name: Configure swap, the kernel, iptables and SELinux
   kubeadm.ha.node_settings:
@@ -15,5 +11,6 @@
     sysctls: "{{ preflight_sysctls }}"
     iptables: "{{ preflight_iptables }}"
     selinux: "{{ preflight_selinux }}"
+    unmanaged_interfaces: "{{ __preflight_interfaces[cluster_network | default('bridge', true)] | default([]) }}"
     hosts: "{{ preflight_hosts if preflight_hosts_entries | bool else {} }}"
     hosts_complete: "{{ preflight_hosts_complete }}"

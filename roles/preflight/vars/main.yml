@@ -10,3 +10,7 @@ __preflight_tools:
   - {apt: iproute2, dnf: iproute-tc, last: 32}
   - {apt: iptables, dnf: iptables, last: 999}
   - {apt: kmod, dnf: kmod, last: 999}
+# By pod network: its interfaces, whose routes NetworkManager could remove.
+__preflight_interfaces:
+  calico: [cali*, tunl*, vxlan.calico, vxlan-v6.calico, wireguard.cali, wg-v6.cali]
+  flannel: [flannel*, cni0]

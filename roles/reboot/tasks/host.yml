@@ -17,6 +17,9 @@
         name: "{{ reboot_made.updates[inventory_hostname] }}"
         state: latest # noqa: package-latest - the user asked for updates
         use: "{{ reboot_made.package_managers[inventory_hostname] }}"
+      module_defaults:
+        ansible.builtin.apt:
+          lock_timeout: 600
 
 - name: host | Wait until the cluster can spare this host
   kubeadm.ha.before_shutdown:

@@ -23,6 +23,7 @@
   module_defaults:
     ansible.builtin.apt:
       allow_change_held_packages: true # this collection puts them on hold
+      lock_timeout: 600
 
 - name: packages | Remove programs, units and package repositories
   ansible.builtin.file:

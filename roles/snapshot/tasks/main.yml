@@ -1,12 +1,8 @@
 ---
 - name: Install the encryption library
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: python3-cryptography
     use: "{{ snapshot_package_manager }}"
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
 
 - name: Take an encrypted snapshot
   kubeadm.ha.cluster_snapshot:

@@ -1,13 +1,9 @@
 ---
 - name: Install keepalived
-  ansible.builtin.package:
+  kubeadm.ha.host_packages:
     name: "{{ virtual_ip_packages }}"
     use: "{{ virtual_ip_package_manager }}"
   when: virtual_ip_packages | length > 0
-  module_defaults:
-    ansible.builtin.apt:
-      cache_valid_time: 86400
-      fail_on_autoremove: true # never remove other packages
 
 - name: Configure keepalived
   kubeadm.ha.service_config:

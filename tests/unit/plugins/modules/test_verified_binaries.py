@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import hashlib
+import http.server
 import tarfile
+import threading
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +14,7 @@ import pytest
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
+from ansible_collections.kubeadm.ha.plugins.modules import verified_binaries
 from ansible_collections.kubeadm.ha.plugins.modules.verified_binaries import Installer
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 
@@ -155,3 +158,40 @@ def test_archive_is_verified_with_its_checksum(host: Host, server: Path) -> None
     with pytest.raises(ChangeFailed, match=r"found SHA-256 .*\[Checksum\]"):
         host.install(host.binary(source, version="v1.7.1", sha256="a" * 64))
     host.install(host.binary(source, version="v1.7.1", sha256=sha256(source)))
+
+
+def test_plugins_of_calico_are_kept(host: Host, server: Path) -> None:
+    binary = host.binary(archive(server, "v1.7.1"), version="v1.7.1", versioned=["bridge"])
+    host.install(binary)
+    script(host.folder / "loopback", "CNI loopback plugin v3.32.1")
+    assert host.is_wanted(binary)
+    (host.folder / "loopback").unlink()
+    host.install(binary)
+
+
+def test_url_gets_the_architecture_of_the_host(host: Host, server: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("platform.machine", lambda: "aarch64")
+    host.install(host.binary(program(server / "arm64"), url=f"{server.as_uri()}/{{architecture}}/kubelet"))
+
+
+def test_download_is_repeated_unless_it_is_refused(host: Host, server: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    source = program(server)
+    content = source.read_bytes()
+    answers = [(404, content), (503, content), (200, content[:5]), (200, content)]
+
+    class Unreliable(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            status, sent = answers.pop(0)
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(content)))
+            self.end_headers()
+            self.wfile.write(sent)
+
+    monkeypatch.setattr(verified_binaries, "PAUSE_SECONDS", 0)
+    with http.server.HTTPServer(("127.0.0.1", 0), Unreliable) as mirror:
+        threading.Thread(target=mirror.serve_forever, daemon=True).start()
+        binary = host.binary(source, url=f"http://127.0.0.1:{mirror.server_port}/kubelet", sha256=sha256(source))
+        with pytest.raises(ChangeFailed, match=r"^Failure downloading .* 404"):
+            host.install(binary)
+        host.install(binary)
+        mirror.shutdown()

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import http.server
 import threading
 from collections.abc import Iterator
@@ -34,3 +35,19 @@ def test_server_that_does_not_answer_is_reported(tmp_path: Path, server: str) ->
 def test_unreachable_proxy_is_reported(server: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:9")
     assert download_check.unavailable({"/a/crictl": server}).keys() == {"/a/crictl"}
+
+
+def test_file_that_the_server_lacks_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
+    monkeypatch.setattr("platform.machine", lambda: "aarch64")
+    (tmp_path / "arm64.sha256").touch()
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as found:
+        threading.Thread(target=found.serve_forever, daemon=True).start()
+        url = f"http://127.0.0.1:{found.server_port}"
+        programs = {"/a/kubeadm": f"{url}/{{architecture}}.sha256", "/a/crictl": f"{url}/v9.sha256"}
+        anonymous = download_check.unavailable(programs)
+        (tmp_path / "netrc").touch()
+        with_login = download_check.unavailable(programs)
+        found.shutdown()
+    assert (anonymous, with_login) == ({"/a/crictl": f"{url}/v9.sha256 (status 404)"}, {})

@@ -24,6 +24,8 @@ def fetched(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
     outputs = {"output": f"Get:1 {DEBIAN} [151 kB]\nGet:2 {SECURITY} [35 kB]\n"}
     answers = {"apt-cache": MADISON, "dpkg-query": "", "apt-get": f"'{DEBIAN}' mirror 0 \n"}
     monkeypatch.setattr(package_check, "_HELPER", os.devnull)
+    monkeypatch.setattr(package_check, "_INDEXES", os.devnull)
+    monkeypatch.setattr(package_check.shutil, "which", str)
     monkeypatch.setattr(package_check, "_LISTS", ("/proc/self",))
     monkeypatch.setattr(package_check, "_run", lambda *argv: answers.get(argv[0], outputs["output"]))
     return outputs
@@ -59,3 +61,8 @@ def test_password_of_a_repository_is_not_in_arguments(fetched: dict[str, str], m
 def test_missing_output_is_no_problem(fetched: dict[str, str]) -> None:
     fetched["output"] = ""
     assert package_check.unavailable({"conntrack": "", "kubeadm": "http://mirror.example.com/kubernetes/"}) == {}
+
+
+def test_empty_lists_show_no_missing_package(fetched: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(package_check, "_INDEXES", "/nonexistent/*")
+    assert package_check.unavailable({"nosuch": ""}) == {}

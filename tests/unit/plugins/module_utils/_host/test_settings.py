@@ -238,3 +238,17 @@ def test_current_alternative_and_all_choices_are_read() -> None:
 
 def test_missing_alternative() -> None:
     assert node_settings.alternative_in_use("") == (None, [])
+
+
+def test_only_default_routes_of_router_advertisements_count() -> None:
+    zero = "0" * 32
+    routes = "".join(
+        f"{zero} {length} {zero} 00 {zero} 00000400 00000001 00000000 {flags} {name}\n"
+        for length, flags, name in (
+            ("00", "00450003", "eth0.7"),
+            ("00", "00000003", "eth1"),
+            ("40", "004c0001", "eth2"),
+        )
+    )
+    (name,) = node_settings.advertised_interfaces(routes)
+    assert node_settings.sysctl_path(node_settings.accept_ra(name)) == "/proc/sys/net/ipv6/conf/eth0.7/accept_ra"

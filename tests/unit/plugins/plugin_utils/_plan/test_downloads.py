@@ -6,6 +6,7 @@ from __future__ import annotations
 import pytest
 from ansible.template import Templar
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import dnf_check
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import downloads
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation
@@ -65,7 +66,35 @@ def test_repositories_that_a_host_cannot_use_are_errors() -> None:
 
 def test_binaries_come_from_the_servers_of_the_inventory() -> None:
     found = needed("programs", cluster_release_url="http://m/release", cluster_bin_dir="/opt/bin")
-    assert found["cp1"]["/opt/bin/kubeadm"] == "http://m/release"
+    assert found["cp1"]["/opt/bin/kubeadm"] == "http://m/release/v1.31.2/bin/linux/{architecture}/kubeadm.sha256"
     assert found["cp1"]["/opt/cni/bin/bridge"].startswith("https://github.com/")
     assert found["lb1"] == {}
     assert needed("programs", cluster_install_method="existing")["cp1"] == {}
+
+
+@pytest.mark.parametrize(
+    ("variables", "suffix"),
+    [
+        ({}, ".sha256"),
+        ({"cluster_architecture": "arm64", "cluster_crictl_version": "v1.31.0"}, ".sha256"),
+        ({"cluster_checksums": dict.fromkeys(("kubeadm", "crictl", "cni_plugins"), "a" * 64)}, ""),
+    ],
+)
+def test_plan_asks_for_the_files_that_the_role_downloads(variables: dict, suffix: str) -> None:
+    value = evaluator("kubernetes_packages", cluster_kubernetes_version="1.31.2", omit=None, **variables)
+    urls = value("{{ (__kubernetes_packages_binaries[:1] + __kubernetes_packages_archives) | map(attribute='url') }}")
+    assert [*needed("programs", **variables)["cp1"].values()] == [url + suffix for url in urls]
+
+
+def test_plan_asks_the_repository_of_docker_that_the_role_uses() -> None:
+    variables = {"container_runtime_package_manager": "dnf", "container_runtime_upstream": True}
+    value = evaluator("container_runtime", **variables)
+    assert value("{{ container_runtime_repository }}") == dnf_check.DOCKER_REPOSITORY
+    assert value("{{ container_runtime_repository_key }}") == "https://download.docker.com/linux/rhel/gpg"
+    own = evaluator("container_runtime", cluster_containerd_repository="http://m/", **variables)
+    assert own("{{ container_runtime_repository_key }}") == "http://m/repodata/repomd.xml.key"
+
+
+def test_kernel_whose_modules_are_gone_needs_an_update() -> None:
+    seen = {"w1": Observation("w1", "", unavailable={"kernel-modules-extra-6.12.0-55.el10.x86_64": ""})}
+    assert [finding.problem.code for finding in downloads.unavailable(seen)] == ["KernelModule"]

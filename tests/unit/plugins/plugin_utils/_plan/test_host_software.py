@@ -11,6 +11,7 @@ import yaml
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import host_software
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.installation import Installation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, VirtualIp
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
@@ -32,19 +33,25 @@ def test_installed_runtime_is_recognized_by_its_program(runtime: str, programs: 
     assert host_software.has_runtime(None, runtime) is False
 
 
-@pytest.mark.parametrize("installed", [True, False])
-def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool) -> None:
+@pytest.mark.parametrize(("installed", "upstream"), [(True, False), (False, False), (False, True)])
+def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool, upstream: bool) -> None:
     """Debian's containerd would remove the containerd.io of Docker, and its containers would stop."""
     roles = [role for play in yaml.safe_load(SITE.read_text()) for role in play.get("roles", ())]
     (packages,) = [role["preflight_more_packages"] for role in roles if "preflight_more_packages" in role]
+    host = {
+        "packages": ["keepalived"],
+        "kernel_packages": ["m"],
+        "has_runtime": installed,
+        "upstream_runtime": upstream,
+    }
     variables = {
         "inventory_hostname": "w1",
-        "cluster_plan_made": {"hosts": {"w1": {"packages": ["keepalived"], "has_runtime": installed}}},
+        "cluster_plan_made": {"hosts": {"w1": host}},
         "container_runtime_repository": "",
         "container_runtime_packages": ["containerd"],
     }
     found = Templar(None, variables=variables).template(trust_as_template(packages))
-    assert found == ["keepalived", *([] if installed else ["containerd"])]
+    assert found == ["keepalived", "m", *([] if installed or upstream else ["containerd"])]
 
 
 @pytest.mark.parametrize(
@@ -56,9 +63,10 @@ def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool) -
         (None, False),
     ],
 )
-def test_containerd_is_missing_on_the_red_hat_family(seen: Observation | None, is_missing: bool) -> None:
-    problems = host_software.missing_packages({"w1": "containerd"}, {"w1": seen})
-    assert [problem.code for problem in problems] == ["MissingPackage"] * is_missing
+def test_red_hat_family_gets_containerd_from_upstream(seen: Observation | None, is_missing: bool) -> None:
+    assert host_software.missing_packages({"w1": "containerd"}, {"w1": seen}) == []
+    assert host_software.needs_upstream(seen, "containerd") is is_missing
+    assert not host_software.needs_upstream(seen, None)
     problems = host_software.missing_packages({"w1": "docker"}, {"w1": seen})
     assert [problem.subject for problem in problems] == ["package docker"] * bool(
         seen and seen.package_manager == "dnf"
@@ -96,3 +104,19 @@ def test_resolv_conf_is_set_only_if_hosts_differ_in_systemd_resolved() -> None:
     assert host_software.resolv_conf(seen["w1"], seen) == "/etc/resolv.conf"
     assert host_software.resolv_conf(seen["cp1"], seen) == ""
     assert host_software.resolv_conf(seen["w1"], {"w1": look(), "w2": look()}) == ""
+
+
+@pytest.mark.parametrize(
+    ("given", "codes"),
+    [
+        (Installation(), []),
+        (Installation(architecture="arm64"), []),
+        (Installation(architecture="arm"), []),
+        (Installation(architecture="amd64"), ["Architecture"]),
+        (Installation("packages", architecture="amd64"), []),
+    ],
+)
+def test_architecture_of_another_processor_is_an_error(given: Installation, codes: list[str]) -> None:
+    wanted = replace(SimulatedCluster(1, 0).wanted(), installations=dict.fromkeys(("w1", "w2"), given))
+    problems = host_software.wrong_architectures(wanted, {"w1": look(architecture="arm64"), "w2": None})
+    assert [problem.code for problem in problems] == codes

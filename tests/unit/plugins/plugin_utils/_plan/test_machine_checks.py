@@ -165,14 +165,14 @@ def test_invalid_node_name_is_refused(name: str) -> None:
 
 @pytest.mark.parametrize(
     "system",
-    ["debian 13", "ubuntu 22.04", "ubuntu 24.04", "rhel 8.10", "rocky 9.4", "almalinux 10.0", "centos 9", "ol 9.5"],
+    ["debian 13", "ubuntu 22.04", "ubuntu 24.04", "rocky 9.4", "almalinux 10.0", "centos 9", "ol 9.5"],
 )
 def test_supported_system_is_accepted(system: str) -> None:
     assert check(os=system) == []
 
 
 @pytest.mark.parametrize(
-    "system", ["", "debian", "debian 11", "ubuntu 20.04", "ubuntu 24", "rhel 7.9", "arch", "fedora 42"]
+    "system", ["", "debian", "debian 11", "ubuntu 20.04", "ubuntu 24", "rhel 8.10", "arch", "fedora 42"]
 )
 def test_other_system_is_refused_unless_ignored(system: str) -> None:
     assert refused(os=system) == ["OperatingSystem"]
@@ -187,7 +187,7 @@ def test_other_system_is_refused_unless_ignored(system: str) -> None:
         ("4.18.0-553.el8_10.x86_64", 31, True),
         ("4.18.0-553.el8_10.x86_64", 32, False),
         ("5.14.0-503.el9.x86_64", 33, True),
-        ("5.14.0-503.el9.x86_64", 34, False),
+        ("5.14.0-503.el9.x86_64", 34, True),
         ("5.15.0-100-generic", 36, True),
         ("6.18.44-fc", 36, True),
         ("2.6.32", 20, False),
@@ -195,6 +195,25 @@ def test_other_system_is_refused_unless_ignored(system: str) -> None:
 )
 def test_kernel_has_the_limits_of_kubeadm(kernel: str, version: int, fit: bool) -> None:
     assert refused(kernel=kernel, version=version) == ([] if fit else ["SystemVerification"])
+
+
+@pytest.mark.parametrize(
+    ("machine", "codes"),
+    [
+        ({"kernel": "5.14.0-570.12.1.el9_6.x86_64"}, []),
+        ({"kernel": "5.19.0-50-generic"}, ["SystemVerification"]),
+        ({"os": "ubuntu 26.04"}, ["OperatingSystem"]),
+        ({"os": "rocky 11.0"}, ["OperatingSystem"]),
+    ],
+)
+def test_newer_systems_and_unusual_kernels_are_only_warnings(machine: dict, codes: list[str]) -> None:
+    assert [(one.problem.code, one.fatal) for one in check(version=36, **machine)] == [(code, False) for code in codes]
+
+
+def test_traffic_of_calico_is_named() -> None:
+    (found,) = check(services=["firewalld", "chronyd"], needs=Needs(network="calico"))
+    assert "179/tcp" in found.problem.expected
+    assert "disable --now firewalld" in found.problem.action
 
 
 def test_control_groups_version_1_needs_two_settings_from_1_35_on() -> None:

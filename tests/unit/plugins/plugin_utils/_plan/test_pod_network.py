@@ -305,3 +305,21 @@ def test_check_configurations_refuses_a_file_that_comes_first(
     network: str, found: list[str], refused: int, known: int
 ) -> None:
     assert tuple(map(len, pod_network.check_configurations("w1", network, found))) == (refused, known)
+
+
+@pytest.mark.parametrize(("pods", "codes"), [("10.244.0.0/16", []), ("10.244.0.0/16,fd00::/56", ["ManifestConflict"])])
+def test_cilium_needs_each_family_of_the_pod_subnet(pods: str, codes: list[str]) -> None:
+    metadata, data = (
+        {"name": "cilium-config", "namespace": "kube-system"},
+        {"enable-ipv4": "true", "enable-ipv6": "false"},
+    )
+    document = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+    _objects, problems = pod_network.prepare("cilium", [("cilium.yml", [document])], subnets.parse(pods), None)
+    assert [problem.code for problem in problems] == codes
+
+
+@pytest.mark.parametrize(("arguments", "names"), [(["--ip-masq"], ["FLANNELD_IFACE"]), (["--iface=eth1"], [])])
+def test_flannel_gets_the_address_of_its_node_unless_the_user_chooses(arguments: list[str], names: list[str]) -> None:
+    container = {"name": "kube-flannel", "args": arguments, "env": []}
+    pod_network.use_node_address([{"spec": {"template": {"spec": {"containers": [container]}}}}])
+    assert [entry["name"] for entry in container["env"]] == names

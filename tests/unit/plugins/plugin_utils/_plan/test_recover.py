@@ -271,7 +271,7 @@ FAULTS = (
 @given(damaged(), st.sampled_from(FAULTS))
 def test_diagnosis_has_the_errors_of_site_yml_after_the_repair(cluster: Damaged, fault: dict[str, Any]) -> None:
     def state() -> tuple[build.Wanted, dict[str, build.Observation | None]]:
-        details = Details(packaged_runtimes=dict.fromkeys(cluster.hosts, "containerd"), dns_domain="cluster.local")
+        details = Details(packaged_runtimes=dict.fromkeys(cluster.hosts, "docker"), dns_domain="cluster.local")
         seen = {name: look and dataclasses.replace(look, **fault) for name, look in cluster.looks().items()}
         return cluster.wanted(details=details), seen
 

@@ -130,6 +130,8 @@ def test_return_value_for_a_host() -> None:
         "join_role": "worker_join",
         "groups": ["plan_join", "plan_join_worker"],
         "packages": [],
+        "kernel_packages": [],
+        "upstream_runtime": False,
         "has_runtime": False,
         "node_ip": "",
         "resolv_conf": "",

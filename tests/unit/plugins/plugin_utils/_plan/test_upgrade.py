@@ -387,11 +387,14 @@ def vars_of(version: str) -> dict[str, Any]:
         ("containerd://1.6.20~ds1", "1.38.0", True),
         ("containerd://1.7.24", "1.37.9", False),
         ("containerd://2.0.0", "1.38.0", False),
-        ("cri-o://1.37.0", "1.38.0", False),
+        ("cri-o://1.37.0", "1.38.0", True),
+        ("cri-o://1.38.1", "1.38.0", False),
         ("", "1.38.0", False),
     ],
 )
-def test_warns_of_containerd_1_from_kubernetes_1_38_on(runtime: str, target: str, warned: bool) -> None:
+def test_warns_of_an_older_crio_and_of_containerd_1_from_kubernetes_1_38_on(
+    runtime: str, target: str, warned: bool
+) -> None:
     made = replace(Cluster.of("1.37.1"), runtime=runtime).decide(target)
     hosts = {problem.host for problem in made.warnings if problem.code == "ContainerRuntimeVersion"}
     assert hosts == ({*made.kubelets} if warned else set())

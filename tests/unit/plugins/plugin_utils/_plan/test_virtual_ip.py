@@ -340,3 +340,10 @@ def test_firewall_that_blocks_vrrp_is_reported(in_pods: bool, peer: str, warned:
     problems = [problem for problem in made.warnings if problem.code == "Firewalld"]
     assert {problem.host for problem in problems} == warned
     assert all(ADDRESSES["lb2"] in problem.action for problem in problems)
+
+
+def test_ipv6_address_has_no_password() -> None:
+    (problem,) = virtual_ip.check_passwords(["s3cret"], "2001:db8::10")
+    assert problem.code == "ConflictingVariables"
+    assert "s3cret" not in str(problem)
+    assert virtual_ip.check_passwords([None], "2001:db8::10") == []

@@ -1,0 +1,68 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Installs packages also on new machines, whose apt has empty lists or is busy with automatic updates."""
+
+from __future__ import annotations
+
+import re
+import time
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.apt import LOCKED
+
+PATIENCE_SECONDS = 600
+_PAUSE_SECONDS = 5
+_APT = {"cache_valid_time": 86400, "fail_on_autoremove": True, "lock_timeout": PATIENCE_SECONDS}
+# Errors of the module apt that an update of the lists can end. A real run installs python3-apt itself.
+_UNKNOWN = re.compile(r"No package matching|no available installation candidate|must be installed to use check mode")
+
+
+class ActionModule(ActionBase):
+    """See plugins/modules/host_packages.py for the options and results."""
+
+    TRANSFERS_FILES = False
+    _supports_check_mode = True
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        _validated, options = self.validate_argument_spec(
+            {"name": {"type": "list", "elements": "str", "required": True}, "use": {"type": "str", "default": "auto"}}
+        )
+        self._variables = task_vars or {}
+        manager = options["use"]
+        if manager == "auto":
+            manager = self._templar.template(self._variables.get("ansible_package_use") or "")
+        if not manager:
+            found = self._call("setup", filter="ansible_pkg_mgr", gather_subset="!all")
+            if found.get("failed"):
+                return found
+            manager = found["ansible_facts"]["ansible_pkg_mgr"]
+        if manager == "apt":
+            return {**self._with_apt(options["name"]), "package_manager": manager}
+        return {**self._call(manager, name=options["name"]), "package_manager": manager}
+
+    def _with_apt(self, names: list[str]) -> dict[str, Any]:
+        result = self._apt(names)
+        if not (result.get("failed") and _UNKNOWN.search(result.get("msg", ""))):
+            return result
+        if self._task.check_mode:
+            return {"changed": True, "diff": difference("packages", "not in the lists of apt", " ".join(names))}
+        # The module takes the age of the lists from their folder, which also changes when they are deleted.
+        return self._apt(names, cache_valid_time=0, update_cache=True)
+
+    def _apt(self, names: list[str], **options: Any) -> dict[str, Any]:
+        """Run the module apt. It does not wait for every lock."""
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        while True:
+            result = self._call("apt", name=names, **{**_APT, **options})
+            if not (result.get("failed") and LOCKED.search(result.get("msg", ""))) or time.monotonic() > deadline:
+                return result
+            time.sleep(_PAUSE_SECONDS)
+
+    def _call(self, module: str, **arguments: Any) -> dict[str, Any]:
+        name = module if "." in module else f"ansible.legacy.{module}"
+        return dict(self._execute_module(module_name=name, module_args=arguments, task_vars=self._variables))
