@@ -49,7 +49,8 @@
       open_snapshot_private_key: "{{ recover_private_key }}"
       open_snapshot_cluster_id: "{{ recover_made.cluster_id }}"
       open_snapshot_dest: /var/backups/kubeadm.ha/recover.db
-      __open_snapshot_kept: false
+      vars:
+        __open_snapshot_kept: false
 
 - name: Check if etcd can be restored
   hosts: recover_restore
@@ -188,10 +189,11 @@
   any_errors_fatal: true
   roles:
     - role: kubeadm.ha.control_plane_init
-      __control_plane_init_phases: "{{ recover_made.config_maps.phases }}"
       control_plane_init_node_name: "{{ recover_made.config_maps.node_name }}"
       control_plane_init_address: "{{ recover_made.config_maps.address }}"
       control_plane_init_external_etcd: "{{ recover_made.config_maps.external_etcd }}"
+      vars:
+        __control_plane_init_phases: "{{ recover_made.config_maps.phases }}"
 
 # Without recover_apply or with --check, all hosts are in the group cluster_dead, so that this playbook contacts none. The
 # condition also skips its check of the groups, which would find no control plane.

@@ -70,7 +70,7 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
         "checked_at": time.time(),
         "collection": collection_digest(),
         "external_etcd": external_etcd.question(inventory.cluster),
-        "flags": settings.flags(inventory.applied["cluster_configuration"]),
+        "flags": settings.new_flags(inventory.applied["cluster_configuration"]),
         "network_objects": sorted(map(pod_network.name, objects)),
         "virtual_ip_hosts": inventory.virtual_ip_hosts(),
         "outside": inventory.outside(),

@@ -31,15 +31,18 @@ class ActionModule(action.PlanAction):
         "observation": {"type": "str", "required": True},
         "directory": {"type": "path"},
         "snapshot_directory": {"type": "path"},
-        "waivers": {"type": "raw", "default": {}},
-        "fail_on": {"type": "raw", "default": "fail"},
+        "waivers": {"type": "dict", "default": {}},
+        "fail_on": {"type": "str", "choices": [*report.FAILS_ON], "default": "fail"},
     }
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        # Ansible's own message would name the option, and not the user's variable.
+        action.refuse(report.wrong_threshold(self._task.args.get("fail_on", "fail")))
+        return super().run(tmp, task_vars)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
-        options["waivers"] = options["waivers"] or {}
-        wrong = report.wrong_waivers(options["waivers"]) + report.wrong_threshold(options["fail_on"])
-        action.refuse(action.input_problems(inventory, first=False) + wrong)
+        action.refuse(action.input_problems(inventory, first=False) + report.wrong_waivers(options["waivers"]))
         seconds = time.time() - (options["looked_since"] or time.time())
         state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
         failed = action.module_errors(action.registered(options, task_vars))

@@ -39,13 +39,12 @@ options:
     type: path
   waivers:
     description: By code, the reason to accept its findings. They stay in the report, and change no status.
-    type: raw
+    type: dict
     default: {}
   fail_on:
-    description:
-      - The status from which RV(fails) is true, V(fail), V(warn) or V(never).
-      - V(fail) includes what could not be checked.
-    type: raw
+    description: The status from which RV(fails) is true. V(fail) includes what could not be checked.
+    type: str
+    choices: [fail, warn, never]
     default: fail
 seealso:
   - module: kubeadm.ha.node_info

@@ -91,7 +91,7 @@ options:
     default: {}
   programs:
     description:
-      - Paths of programs that the host needs, each with the URL of its server. If a program does not exist, the module
+      - Paths of programs that the host needs, each with the URL of its file. If a program does not exist, the module
         asks its server, on the same condition as for O(packages).
     type: dict
     default: {}
@@ -136,6 +136,7 @@ machine:
       kubeadm needs empty, but that have files (C(occupied)).
     - The files of the C(cni) configuration. If the host has no files of kubeadm, also the C(networks) of its addresses
       and routes.
+    - The processor's C(architecture), and the C(kernel_packages) with modules that the running kernel lacks.
   returned: success
   type: dict
 package_manager:
@@ -393,7 +394,9 @@ def main() -> None:
         # A host with the virtual IP uses it for connections to itself, but may lose it at any time.
         found["address"] = found["virtual_ip"]["address"]
     if found["control_plane"]:
-        found["control_plane"]["rejected"] = flag_check.rejected(options["flags"], found["control_plane"]["arguments"])
+        of_etcd = ["=".join(pair) for pair in found["etcd_files"]["flags"].items()]
+        present = {**found["control_plane"]["arguments"], "etcd": of_etcd}
+        found["control_plane"]["rejected"] = flag_check.rejected(options["flags"], present)
     links = virtual_ip_probe.interfaces()
     address = node_address.choose(options["address"], found["kubelet"].get("node_ip", ""), found["address"], links)
     found["address"] = address

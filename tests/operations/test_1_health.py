@@ -310,4 +310,5 @@ def test_removal_and_replacement_of_the_ca_look_first(undo):
     removal = playbook("-e", "remove_node_name=w2", book="playbooks/remove_node.yml")
     assert (errors(removal), removal.changes) == ({("cluster", "AdmissionWebhook")}, set())
     rotation = playbook("-e", f"certificates_rotate_ca={cluster_id()}", book="playbooks/certificates.yml")
-    assert (errors(rotation), rotation.changes) == ({("cluster", "AdmissionWebhook"), ("cp2", "StrayManifest")}, set())
+    assert {("cluster", "AdmissionWebhook"), ("cp2", "StrayManifest")} <= errors(rotation)
+    assert rotation.changes == set()

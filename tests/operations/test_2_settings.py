@@ -115,12 +115,14 @@ def test_flags_and_data_folder_of_etcd_change_while_a_client_writes():
 
 def test_member_gets_its_manifest_and_its_data_back_if_it_does_not_start():
     before = {name: host(name).file(ETCD).content_string for name in CONTROL_PLANES}
+    refused = change(configuration=etcd("/var/lib/etcd-disk3", **{"no-such": "flag"}))
+    assert ("flag provided but not defined: -no-such" in refused.output, refused.changes) == (True, set())
     with Writer("wrong-etcd-settings") as writer:
-        run = change(configuration=etcd("/var/lib/etcd-disk3", **{"no-such": "flag"}))
+        run = change(configuration=etcd("/var/lib/etcd-disk3", **{"cipher-suites": "NO_SUCH"}))
         writer.goes_on()
     (failure,) = run.failures
     assert "[EtcdMemberUnhealthy]" in failure
-    assert "no-such" in failure  # from its log
+    assert "NO_SUCH" in failure  # from its log
     assert not writer.lost()
     assert {name: host(name).file(ETCD).content_string for name in CONTROL_PLANES} == before
     succeed(change(configuration=etcd("/var/lib/etcd")))

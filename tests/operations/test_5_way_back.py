@@ -34,7 +34,8 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
     confirm = re.search(r"To go back to it.*recover_confirm=([\w-]+)", unconfirmed.output)[1]
 
     (tmp_path / "cut.tar.age").write_bytes(owner.snapshots[0].read_bytes()[:-999])
-    assert recover(confirm, tmp_path / "cut.tar.age").code != 0
+    (failure,) = recover(confirm, tmp_path / "cut.tar.age").failures
+    assert "Decrypt the snapshot on this host" in failure
     assert api().find(f"{CONFIG_MAPS}/after-the-snapshot")
 
     run = succeed(recover(confirm))

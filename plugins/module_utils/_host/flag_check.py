@@ -12,7 +12,9 @@ from collections.abc import Collection, Mapping
 
 from . import static_pods
 
-_ERROR = re.compile(r"(unknown flag: .+|invalid argument .+)")
+_ERROR = re.compile(
+    r"(unknown flag: .+|invalid argument .+|flag provided but not defined: .+|invalid (?:boolean )?value .+)"
+)
 
 
 def rejected(wanted: Mapping[str, Collection[str]], present: Mapping[str, Collection[str]]) -> dict[str, str]:

@@ -43,6 +43,19 @@ experimental-watch-progress-notify-interval feature-gates initial-advertise-peer
 initial-cluster-state key-file listen-client-urls listen-metrics-urls listen-peer-urls name peer-cert-file
 peer-client-cert-auth peer-key-file peer-trusted-ca-file snapshot-count trusted-ca-file watch-progress-notify-interval
 """
+# The values of those that are the same in all clusters and versions, and that people change.
+_VALUES = {
+    "allow-privileged": "true",
+    "authorization-mode": "Node,RBAC",
+    "bind-address": "127.0.0.1",
+    "controllers": "*,bootstrapsigner,tokencleaner",
+    "enable-admission-plugins": "NodeRestriction",
+    "enable-bootstrap-token-auth": "true",
+    "kubelet-preferred-address-types": "InternalIP,ExternalIP,Hostname",
+    "leader-elect": "true",
+    "use-service-account-credentials": "true",
+}
+_VALUES_FOR_ETCD = {"listen-metrics-urls": "http://127.0.0.1:2381", "snapshot-count": "10000"}
 # With another value, a running member would lose its data or its place in the cluster, or its clients would lose it.
 FIXED_FOR_ETCD = frozenset(
     (
@@ -85,7 +98,7 @@ def differences(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Dif
 
 
 def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Difference]:
-    """The flags that only the manifests of a host have, so that kubeadm removes them when it writes the manifests.
+    """The flags and values that only the manifests of a host have, so that kubeadm undoes them when it writes these.
 
     Args:
         cluster: the complete ClusterConfiguration.
@@ -93,13 +106,16 @@ def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[D
     """
     changes = []
     for pod, section in SECTIONS.items():
-        named = dict(arguments(find(cluster, f"{section}.extraArgs")))
-        known = {*_OF_KUBEADM.split(), *named, *host["patched"].get(pod, ())}
+        written = {
+            name: [value] for name, value in _VALUES.items() if (pod, name) != ("kube-apiserver", "bind-address")
+        }
+        written |= _by_name(arguments(find(cluster, f"{section}.extraArgs")))
         found = _by_name(text.partition("=")[::2] for text in host["arguments"].get(pod, ()))
         changes += [
-            Difference(f"{pod} --{name}", ", ".join(values), NONE)
+            Difference(f"{pod} --{name}", ", ".join(values), ", ".join(written.get(name, [NONE])))
             for name, values in found.items()
-            if name not in known
+            if name not in host["patched"].get(pod, ())
+            and (written[name] != values if name in written else name not in _OF_KUBEADM.split() or name in _VALUES)
         ]
     return changes
 
@@ -113,7 +129,9 @@ def etcd_by_hand(
         cluster: the complete ClusterConfiguration.
         flags, folder, patched: see ``facts.etcd_files``.
     """
-    named = dict(arguments(find(cluster, "etcd.local.extraArgs")))
+    named = {**_VALUES_FOR_ETCD, **dict(arguments(find(cluster, "etcd.local.extraArgs")))}
+    if flags.get("listen-metrics-urls") == "http://[::1]:2381":  # kubeadm's value with IPv6
+        named["listen-metrics-urls"] = named["listen-metrics-urls"].replace("127.0.0.1", "[::1]")
     changes = [
         Difference(f"etcd --{name}", value, named.get(name, NONE))
         for name, value in flags.items()

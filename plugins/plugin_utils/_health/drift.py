@@ -92,7 +92,9 @@ def missing_settings(state: State) -> Iterator[Finding]:
     for host, look in state.looks.items():
         found = control_plane.differences(recorded, look.control_plane) if look.control_plane else []
         of_etcd = control_plane.etcd_differences(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched)
-        found += [one for one in of_etcd if one.found == control_plane.NONE]  # others were changed by hand
+        found += [one for one in of_etcd if one.found == control_plane.NONE]
+        by_hand = control_plane.added_by_hand(recorded, look.control_plane) if look.control_plane else []
+        found = [one for one in found if one not in by_hand]
         found += [one._replace(setting=f"kubelet {one.setting}") for one in _kubelet(state, look)[1]]
         for one in found:
             action = "Set the right value in the inventory, and run site.yml."

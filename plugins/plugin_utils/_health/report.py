@@ -41,10 +41,7 @@ def wrong_threshold(value: Any) -> list[Problem]:
     return [] if isinstance(value, str) and value in FAILS_ON else [problem]
 
 
-def wrong_waivers(waivers: Any) -> list[Problem]:
-    if not isinstance(waivers, Mapping):
-        expected, action = "a mapping of codes to reasons", "Write it as in docs/operations/health.md."
-        return [Problem(CLUSTER, "health_waivers", show(waivers), expected, action, "InvalidVariable")]
+def wrong_waivers(waivers: Mapping[str, Any]) -> list[Problem]:
     expected, action = "a reason as text", "Write why this finding is accepted."
     return [
         Problem(CLUSTER, f"health_waivers.{code}", repr(reason), expected, action, "InvalidVariable")

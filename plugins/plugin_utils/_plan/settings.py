@@ -183,7 +183,7 @@ def _control_planes(
         own = differences(named, look.control_plane) if look.control_plane else []
         if look.control_plane and (made.add(host, own + hidden) or not is_recorded):
             made.control_planes.append(host)
-            made.undone[host] = added_by_hand(after, look.control_plane)
+            made.undone[host] = [one for one in added_by_hand(after, look.control_plane) if one not in own]
             made.refusals += lost_encryption(host, made.undone[host]) + _other_subnets(own)
         member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
         if made.add(host, wanted := etcd_differences(etcd, *member)):
@@ -212,7 +212,7 @@ def by_hand(host: str, one: Difference, effect: str) -> Problem:
     pod = one.setting.split()[0]
     field = "etcd.local.dataDir" if one.setting == ETCD_FOLDER else f"{SECTIONS.get(pod, 'etcd.local')}.extraArgs"
     action = f"{effect} To keep it, set it in {field} of cluster_configuration, and run site.yml."
-    if pod in SECTIONS:
+    if pod in SECTIONS and one.wanted == NONE:
         found, expected = "a flag that only the manifest has", f"the same flag in {KUBEADM_CONFIG}"
         return Problem(host, one.setting, found, expected, action, "ChangedByHand")
     return Problem(host, one.setting, one.found, f"{one.wanted}, as in {KUBEADM_CONFIG}", action, "ChangedByHand")
@@ -226,15 +226,23 @@ def flags(configuration: Mapping[str, Any]) -> dict[str, list[str]]:
     }
 
 
+def new_flags(configuration: Mapping[str, Any]) -> dict[str, list[str]]:
+    """``flags``, with those for a running stacked etcd if there are any."""
+    of_etcd = ["=".join(pair) for pair in arguments(find(etcd_fields(configuration), "etcd.local.extraArgs"))]
+    return {**flags(configuration), **({"etcd": of_etcd} if of_etcd else {})}
+
+
 def rejected_flags(version: versions.Version, looks: Iterable[Observation]) -> list[Problem]:
     """Flags that the running programs do not accept."""
     errors = {error for look in looks for error in look.control_plane.get("rejected", {}).items()}
     return [
         Problem(
             host=CLUSTER,
-            subject=f"cluster_configuration: {SECTIONS[pod]}.extraArgs",
+            subject=f"cluster_configuration: {SECTIONS.get(pod, 'etcd.local')}.extraArgs",
             found=error,
-            expected=f"flags and values of {pod} {version}",
+            expected=f"flags and values of {pod} {version}"
+            if pod in SECTIONS
+            else "flags and values of the running etcd",
             action="Correct it. The pod would not start.",
             code="UnsupportedSetting",
         )
@@ -275,7 +283,7 @@ def lost_encryption(host: str, removed: Iterable[Difference]) -> list[Problem]:
             code="ChangedByHand",
         )
         for one in removed
-        if one.setting.endswith(_ENCRYPTION)
+        if one.setting.endswith(_ENCRYPTION) and one.wanted in (NONE, "")
     ]
 
 

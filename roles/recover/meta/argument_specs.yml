@@ -51,7 +51,7 @@ argument_specs:
         type: bool
         default: false
       recover_confirm:
-        description: The ID of the cluster, to restore it after the loss of its quorum.
+        description: The confirmation of a restore, as the diagnosis prints it.
         type: str
         default: ""
       recover_snapshot:

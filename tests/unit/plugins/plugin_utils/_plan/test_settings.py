@@ -345,3 +345,14 @@ def test_kubelet_settings_of_one_node_have_precedence_and_can_be_removed(present
     made = settings.decide(variables, versions.parse("1.36.2"), RECORDED, {"w1": look}, {}, [], of_nodes={"w1": own})
     assert [line for line in made.lines() if "w1" in line] == lines
     assert settings.load(made.kubelets.get("w1", "")).get("maxPods") == after
+
+
+def test_value_that_a_person_gave_to_a_flag_of_kubeadm_is_a_change_by_hand():
+    look = control_plane("enable-admission-plugins=NodeRestriction,AlwaysPullImages", "authorization-mode=Node,RBAC")
+    made = decide({"cp1": look}, cluster={"apiServer": {"extraArgs": {"audit-log-maxage": "7"}}})
+    assert made.undone["cp1"] == [
+        ("kube-apiserver --enable-admission-plugins", "NodeRestriction,AlwaysPullImages", "NodeRestriction")
+    ]
+    metrics = member(**{"listen-metrics-urls": "http://0.0.0.0:2381", "snapshot-count": "10000"})
+    made = decide({"cp1": metrics}, STACKED, cluster={"etcd": {"local": {"extraArgs": QUOTA}}})
+    assert [one.setting for one in made.undone["cp1"]] == ["etcd --listen-metrics-urls"]
