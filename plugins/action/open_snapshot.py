@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import codecs
 import os
 from typing import Any
 
@@ -15,6 +16,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, decryption, format1, pem_keys
+
+_LONGEST_KEY_FILE = 1 << 20
 
 
 def chosen(src: str, cluster_id: str) -> str:
@@ -48,8 +51,10 @@ def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> t
         Refusal: it is a snapshot of another cluster.
         OSError: a file cannot be read.
     """
-    with open(private_key, encoding="utf-8", errors="replace") as file:
-        identity = file.read()
+    with open(private_key, "rb") as file:
+        content = file.read(_LONGEST_KEY_FILE)
+    # Windows PowerShell saves the output of age-keygen as UTF-16.
+    identity = content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig", "replace")
     if old := format1.read_header(src):
         file_key = format1.file_key(src, old, pem_keys.private_key(identity, passphrase))
         manifest = format1.manifest(old)

@@ -194,7 +194,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     host, dest, timeout = socket.gethostname(), options["dest"], float(options["timeout_seconds"])
     recipient, is_pem = options["public_key"], pem_keys.is_public(options["public_key"])
     if not is_pem:
-        age.check_recipient(recipient)
+        recipient = age.check_recipient(recipient)
     elif not age.IMPORT_ERROR:
         recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
     own = look(host)

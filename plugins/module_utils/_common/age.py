@@ -16,6 +16,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import hmac
+import itertools
 import os
 import re
 import traceback
@@ -65,7 +66,7 @@ def recipient_from(key: bytes) -> str:
 
 
 def recipient_of(identity: str) -> str:
-    """The public key, ``age1…``, that belongs to a private key.
+    """The public key, ``age1…``, that belongs to a private key. Those of several keys have commas between them.
 
     Args:
         identity: the private key, or the content of a file that ``age-keygen`` wrote.
@@ -73,16 +74,19 @@ def recipient_of(identity: str) -> str:
     Raises:
         AgeError: it is not a private key, or the cryptography of this host does not have X25519.
     """
-    return _to_text(_RECIPIENT, _public(_private(identity).public_key()))
+    return ", ".join(recipient_from(_public(key.public_key())) for key in _private(identity))
 
 
-def check_recipient(recipient: str) -> None:
-    """Refuse what is not a public key. This does not need cryptography.
+def check_recipient(recipient: str) -> str:
+    """The public key in a text that can also have comments. This does not need cryptography.
 
     Raises:
-        AgeError: it is not one.
+        AgeError: it has none, or several.
     """
-    _from_text(_RECIPIENT, recipient)
+    keys = [recipient_from(_from_text(_RECIPIENT, line)) for line in _lines(recipient) or [""]]
+    if len(keys) > 1:
+        raise AgeError(f"recipient: found {len(keys)} keys, expected one [EncryptionKey]. Choose one of them.")
+    return keys[0]
 
 
 def encrypt_header(file_key: bytes, recipient: str) -> bytes:
@@ -91,7 +95,7 @@ def encrypt_header(file_key: bytes, recipient: str) -> bytes:
     Raises:
         AgeError: the recipient is not a public key, or the cryptography of this host does not have X25519.
     """
-    public = _from_text(_RECIPIENT, recipient)
+    public = _from_text(_RECIPIENT, check_recipient(recipient))
     ephemeral = _key(os.urandom(32))
     share = _public(ephemeral.public_key())
     try:
@@ -152,9 +156,9 @@ def decrypt_header(header: bytes, identity: str) -> bytes:
     Raises:
         AgeError: the private key is not valid or belongs to no recipient, or the header was changed.
     """
-    private = _private(identity)
-    public = _public(private.public_key())
-    for share, wrapped in ((_decode(one), _decode(other)) for one, other in _X25519.findall(header)):
+    stanzas = [(_decode(one), _decode(other)) for one, other in _X25519.findall(header)]
+    for private, (share, wrapped) in itertools.product(_private(identity), stanzas):
+        public = _public(private.public_key())
         try:
             secret = private.exchange(X25519PublicKey.from_public_bytes(share))
             cipher = ChaCha20Poly1305(_derive(secret, share + public, _VERSION + b"/X25519"))
@@ -243,8 +247,16 @@ def _decode(text: bytes) -> bytes:
     return base64.b64decode(text + b"=")
 
 
-def _private(identity: str) -> X25519PrivateKey:
-    return _key(_from_text(_IDENTITY, "".join(line for line in identity.splitlines() if not line.startswith("#"))))
+def _lines(text: str) -> list[str]:
+    """The lines of a file with keys, without comments."""
+    lines = (line.strip() for line in text.replace("\ufeff", "").splitlines())
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def _private(identity: str) -> list[X25519PrivateKey]:
+    """The private keys in a file. Those of age's plugins are left out."""
+    text = "".join(line for line in map(str.lower, _lines(identity)) if not line.startswith("age-plugin-"))
+    return [_key(_from_text(_IDENTITY, key)) for key in re.split(f"(?<=.)(?={_IDENTITY})", text)]
 
 
 def _key(raw: bytes) -> X25519PrivateKey:

@@ -9,13 +9,13 @@ Nothing here verifies a signature. That stays with apt.
 from __future__ import annotations
 
 import base64
+import codecs
 import hashlib
 import math
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-_ARMOUR = re.compile(rb"^-----BEGIN[^\n]*\n(?:[^\n]*\S[^\n]*\n)*\s*\n(.*?)^-----END", re.DOTALL | re.MULTILINE)
 # Types of packets.
 _SIGNATURE, _PUBLIC_KEY, _PUBLIC_SUBKEY = 2, 6, 14
 # Types of signatures with properties of a key: the certifications of its names, and the one of the key itself.
@@ -43,8 +43,7 @@ def read(keyring: bytes) -> list[Key]:
     Raises:
         ValueError: it is not a file of public keys of version 4.
     """
-    # A checksum may end the armour, on a line that begins with an equals sign.
-    blocks = [base64.b64decode(re.sub(rb"(?m)^=.*", b"", block)) for block in _ARMOUR.findall(keyring)]
+    blocks = [*_armoured(keyring)]
     found: list[Key] = []
     try:
         packets = [packet for block in blocks or [keyring] for packet in _packets(block)]
@@ -58,7 +57,23 @@ def read(keyring: bytes) -> list[Key]:
     return found
 
 
+def _armoured(text: bytes) -> Iterator[bytes]:
+    """The data of each armour (RFC 9580, 6.2)."""
+    for block in re.split(rb"(?m)^-----BEGIN.*", text.removeprefix(codecs.BOM_UTF8))[1:]:
+        body, end, _rest = block.partition(b"\n-----END")
+        if not end:
+            raise ValueError("found a key that ends early")
+        # Headers have a colon, and the line of the checksum begins with an equals sign.
+        lines = [line for line in body.splitlines() if b":" not in line and not line.startswith(b"=")]
+        try:
+            yield base64.b64decode(b"".join(lines))
+        except ValueError:
+            raise ValueError("found a damaged key") from None
+
+
 def _key(body: bytes, following: list[tuple[int, bytes]]) -> Key:
+    if len(body) > 0xFFFF:
+        raise ValueError("found a damaged key")
     if body[0] != 4:
         raise ValueError(f"found a key of version {body[0]}, expected 4")
     fingerprint = hashlib.sha1(b"\x99" + len(body).to_bytes(2, "big") + body).hexdigest().upper()  # noqa: S324, RFC 9580, 5.5.4
@@ -94,6 +109,8 @@ def _packets(data: bytes) -> Iterator[tuple[int, bytes]]:
             size, position = int.from_bytes(data[position : position + width], "big"), position + width
         else:
             raise ValueError("found something else than OpenPGP packets")
+        if position + size > len(data):
+            raise ValueError("found a key that ends early")
         yield kind, data[position : position + size]
         position += size
 

@@ -43,7 +43,7 @@ _EC = bytes([0x2A, 0x86, 0x48, 0xCE, 0x3D, 0x02, 0x01])
 
 _EMPTY = bytes([_SEQUENCE, 0])
 
-_PEM_BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.DOTALL)
+_PEM_BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----).)*)-----END \1-----", re.DOTALL)
 _BEGIN = "-----BEGIN CERTIFICATE-----"
 _END = "-----END CERTIFICATE-----"
 

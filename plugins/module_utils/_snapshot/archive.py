@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import io
 import json
 import os
@@ -28,6 +29,7 @@ MANIFEST, ETCD = "manifest.json", "etcd.db"
 SUFFIX = ".tar.age"
 _SUFFIXES = "|".join(map(re.escape, (SUFFIX, ".snapshot")))  # the second one is that of format 1
 
+_LONGEST_MANIFEST = 1 << 20
 _IN_NAMES = re.compile(r"[^A-Za-z0-9._-]")
 
 
@@ -195,8 +197,13 @@ def manifest_of(pieces: Iterator[bytes]) -> dict[str, Any]:
     """
     for entry, data in entries(pieces):
         if entry.name == MANIFEST:
-            return dict(json.load(data))
-    raise AgeError(f"snapshot: found no {MANIFEST}, expected one [SnapshotChecksum]. Check the path.")
+            text = data.read(_LONGEST_MANIFEST)
+            with contextlib.suppress(ValueError, RecursionError):
+                manifest = json.loads(text)
+                if isinstance(manifest, dict) and "cluster_id" in manifest:
+                    return manifest
+            break
+    raise AgeError(f"snapshot: found no valid {MANIFEST}, expected one [SnapshotChecksum]. Check the path.")
 
 
 class _Pieces:
@@ -206,4 +213,9 @@ class _Pieces:
         self._pieces = pieces
 
     def read(self, _size: int) -> bytes:
-        return next(self._pieces, b"")
+        piece = next(self._pieces, b"")
+        if not piece:  # tarfile stops at the archive's own end
+            raise AgeError(
+                "snapshot: found a tar file without its end, expected a whole one [SnapshotChecksum]. Use another copy."
+            )
+        return piece

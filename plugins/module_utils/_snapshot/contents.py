@@ -31,6 +31,8 @@ CLIENT_CA = "/configmaps/kube-system/extension-apiserver-authentication"
 _MAGIC, _BRANCH, _LEAF = 0xED0CDAED, 1, 2
 _HEAD_BYTES = 16  # of a page, of an element in a page, and of a bucket
 _DELETED = b"t"
+# Damaged JSON and protocol buffers can have fields of any type.
+_MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError)
 
 
 def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tuple[dict[str, Any], dict[str, bytes]]:
@@ -56,7 +58,7 @@ def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tu
                 raise ValueError("wrong checksum")
             found, values = _sweep(_Tree(data), {*keys, namespace, client_ca})
             found |= {"path": path, "size_bytes": size, "sha256": digest.hexdigest(), "digest": data[end:].hex()}
-    except (ValueError, LookupError, struct.error, RecursionError) as error:
+    except (*_MALFORMED, struct.error, OverflowError) as error:
         what, action = f"a damaged file or another one ({error})", "Use another copy."
         raise Refusal(
             [Problem(socket.gethostname(), path, what, "a database of etcd", action, "SnapshotChecksum")]
@@ -68,7 +70,7 @@ def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tu
 
 def uid(value: bytes) -> str:
     """``metadata.uid`` of an object as etcd stores it. Empty if it is encrypted."""
-    with contextlib.suppress(ValueError, LookupError):
+    with contextlib.suppress(*_MALFORMED):
         if value.startswith(b"{"):
             return str(json.loads(value)["metadata"]["uid"])
         return str(protobuf.message(protobuf.message(_object(value))[1])[5].decode())
@@ -101,7 +103,7 @@ def _sweep(tree: _Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[s
             continue
         alive.add(hash(key))
         if key in wanted:
-            values[key] = fields.get(5, b"")
+            values[key] = b"" + fields.get(5, b"")  # refuses a number
     meta = {name: int.from_bytes(value[:8], "big") for name, value in tree.bucket(b"meta")}
     compacted = max(meta.get(b"finishedCompactRev", 0), meta.get(b"scheduledCompactRev", 0))
     members = [
@@ -138,22 +140,28 @@ class _Tree:
         root, pages, _transaction = max(states, key=lambda state: state[2])
         if pages * self._page_bytes > len(data):
             raise ValueError("cut off")
-        self._buckets = dict(self._items(data, root * self._page_bytes))
+        self._buckets = dict(self._items(data, root * self._page_bytes, set()))
 
     def bucket(self, name: bytes) -> Iterator[tuple[bytes, bytes]]:
         """Keys and values in their order. A small bucket has its page in its value."""
         value = self._buckets[name]
         (root,) = struct.unpack_from("<Q", value)
-        return self._items(self._data, root * self._page_bytes) if root else self._items(value, _HEAD_BYTES)
+        data, page = (self._data, root * self._page_bytes) if root else (value, _HEAD_BYTES)
+        return self._items(data, page, set())
 
-    def _items(self, data: bytes | mmap.mmap, page: int) -> Iterator[tuple[bytes, bytes]]:
+    def _items(self, data: bytes | mmap.mmap, page: int, seen: set[int]) -> Iterator[tuple[bytes, bytes]]:
+        if page in seen:
+            raise ValueError("a page twice")
+        seen.add(page)
         kind, count = struct.unpack_from("<8xHH", data, page)
         if kind not in (_BRANCH, _LEAF):
             raise ValueError("unknown page")
         for element in range(page + _HEAD_BYTES, page + (count + 1) * _HEAD_BYTES, _HEAD_BYTES):
             if kind == _BRANCH:
-                yield from self._items(data, struct.unpack_from("<8xQ", data, element)[0] * self._page_bytes)
+                yield from self._items(data, struct.unpack_from("<8xQ", data, element)[0] * self._page_bytes, seen)
                 continue
             distance, key_bytes, value_bytes = struct.unpack_from("<4xIII", data, element)
             value = element + distance + key_bytes
+            if value + value_bytes > len(data):
+                raise ValueError("a value beyond the end")
             yield data[element + distance : value], data[value : value + value_bytes]

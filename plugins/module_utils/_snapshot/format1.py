@@ -52,8 +52,10 @@ def read_header(path: str) -> Header | None:
         return None
     try:
         header: Header = json.loads(text)
-        is_whole = {*header} >= {*_FIELDS, *_IN_MANIFEST} and {*header["sealed"]} >= {"for", "key"}
-    except (ValueError, TypeError):
+        is_whole = {*header} >= {*_FIELDS, *_IN_MANIFEST} and all(
+            isinstance(header["sealed"][name], str) for name in ("for", "key")
+        )
+    except (ValueError, TypeError, KeyError, RecursionError):
         is_whole = False
     if not is_whole:
         raise _damaged(path, "a damaged header")

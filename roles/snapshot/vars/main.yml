@@ -3,7 +3,8 @@ __snapshot_key_file: "{{ snapshot_public_key | default('', true) | string | expa
 __snapshot_given: "{{ lookup('ansible.builtin.file', __snapshot_key_file) if __snapshot_key_file is file else snapshot_public_key | string }}"
 # A private key that is given by mistake must not reach a host.
 __snapshot_recipient: >-
-  {{ __snapshot_given if __snapshot_given is search('^age1|PUBLIC KEY-----') and __snapshot_given is not search('PRIVATE KEY|SECRET-KEY') else '' }}
+  {{ __snapshot_given if __snapshot_given is search('(?m)^[^#a-z]?age1|PUBLIC KEY-----')
+  and __snapshot_given is not search('PRIVATE KEY|(?i:SECRET-KEY|AGE-PLUGIN)') else '' }}
 # Relative to the folder in which Ansible was started, and not to the role.
 __snapshot_directory: "{{ snapshot_directory | expanduser | realpath }}"
 __snapshot_file: "{{ __snapshot_directory }}/{{ __snapshot_taken.name }}"
