@@ -1,9 +1,10 @@
 ---
 - name: Refuse an inventory without a control plane
-  ansible.builtin.fail:
-    msg: >-
-      cluster: group control_plane: found no host, expected at least one [MissingHosts].
-      Put hosts into this group. The inventory has {{ groups | difference(['all', 'ungrouped']) | sort | join(', ') or 'no groups' }}.
+  kubeadm.ha.cluster_plan: # without hosts, it names the groups that have other names
+    control_plane: []
+    workers: []
+    load_balancers: []
+    scope: []
   when: not groups.control_plane | default([]) | difference(groups.cluster_dead | default([]))
   run_once: true
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
     certificates,
@@ -45,10 +46,15 @@ class ActionModule(PlanAction):
     OPTIONS = CLUSTER_OPTIONS
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        if not options["scope"]:
+            refuse(cluster_input.no_control_plane(task_vars["groups"]))
         inventory = Inventory(options, task_vars, self._templar)
         problems = input_problems(inventory, first=options["observation"] is None)
         problems += cluster_input.check_dead(task_vars["groups"], GROUPS)
-        refuse(problems + inventory.unused_groups(task_vars["groups"])[0])
+        errors, warnings = inventory.unused_groups(task_vars["groups"])
+        if (problems or errors) and (lines := report([*warnings, *inventory.misspelt()])):
+            Display().display("\n".join(lines))  # they can be the cause
+        refuse(problems + errors)
         if options["observation"] is None:
             return _questions(inventory, task_vars.get("inventory_dir"))
         wanted = replace(wanted_of(options, inventory), details=inventory.details(task_vars["groups"]))

@@ -106,7 +106,7 @@ class Packages:
         self._name, self._url, self._key = options["name"], options["url"], options["key"]
         self._packages: dict[str, str] = {name: str(version) for name, version in options["packages"].items()}
         self._downgrade, self._patience = options["downgrade"], options["timeout_seconds"]
-        self._given = self._key.encode() if apt.is_armoured(self._key.encode()) else None
+        self._given = self._key.lstrip("\ufeff").encode() if apt.is_armoured(self._key.encode()) else None
         self._origin = "the inventory" if self._given else self._key
         self._source = f"{apt.SOURCES}/{self._name}.sources"
         self._key_path = ""

@@ -13,8 +13,10 @@ from typing import TypeVar
 CLUSTER = "cluster"
 T = TypeVar("T")
 # Passwords can contain @ and /. The scheme can be missing.
-_QUERY_IN_URL = re.compile(r"(\w+://[^\s?'\"]+\?)[^\s'\"]+")
-_LOGIN_IN_URL = re.compile(r"(\w+://)(?:[^\s/@]+:\S*|[^\s/@]+)@|[\w.%+-]+:[^\s/]\S*@")
+_QUERY_IN_URL = re.compile(r"(?<!\w)(\w+://[^\s?'\"]+\?)[^\s'\"]+")
+_LOGIN_IN_URL = re.compile(r"(?<!\w)(\w+://)(?:[^\s/@:]*:\S*|[^\s/@]+)@|(?<![\w.%+-])[\w.%+-]+:[^\s/]\S*@")
+# Nobody reads such a word, and the search for logins in it would take minutes.
+_LONG_WORD = re.compile(r"(?<!\S)\S{5000,}")
 
 
 @dataclass(frozen=True, order=True)
@@ -46,6 +48,7 @@ class Problem:
 
 def without_secrets(text: str) -> str:
     """The text without logins and queries in its URLs, which can contain tokens."""
+    text = _LONG_WORD.sub(lambda word: f"({len(word[0])} characters)", text)
     return _QUERY_IN_URL.sub(r"\1***", _LOGIN_IN_URL.sub(r"\1***@", text))
 
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -23,7 +24,7 @@ def environment(proxy: Mapping[str, Any], *direct: str) -> dict[str, str]:
         return {}
     exceptions, given = ["localhost", "127.0.0.1", "::1"], proxy.get("no_proxy") or ()
     for text in (*direct, *([given] if isinstance(given, str) else given)):
-        exceptions += [part.strip().strip("[]") for part in str(text).split(",") if part.strip()]
+        exceptions += [re.sub(r"^\[(.*)]$", r"\1", part.strip()) for part in str(text).split(",") if part.strip()]
     found["no_proxy"] = ",".join(dict.fromkeys(exceptions))
     # Some programs read only the lower case names, others only the upper case ones.
     return found | {name.upper(): value for name, value in found.items()}

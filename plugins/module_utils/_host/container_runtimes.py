@@ -314,6 +314,7 @@ def _mirror(registry: str, value: Any, problems: list[Problem]) -> Mirror | None
         problems.append(_wrong(registry, found, "true or false", action))
     if len(problems) > before:
         return None
+    ca = ca.replace("\ufeff", "")  # Go ignores a certificate after a byte order mark
     return Mirror(url.scheme, url.netloc, url.path.strip("/"), ca, options.get("skip_verify", False))
 
 

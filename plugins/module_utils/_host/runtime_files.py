@@ -12,6 +12,7 @@ from __future__ import annotations
 import base64
 import copy
 import json
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -40,6 +41,8 @@ CNI_CONFIG = "/etc/cni/net.d"
 # The default version of containerd's configuration, by the first containerd with this version (version/version.go).
 # Other tools write their drop-ins in the same version.
 _CONFIG_VERSIONS = (((2, 3), 4), ((2, 0), 3), ((0, 0), 2))
+# systemd expands specifiers, which begin with %, and the escapes of C.
+_IN_UNITS = str.maketrans({"%": "%%", "\\": "\\\\", '"': '\\"', "\n": "\\n", "\r": "\\r"})
 _SERVER_SETTINGS = frozenset(
     {
         "disable_tcp_service",
@@ -132,6 +135,8 @@ def render(runtime: str, version: RuntimeVersion, wanted: Wanted) -> list[Runtim
     """
     files = {CONTAINERD: _containerd, CRIO: _crio, DOCKER: _docker}[runtime](version, wanted)
     endpoint = f"unix://{socket_path(wanted.socket)}"
+    if not re.fullmatch(r"unix://[\w./@+=,~-]+", endpoint):
+        endpoint = json.dumps(endpoint, ensure_ascii=False)
     return [
         *files,
         RuntimeFile(CRICTL, f"{HEADER}runtime-endpoint: {endpoint}\nimage-endpoint: {endpoint}\n"),
@@ -140,8 +145,7 @@ def render(runtime: str, version: RuntimeVersion, wanted: Wanted) -> list[Runtim
 
 def proxy_file(service: str, environment: Mapping[str, str]) -> RuntimeFile:
     """The drop-in that gives a service these environment variables."""
-    # systemd expands specifiers, which begin with %.
-    lines = [f'Environment="{name}={value.replace("%", "%%")}"\n' for name, value in sorted(environment.items())]
+    lines = [f'Environment="{name}={value.translate(_IN_UNITS)}"\n' for name, value in sorted(environment.items())]
     path = f"/etc/systemd/system/{service}.d/90-kubeadm-ha-proxy.conf"
     return RuntimeFile(path, f"{HEADER}[Service]\n{''.join(lines)}" if lines else "", read_at_start=True)
 

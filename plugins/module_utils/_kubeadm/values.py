@@ -96,8 +96,8 @@ def _is_path(value: Any) -> bool:
 
 
 def is_address(value: Any) -> bool:
-    """Whether it is an IP address."""
-    return isinstance(value, str) and find_address(value) is not None
+    """Whether it is an IP address. Python would accept any text after a %, as the zone of IPv6."""
+    return isinstance(value, str) and "%" not in value and find_address(value) is not None
 
 
 def is_host_address(value: Any) -> bool:

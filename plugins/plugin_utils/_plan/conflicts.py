@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, alarm_problem, hexadecimal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice as advise
 
 from .machine_checks import OWN_ADDRESS
 from .node_registration import KEEP_ADDRESS, has_own_name, lost_address, restore_name
@@ -69,7 +70,7 @@ def unusable(wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[Pro
 
 def silent(host: str, more: str = "") -> Problem:
     """The problem that a host of this run does not answer. ``more`` is another sentence of advice."""
-    action = f"See the message of SSH above. Or leave the host out with --limit 'all:!{host}'.{more}"
+    action = f"See the message of SSH above. Or leave the host out with {advise.without(host)}.{more}"
     return Problem(host, "connection", "no answer", "an answer from every host of this run", action, UNREACHABLE)
 
 

@@ -9,6 +9,7 @@ import ipaddress
 from collections.abc import Collection, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 from .state import Observation, Wanted
 
@@ -146,7 +147,7 @@ def left_out(wanted: Wanted, joining: Collection[str]) -> list[Problem]:
             subject="load balancers",
             found=f"{', '.join(absent)} left out, while {', '.join(new)} joins",
             expected="all load balancers in the run",
-            action=f"Run again with --limit {','.join(absent)}. Until then, {', '.join(new)} gets no requests.",
+            action=f"Run again with {advice.only(absent)}. Until then, {', '.join(new)} gets no requests.",
             code="LoadBalancerLeftOut",
         )
     ]

@@ -81,7 +81,11 @@ def check_topology(variables: Mapping[str, Any], groups: Mapping[str, frozenset[
     topology, etcd = variables.get("cluster_etcd_topology") or STACKED, groups.get("etcd", frozenset())
     endpoints = variables.get("cluster_etcd_endpoints") or ()
     problems = []
-    if topology == STACKED and (etcd or endpoints):
+    if topology == STACKED and etcd & (groups["control_plane"] | groups["workers"]):
+        found, wanted = ", ".join(sorted(etcd)), "no host, because stacked etcd runs on each control plane"
+        action = "Remove this group. It is only for hosts that run etcd and are no nodes."
+        problems.append(Problem(CLUSTER, "group etcd", found, wanted, action, "ConflictingGroups"))
+    elif topology == STACKED and (etcd or endpoints):
         found = f"hosts in the group etcd ({', '.join(sorted(etcd))})" if etcd else "cluster_etcd_endpoints"
         action = "Remove them. Or set cluster_etcd_topology to external, with etcd on hosts of its own."
         problems.append(

@@ -8,26 +8,26 @@ from __future__ import annotations
 import difflib
 import ipaddress
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import replace
 from typing import Any
+
+from ansible.constants import LOCALHOST
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address, is_dns_name, is_node_name
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, alike, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, alike, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import check as config_check
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import users
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, forms, look_alikes
 
-from . import etcd_settings, kubeadm_input, pod_network, subnets, virtual_ip
-
-# Names of groups in the inventories of other installers.
-_OTHER_GROUPS = {
-    **dict.fromkeys(("kube_control_plane", "kube_master", "master", "masters", "server"), "control_plane"),
-    **dict.fromkeys(("agent", "kube_node", "kube_nodes", "node", "nodes", "worker_nodes"), "workers"),
-    **dict.fromkeys(("haproxy", "lb"), "load_balancers"),
-}
+from . import etcd_settings, installation, kubeadm_input, pod_network, subnets, virtual_ip
+from .variables import DEFAULTS, as_role_reads, convert
 
 _PROXY = re.compile(r"https?://([\w.-]+|\[[0-9a-fA-F:]+\])(:[0-9]+)?/?")
 
@@ -68,6 +68,57 @@ def check(
         *users.check(variables.get("cluster_users", []), versions.find(variables["cluster_kubernetes_version"])),
         *_groups(groups),
     ]
+
+
+def check_role_name(name: str, value: Any, version: Any) -> list[Problem]:
+    """The problems of a role's own name for a ``cluster_`` variable. It has the rules that need no other variable."""
+    variable = forms.STANDS_FOR[name]
+    if isinstance(value, str) and "://" in value:
+        value = value.replace("@", "%40")  # refused_by_role has found no login, so it is a part of the path
+    try:
+        value = convert(CLUSTER, variable, as_role_reads(name, value))
+        problems = [*contents.check(variable, value), *_alone(variable, value, version)] if value else []
+    except Refusal as refusal:
+        problems = refusal.problems
+    return [replace(one, subject=one.subject.replace(variable, name)) for one in problems]
+
+
+def _alone(variable: str, value: Any, version: Any) -> list[Problem]:
+    kubernetes = versions.find(version)
+    kind = {**kubeadm_input.KINDS, "cluster_etcd_local": "LocalEtcd"}.get(variable)
+    if kind:
+        return config_check.check(kind, value, kubernetes, variable)
+    if variable in RUNTIME_VARIABLES:
+        return check_runtimes({CLUSTER: {variable: value}}, version)
+    checks: dict[str, Callable[[], list[Problem]]] = {
+        "cluster_checksums": lambda: installation.check_inventory(
+            CLUSTER, installation.Installation(checksums=value), ""
+        ),
+        "cluster_control_plane_endpoint": lambda: _endpoint(value),
+        "cluster_network_manifests": lambda: pod_network.check_choice(
+            {variable: value, "cluster_network": "manifest", "cluster_kubernetes_version": "", "cluster_pod_subnet": ""}
+        ),
+        "cluster_patches": lambda: patches.check(variable, value, kubernetes),
+        "cluster_pod_subnet": lambda: [
+            one for one in subnets.check({**DEFAULTS, variable: value}, nodes=0) if one.code == "InvalidVariable"
+        ],
+        "cluster_users": lambda: users.check(value, kubernetes),
+        "cluster_virtual_ip_password": lambda: virtual_ip.check_passwords([value]),
+    }
+    return checks.get(variable, list)()
+
+
+def check_repositories(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
+    """Without a key, the run appends the key's name to the URL of a repository."""
+    name = "cluster_crio_repository"
+    if values.get("cluster_container_runtime") == container_runtimes.CRIO and not values.get("cluster_crio_key"):
+        url = values.get(name)
+    else:
+        name = "cluster_containerd_repository"
+        is_used = values.get("cluster_container_runtime", "containerd") == container_runtimes.CONTAINERD
+        url = values.get(name) if is_used and not values.get("cluster_containerd_key") else None
+    if url and not url.endswith("/"):
+        yield Problem(host, name, url, "a URL that ends with a slash", "Add the slash.", "InvalidVariable")
 
 
 def check_runtimes(hosts: Mapping[str, Mapping[str, Any]], version: Any) -> list[Problem]:
@@ -228,8 +279,20 @@ def _version(value: Any) -> list[Problem]:
 def _endpoint(value: Any) -> list[Problem]:
     if _is_endpoint(str(value or "")):
         return []
-    with_port = f"{value}:{constants.API_PORT}"
-    example = f" with its port, such as {with_port}" if value and _is_endpoint(with_port) else ""
+    bare = re.sub(r"^\w+://|/$|\.(?=:[0-9]+$)", "", str(value).lower())
+    with_port, (host, _colon, port) = f"{bare}:{constants.API_PORT}", bare.rpartition(":")
+    example = ""
+    if "://" in str(value) and (_is_endpoint(bare) or _is_endpoint(with_port)):
+        default = 443 if str(value).lower().startswith("https") else constants.API_PORT
+        example = f" without the scheme, as {bare if _is_endpoint(bare) else f'{bare}:{default}'}"
+    elif _is_endpoint(bare):
+        example = f", such as {bare}"
+    elif value and _is_endpoint(with_port):
+        example = f" with its port, such as {with_port}"
+    elif _is_endpoint(f"[{host}]:{port}") and port in ("443", "6443", "8443"):
+        example = f" in brackets, such as '[{host}]:{port}'"
+    elif _is_endpoint(f"[{bare}]:1"):
+        example = f" in brackets and with its port, such as '[{bare}]:{constants.API_PORT}'"
     return [
         Problem(
             host=CLUSTER,
@@ -245,6 +308,8 @@ def _endpoint(value: Any) -> list[Problem]:
 def _is_endpoint(text: str) -> bool:
     try:
         host, _port = split_endpoint(text)
+        if "%" in host:
+            return False
         # Digits and dots alone are an address, or nothing.
         if text.startswith("[") or re.match(r"^[0-9.]+$", host):
             address = ipaddress.ip_address(host)
@@ -290,7 +355,7 @@ def _balancers(variables: Mapping[str, Any], groups: Mapping[str, frozenset[str]
 
 
 def unused_groups(groups: Mapping[str, Collection[str]], used: Collection[str]) -> tuple[list[Problem], list[Problem]]:
-    """Groups with another name for one of this collection's groups, and with hosts that are in none of these.
+    """Hosts that are in none of this collection's groups, by the group that has another name for one of these.
 
     Args:
         groups: inventory names by group, of all groups of the inventory.
@@ -301,17 +366,36 @@ def unused_groups(groups: Mapping[str, Collection[str]], used: Collection[str]) 
         because the other groups can be empty on purpose, and ``nodes`` can have another purpose.
     """
     known = {host for group in used for host in groups.get(group, ())}
-    errors, warnings = [], []
+    others = {host for hosts in groups.values() for host in hosts} - known - {*LOCALHOST}
+    errors: list[Problem] = []
+    warnings: list[Problem] = []
     for group, hosts in groups.items():
-        misspelt = next(iter(difflib.get_close_matches(group, {*used} - {"cluster_dead"}, n=1, cutoff=0.8)), None)
-        near = _OTHER_GROUPS.get(group) or misspelt
         left_out = sorted(set(hosts) - known)
-        if near and group not in used and left_out:
+        near = look_alikes.group(group) if left_out else None
+        if near:
+            others -= {*left_out}
             found, action = f"{some(left_out)}, which no playbook uses", f"Put them into the group {near}."
             problem = Problem(CLUSTER, f"group {group}", found, f"the group {near}", action, "UnusedGroup")
-            is_error = near == "workers" and not groups.get(near) and (misspelt or "kube" in group)
-            (errors if is_error else warnings).append(problem)
+            is_meant = look_alikes.misspelt_group(group) or re.fullmatch(r"kube[-_]nodes?", group)
+            (errors if near == "workers" and not groups.get(near) and is_meant else warnings).append(problem)
+    if others:
+        found, expected = f"{some(sorted(others))}, which no playbook uses", "each host in a group of the cluster"
+        action = "If they belong to the cluster, put them into control_plane, workers, load_balancers or etcd."
+        warnings.append(Problem(CLUSTER, "hosts", found, expected, action, "UnusedGroup"))
     return errors, warnings
+
+
+def no_control_plane(groups: Mapping[str, Collection[str]]) -> list[Problem]:
+    """The problem of an inventory without a control plane, and the groups that have other names."""
+    others = sorted(groups.keys() - {"all", "ungrouped"})
+    action = f"Put hosts into this group. The inventory has {', '.join(others) or 'no groups'}."
+    problems = [Problem(CLUSTER, "group control_plane", "no host", "at least one", action, "MissingHosts")]
+    for group in others:
+        near = look_alikes.group(group)
+        if near and near != group and groups[group] and not groups.get(near):
+            found, action = some(sorted(groups[group])), f"Rename the group to {near}."
+            problems.append(Problem(CLUSTER, f"group {group}", found, f"the group {near}", action, "UnusedGroup"))
+    return problems
 
 
 def check_dead(groups: Mapping[str, Collection[str]], used: Collection[str]) -> list[Problem]:
@@ -338,6 +422,13 @@ def _groups(groups: Mapping[str, frozenset[str]]) -> list[Problem]:
                 CLUSTER, "group control_plane", "no host", "at least one", "Add hosts to this group.", "MissingHosts"
             )
         )
+    name, balancers = forms.SERVER_NAME, groups.get("load_balancers", ())
+    for host in sorted(groups["control_plane"]) if balancers else ():
+        if not name.accepts(host):
+            problems.append(Problem(host, "inventory name", show(host), name.expected, name.action, "Hostname"))
+    for host in sorted(balancers):
+        if not host.isprintable():  # keepalived.conf has it in a comment
+            problems.append(Problem(CLUSTER, "inventory name", show(host), "one line of text", name.action, "Hostname"))
     for host in sorted(groups["control_plane"] & groups["workers"]):
         problems.append(
             Problem(

@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE, FOLDERS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 BINARIES = "binaries"
 PACKAGES = "packages"
@@ -173,7 +174,7 @@ def check_member(
             found=programs[name]["output"] or "no version",
             expected=f"v{version}",
             action=_back_to_version(name, programs[name], version)
-            or f"This run does not change the version of a node. Upgrade it, or exclude it with --limit '!{host}'.",
+            or f"This run does not change the version of a node. Upgrade it, or leave it out: {advice.without(host)}.",
             code=_version_code(name),
         )
         for name in ("kubeadm", "kubelet")

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
@@ -15,6 +17,7 @@ from ansible.vars.manager import VariableManager
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, forms, limits
 
 from . import etcd_settings, installation, kubeadm_input, old_plans, proxied_registries, variables, virtual_ip
 from . import input as cluster_input
@@ -30,6 +33,7 @@ _CONNECTION = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAP
 _OF_PLUGINS = ("ansible_ssh_", "ansible_sudo_", "ansible_become_")
 
 GROUPS = ("control_plane", "workers", "load_balancers", "etcd")
+_ONLY_FOR = {"etcd_": "etcd", "load_balancer_": "load_balancers"}
 
 
 class Inventory:
@@ -51,6 +55,7 @@ class Inventory:
         self._templars: dict[str, Templar] = {}
         self._values: dict[tuple[str, str], Any] = {}
         self._problems: list[Problem] = []
+        self._checked: dict[tuple[str, str], list[Problem]] = {}
         self.scope: list[str] = options["scope"]
         self.groups = {group: frozenset(options[group]) for group in GROUPS}
         self._all_with_kubelet = self.groups["control_plane"] | self.groups["workers"] | self.groups["etcd"]
@@ -91,16 +96,20 @@ class Inventory:
         if name not in found:
             return None
         try:
+            limits.VARIABLE.measure(_named(found, name))
             value = _decrypted(templar.template(found[name]))
+            limits.VARIABLE.measure(value)
             if not Omitted and value == found.get("omit"):
                 self._omitted(host, name)
                 return None
             return variables.convert(host, name, value) if name in variables.VARIABLES else value
         except Omitted:
             self._omitted(host, name)
+        except limits.TooLarge as error:
+            self._problems.append(error.problem(host, name))
         except errors.AnsibleError as error:
-            undefined = isinstance(error, errors.AnsibleUndefinedVariable)
-            self._problems.append(variables.unresolved(host, name, str(error), repr(found[name]) if undefined else ""))
+            text = "" if "decrypt" in str(error) else repr(found[name])
+            self._problems.append(variables.unresolved(host, name, str(error), text))
         except Refusal as refusal:
             self._problems += refusal.problems
         return None
@@ -116,17 +125,17 @@ class Inventory:
         for host in self.scope:
             for name in self._of(host).available_variables:
                 if name in variables.VARIABLES:
-                    self.value(host, name)
+                    self._problems += self._content(host, name)
                 elif self._is_of_role(name):
                     value = self.value(host, name)
                     is_empty = value == "" or self._of(host).available_variables[name] is None
-                    self._problems += (
-                        variables.empty(host, name) if is_empty else variables.refused_by_role(host, name, value)
-                    )
+                    self._problems += variables.empty(host, name) if is_empty else self._content(host, name)
                 elif variables.is_users(name):
                     self._problems.append(variables.unknown(host, name))
                 elif name.startswith(variables.LATER_ROLES) and name not in self._of_play:
-                    self._problems += variables.refused_by_role(host, name, self.value(host, name))
+                    self._problems += self._content(host, name)
+        for host in self.with_kubelet:
+            self._problems += cluster_input.check_repositories(host, self.values(host))
         self._problems += [*self._hidden(), *self._unused()]
         for host in self.places():
             of_plugins = (name for name in self._of(host).available_variables if name.startswith(_OF_PLUGINS))
@@ -137,14 +146,43 @@ class Inventory:
         different = variables.differing({host: self.values(host, variables.SHARED) for host in everyone})
         return variables.merge(self._problems, self.scope) + [one for one in different if one.subject not in wrong]
 
+    def _content(self, host: str, name: str) -> list[Problem]:
+        """The problems in the value of a variable. Most hosts have the same value, which is checked once."""
+        value = self.value(host, name)
+        if value is None:
+            return []
+        key = (name, repr(value))
+        if key not in self._checked:
+            if name in variables.VARIABLES:
+                found = contents.check(name, value)
+            else:
+                # Kubespray has some of the same names. They have no effect without hosts for the role.
+                is_read = all(self.groups[group] for role, group in _ONLY_FOR.items() if name.startswith(role))
+                found = variables.refused_by_role(host, name, value, is_read=is_read)
+                if not found and is_read and name in forms.STANDS_FOR:
+                    found = cluster_input.check_role_name(name, value, self.value(host, "cluster_kubernetes_version"))
+            self._checked[key] = found
+        return [replace(problem, host=host) for problem in self._checked[key]]
+
     def _is_of_role(self, name: str) -> bool:
         """Whether the user sets it for a role. The defaults of a play's roles can use names that are defined later."""
         return name.startswith(variables.ROLES) and name not in self._of_play
 
     def misspelt(self) -> list[Problem]:
-        """Names that are almost those of roles' variables."""
-        names = ((host, name) for host in self.scope for name in self._of(host).available_variables)
-        found = [one for host, name in names if self._is_of_role(name) for one in variables.misspelt(host, name)]
+        """Names that look like those of the collection or of kubespray, unless its variables use them."""
+        found: list[Problem] = []
+        for host in self.scope:
+            given = self._of(host).available_variables
+            names = [name for name in given if isinstance(name, str) and not variables.is_users(name)]
+            alike = {name: one for name in names for one in variables.without_effect(host, name, given)}
+            if alike:
+                ours = (name for name in given if self._values.get((host, name)) is not None)
+                used = {word for name in ours for text in _texts(given[name]) for word in re.findall(r"\w+", text)}
+                found += [one for name, one in alike.items() if name not in used]
+            if given.get("cluster_network", "") is None and not re.search(
+                r"\.ya?ml$", str(given.get("inventory_file"))
+            ):
+                found.append(variables.no_network(host))
         return variables.merge(found, self.scope)
 
     def _hidden(self) -> Iterator[Problem]:
@@ -316,11 +354,30 @@ class Inventory:
     def virtual_ip(self, address: str) -> list[Problem]:
         """Conflicts of hosts with the virtual IP. The password is in no message."""
         everyone = frozenset().union(*self.groups.values())
-        passwords = {self.value(host, "cluster_virtual_ip_password") for host in self.groups["load_balancers"]}
+        names = ("virtual_ip_password", "cluster_virtual_ip_password")
+        given = (self.values(host, names) for host in self.groups["load_balancers"])
+        passwords = [next(iter(of_host.values()), None) for of_host in given]
+        wrong = virtual_ip.check_passwords(passwords)
         return [
             *virtual_ip.check_places(address, {host: self.values(host, virtual_ip.PLACES) for host in everyone}),
-            *virtual_ip.check_passwords(passwords),
+            *(() if any(problem.subject == names[0] for problem in self.problems) else wrong),
         ]
+
+
+def _named(found: Mapping[str, Any], name: str) -> Any:
+    """A variable before its templates are resolved. If it is only the name of another one, that one."""
+    value = found[name]
+    other = re.fullmatch(r"\{\{ *(\w+) *}}", value) if isinstance(value, str) else None
+    return found.get(other[1]) if other else value
+
+
+def _texts(value: Any) -> Iterator[str]:
+    """The templates in a value."""
+    if isinstance(value, (Mapping, list, tuple)):
+        for inner in value.values() if isinstance(value, Mapping) else value:
+            yield from _texts(inner)
+    elif isinstance(value, str) and "{" in value:
+        yield value
 
 
 def _decrypted(value: Any) -> Any:

@@ -7,36 +7,20 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import io
+import http.client
 import os
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import IO, Any
 
-import yaml
 from ansible.module_utils.urls import open_url
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import documents, limits
 
 from . import pod_network, subnets
 
 TIMEOUT_SECONDS = 30
-_TEXT = "tag:yaml.org,2002:str"
-
-
-class ManifestLoader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
-    """Reads YAML as kubectl does: dates and values such as ``10:30`` are text."""
-
-    def __init__(self, content: str | bytes) -> None:
-        # The parser in C accepts no subclass of str, and ansible-core 2.18 marks the results of modules with one.
-        super().__init__(io.StringIO(content) if isinstance(content, str) else content)
-
-    def resolve(self, kind: type[yaml.Node], value: Any, implicit: Any) -> str:
-        tag: str = super().resolve(kind, value, implicit)
-        name = tag.rpartition(":")[2]
-        if kind is yaml.ScalarNode and (name == "timestamp" or (name in ("int", "float") and ":" in value)):
-            return _TEXT
-        return tag
 
 
 def load(variables: Mapping[str, Any], folder: str | None) -> tuple[list[pod_network.Document], list[Problem]]:
@@ -72,9 +56,11 @@ def read_all(
     read, problems = [], []
     for source in wanted:
         try:
-            read.append((source.place, list(yaml.load_all(fetch(source, folder), Loader=ManifestLoader))))
-        except (OSError, ValueError, yaml.YAMLError) as error:
-            found = " ".join((_where(error) if isinstance(error, yaml.YAMLError) else str(error)).split())
+            loaded = documents.load(fetch(source, folder), limits.MANIFEST)
+        except limits.TooLarge as error:
+            problems.append(error.problem(CLUSTER, source.place))
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            found = " ".join(str(error).split())
             expected = f"a readable manifest{f' with checksum {source.checksum}' if source.checksum else ''}"
             action = "Correct cluster_network_manifests, or the file."
             if source.is_url:
@@ -82,13 +68,13 @@ def read_all(
                     "Set https_proxy on the controller. Or download the file, and set cluster_network_manifests to it."
                 )
             problems.append(Problem(CLUSTER, source.place, found, expected, action, "UnreadableManifest"))
+        else:
+            if pod_network.has_objects(loaded):
+                read.append((source.place, loaded))
+            else:
+                action = "Create the file again, or remove it from cluster_network_manifests."
+                problems.append(Problem(CLUSTER, source.place, "no object", "at least one", action, "InvalidManifest"))
     return read, problems
-
-
-def _where(error: yaml.YAMLError) -> str:
-    """The error and its line. The text of the line may be secret, and is left out."""
-    mark = getattr(error, "problem_mark", None)
-    return f"{getattr(error, 'problem', 'invalid YAML')}" + (f" in line {mark.line + 1}" if mark else "")
 
 
 def fetch(source: pod_network.Source, folder: str | None) -> bytes:
@@ -96,23 +82,27 @@ def fetch(source: pod_network.Source, folder: str | None) -> bytes:
 
     Raises:
         OSError: it cannot be read.
-        ValueError: it has another checksum.
+        ValueError: it is too large, or has another checksum.
     """
     if not source.is_url:
         with open(os.path.join(folder or "", os.path.expanduser(source.place)), "rb") as stream:
-            return _verified(stream.read(), source)
+            return _verified(stream, source)
     kept = os.path.join(_cache(), source.checksum.partition(":")[2]) if source.checksum else None
     if kept:
         with contextlib.suppress(OSError, ValueError), open(kept, "rb") as stream:
-            return _verified(stream.read(), source)
-    content = _verified(open_url(source.place, timeout=TIMEOUT_SECONDS, follow_redirects="safe").read(), source)
+            return _verified(stream, source)
+    content = _verified(open_url(source.place, timeout=TIMEOUT_SECONDS, follow_redirects="safe"), source)
     if kept:
         with contextlib.suppress(OSError):  # no cache without a home directory
             write_atomic(kept, content, 0o600)
     return content
 
 
-def _verified(content: bytes, source: pod_network.Source) -> bytes:
+def _verified(stream: IO[bytes], source: pod_network.Source) -> bytes:
+    content = stream.read(limits.MANIFEST.size + 1)
+    limits.MANIFEST.check(len(content))
+    if getattr(stream, "length", None):  # with a size, a download that ends early raises nothing
+        raise ValueError("a download that ends early")
     found = f"sha256:{hashlib.sha256(content).hexdigest()}"
     if source.checksum and found != source.checksum:
         raise ValueError(f"checksum {found}")

@@ -327,10 +327,15 @@ def check_taken_over(host: str, network: str, found: Iterable[str]) -> list[Prob
     return [Problem(host, subject, used, f"that of cluster_network {network}", action, "CNIConfiguration")]
 
 
+def has_objects(documents: Iterable[Any]) -> bool:
+    """Whether a manifest has more than comments and empty lists."""
+    return any(True for _document in _flat(documents))
+
+
 def _flat(documents: Iterable[Any]) -> Iterator[Any]:
     """All documents that are not empty, with the items of each List in its place."""
     for document in documents:
-        if isinstance(document, Mapping) and document.get("kind") == "List" and isinstance(document.get("items"), list):
+        if str(find(document, "kind")).endswith("List") and isinstance(document.get("items"), list):
             yield from _flat(document["items"])
         elif document is not None:
             yield document

@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 from . import conflicts
 from . import endpoint as endpoint_checks
@@ -511,7 +512,8 @@ def _plan_load_balancers(
             removal.balancers[host] = look.package_manager
         else:
             action = (
-                f"When it is back, run site.yml --limit {host}. Until then, its health checks find the lost server."
+                f"When it is back, run site.yml {advice.only([host])}. "
+                "Until then, its health checks find the lost server."
             )
             removal.warnings.append(Problem(host, "load balancer", "no answer", "an answer", action, "Unreachable"))
 
@@ -607,10 +609,15 @@ def _describe_follow_up(removal: Removal, request: Request, reached: Observation
         if "load_balancers" in request.hosts[target.host].groups and request.virtual_ip:
             removal.afterwards.append("Then run site.yml to update keepalived on the other load balancers.")
     if target.there and reached is None:
-        reset = f"reset.yml -e reset_confirm={cluster} --limit {target.host}" if target.host else "kubeadm reset on it"
+        reset = (
+            f"reset.yml -e reset_confirm={cluster} {advice.only([target.host])}"
+            if target.host
+            else "kubeadm reset on it"
+        )
         what = f"{target.title} was not reset. When it is back, run {reset}."
         if target.role != ETCD_HOST:
-            what += f" If its node exists again, also run remove_node.yml -e remove_node_name={target.title}."
+            name = advice.extra_variable("remove_node_name", target.title)
+            what += f" If its node exists again, also run remove_node.yml {name}."
         removal.afterwards.append(what)
 
 

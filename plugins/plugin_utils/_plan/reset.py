@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 from . import conflicts
 
@@ -181,7 +182,8 @@ def _in_running_cluster(
             subject="node" if look.names & listed else "load balancer",
             found=f"a host of cluster {', '.join(sorted(look.ids)) or confirmed}, which also runs on {some(ready)}",
             expected="a host that is not in a cluster, or all hosts of the cluster in this run",
-            action=f"Run remove_node.yml -e remove_node_name={host} first. To delete the cluster, run without --limit."
+            action=f"Run remove_node.yml {advice.extra_variable('remove_node_name', host)} first. "
+            "To delete the cluster, run without --limit."
             if look.names & listed
             else "Remove it from the group load_balancers first. To delete the cluster, run without --limit.",
             code="StillInCluster",

@@ -28,8 +28,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     missing_names,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, arguments, find, show
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.documents import ManifestLoader
 
-from .manifests import ManifestLoader
 from .state import Observation
 
 Document = dict[str, Any]

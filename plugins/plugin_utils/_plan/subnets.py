@@ -48,6 +48,8 @@ def parse(text: Any) -> tuple[Network, ...]:
             raise ValueError(f"{part!r} has no prefix length")
         if not part.rpartition("/")[2].isdecimal():
             raise ValueError(f"{part!r} has no number after the slash")
+        if "%" in part:
+            raise ValueError(f"{part!r} has a zone")
         networks.append(ipaddress.ip_network(part))
     return tuple(networks)
 

@@ -9,6 +9,7 @@ import difflib
 import functools
 import posixpath
 import re
+import unicodedata
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -28,30 +29,34 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import (
     TYPES,
     Type,
-    is_address,
     is_host_address,
     like,
     show,
 )
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice, forms, limits, look_alikes
 
 from . import installation, pod_network, virtual_ip
 
 # What Ansible's filter "bool", which the roles use, accepts as well.
 _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "no": False, "off": False, "0": False}
 _URL = re.compile(r"[a-z]+://[^\s@]+")
-_LOGIN = re.compile(r"[a-z]+://[^\s/@]+@")
+_LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
+_NOTHING = ("None", "null", "~")
+_SECRET_NAME = re.compile(r"pass|secret|token|credentials")
+_UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
 _SERVER = Type(
     "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
     like(re.compile(r"[a-z]+://[^\s@?#]+")),
     action="Correct it. The server must not require a password.",
 )
+_ARMOUR = re.compile(r"(?m)^\ufeff?-----BEGIN PGP PUBLIC KEY BLOCK-----\s*$(?:(?!\n-----)[\s\S])*\n-----END PGP")
 _KEY = Type(
     "the key itself, or a URL without a password",
-    lambda value: not re.match(r"[a-z]+://", value) or _URL.fullmatch(value) is not None,
-    action=_SERVER.action,
+    lambda value: _URL.fullmatch(value) is not None or _ARMOUR.search(value) is not None,
+    action="Correct it. A file on the hosts needs file://. The server must not require a password.",
 )
 _RELEASE = Type("a version such as v1.36.0", like(re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+\S*")), action="Start it with v.")
-_LISTENS = Type("an IP address without a port, or *", lambda value: value == "*" or is_address(value.strip("[]")))
+_LISTENS = Type("an IP address without a port, or *", forms.is_bind_address)
 # A reset empties the folder of etcd's data.
 _SYSTEM_FOLDERS = {
     *("", "bin", "boot", "dev", "etc", "home", "lib", "mnt", "opt", "proc", "root", "run", "sbin", "srv", "sys", "tmp"),
@@ -103,7 +108,7 @@ class Variable:
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
 VARIABLES: dict[str, Variable] = {
     "cluster_architecture": Variable(str, "amd64", _ARCHITECTURES),
-    "cluster_bin_dir": Variable(str, "/usr/local/bin", form=TYPES["path"]),
+    "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
     "cluster_checksums": Variable(dict),
@@ -122,7 +127,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_control_plane_schedulable": Variable(bool, False, groups=_CONTROL_PLANE),
     "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),
     "cluster_crictl_version": Variable(str, "v1.34.0", form=_RELEASE),
-    "cluster_cri_socket": Variable(str, form=TYPES["socket"]),
+    "cluster_cri_socket": Variable(str, form=forms.SOCKET),
     "cluster_crio_key": Variable(str, form=_KEY),
     "cluster_crio_repository": Variable(str, can_be_empty=True, form=_SERVER),
     "cluster_crio_settings": Variable(dict),
@@ -175,7 +180,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
     "cluster_users": Variable(list, shared=True),
     "cluster_virtual_ip": Variable(str, shared=True),
-    "cluster_virtual_ip_interface": Variable(str),
+    "cluster_virtual_ip_interface": Variable(str, form=forms.INTERFACE),
     "cluster_virtual_ip_password": Variable(str, secret=True),
     "cluster_virtual_ip_provider": Variable(str, "keepalived", tuple(virtual_ip.PROVIDERS), shared=True),
     "cluster_virtual_router_id": Variable(int, form=_ROUTER_ID, shared=True),
@@ -225,7 +230,19 @@ def convert(host: str, name: str, value: Any) -> Any:
     variable = VARIABLES[name]
     if value is None or (value == "" and not variable.can_be_empty):
         return None
-    if value in ("None", "null", "~"):
+    if (
+        isinstance(value, str)
+        and len(value) > limits.LONGEST_LINE
+        and variable.type in (str, int)
+        and variable.form is not _KEY
+    ):
+        error = limits.TooLarge(f"{len(value)} characters", f"at most {limits.LONGEST_LINE}")
+        raise Refusal([error.problem(host, name)])
+    near = advice.choice(value, variable.choices) if isinstance(value, (str, bool)) else None
+    if near and (value in _NOTHING or value is False):
+        expected = f"one of {', '.join(variable.choices)}"
+        raise Refusal([Problem(host, name, show(value), expected, f"Did you mean {near}?", "InvalidVariable")])
+    if value in _NOTHING:
         action = "For the default, leave the value empty."
         raise Refusal([Problem(host, name, f"the text {value}", "a value", action, "InvalidVariable")])
     # YAML changes names and versions that look like numbers. input.py explains this for the version, such as 1.30.
@@ -239,9 +256,11 @@ def convert(host: str, name: str, value: Any) -> Any:
     form = variable.form
     if form and value != "" and not form.accepts(str(value) if variable.type is str else converted):
         raise Refusal([Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")])
+    if isinstance(value, str) and form is not _KEY and any(unicodedata.category(one) in ("Cc", "Cf") for one in value):
+        found = "a line end or an invisible character" + ("" if variable.secret else f" in {show(value)}")
+        raise Refusal([Problem(host, name, found, "one line of text", "Remove it.", "InvalidVariable")])
     if variable.choices and converted not in variable.choices:
-        near = difflib.get_close_matches(str(value), variable.choices, n=1)
-        action = f"Did you mean {near[0]}?" if near else "Choose one of them."
+        action = f"Did you mean {near}?" if near else "Choose one of them."
         expected = f"one of {', '.join(variable.choices)}"
         raise Refusal([Problem(host, name, repr(value), expected, action, "InvalidVariable")])
     return converted
@@ -267,6 +286,10 @@ def has_space_around(text: str) -> bool:
 def _wrong_type(host: str, name: str, value: Any) -> Problem:
     variable, action = VARIABLES[name], "Correct the value."
     found = "a value of another type" if variable.secret else show(value)
+    if variable.choices:
+        return Problem(
+            host, name, found, f"one of {', '.join(variable.choices)}", "Choose one of them.", "InvalidVariable"
+        )
     if variable.type is str and not isinstance(value, (list, tuple, Mapping)):
         action = f"""Put it in quotes. On a host's line of an INI inventory, write {name}='"..."'."""
     elif variable.type in (list, dict):
@@ -297,12 +320,15 @@ def unresolved(host: str, name: str, error: str, template: str) -> Problem:
         action = "If the template has an `if` without `else`, add `else ''`."
         return Problem(host, name, "a template without a value", "a value", action, "InvalidVariable")
     undefined = re.search(r"'([^']+)' is undefined|has no attribute '([^']+)'|^(hostvars\[.+\])$", error)
+    secret = _SECRET_NAME.search(name) or "@" in template.partition("://")[2]
     if undefined is None:
-        secret = name not in VARIABLES or VARIABLES[name].secret
-        found = "a template that fails" + ("" if secret else f" ({error.rstrip('.')})")
-        return Problem(host, name, found, "a value", "Correct the template.", "InvalidVariable")
+        found = "a template that fails" + ("" if secret or name not in VARIABLES else f" ({error.rstrip('.')})")
+        return Problem(host, name, found, "a value", f"Correct the template. {_UNSAFE}", "InvalidVariable")
     missing = undefined[1] or undefined[2] or undefined[3]
     action = "Correct the name, or define it."
+    if secret and not re.fullmatch(r"vault_\w+|\w+_password", missing):  # the name can be a part of a password
+        found = "a template with an undefined name"
+        return Problem(host, name, found, "defined names", f"{action} {_UNSAFE}", "UndefinedName")
     if missing.startswith("ansible_") or "ansible_facts" in template:
         action = "It is a fact, and the playbooks do not gather facts. Write the value itself."
     found = f"a template with the undefined name {missing}"
@@ -320,7 +346,10 @@ def unknown(host: str, name: str) -> Problem:
     # The common prefix would make all names similar.
     own = _usual(name)[len("cluster_") :]
     near = difflib.get_close_matches(own, [known[len("cluster_") :] for known in VARIABLES], n=1)
-    action = f"Did you mean cluster_{near[0]}?" if near else "Remove it, or name it without cluster_."
+    same = look_alikes.other_name(own, VARIABLES)
+    action = (
+        f"Did you mean {same or 'cluster_' + near[0]}?" if same or near else "Remove it, or name it without cluster_."
+    )
     return Problem(
         host, f"variable {name}", "an unknown name", "a variable from docs/variables.md", action, "UnknownVariable"
     )
@@ -331,7 +360,7 @@ def role_defaults() -> dict[str, Any]:
     """The variables of the roles that prepare hosts, with their defaults as text."""
     found: dict[str, Any] = {}
     for prefix in ROLES:
-        found |= yaml.safe_load((_role(prefix) / "defaults/main.yml").read_text(encoding="utf-8"))
+        found |= _load(_role(prefix) / "defaults/main.yml")
     return found
 
 
@@ -340,9 +369,20 @@ def _role_options() -> dict[str, Any]:
     """The argument specifications of the roles' variables."""
     found: dict[str, Any] = {}
     for prefix in ROLES + LATER_ROLES:
-        path = _role(prefix) / "meta/argument_specs.yml"
-        found |= yaml.safe_load(path.read_text(encoding="utf-8"))["argument_specs"]["main"].get("options", {})
+        found |= _load(_role(prefix) / "meta/argument_specs.yml")["argument_specs"]["main"].get("options", {})
     return found
+
+
+@functools.cache
+def _all_names() -> frozenset[str]:
+    """The variables for users, and those of all roles."""
+    specs = (_load(path)["argument_specs"] for path in _role("").glob("*/meta/argument_specs.yml"))
+    return frozenset(VARIABLES).union(*(one.get("options", ()) for spec in specs for one in spec.values()))
+
+
+@functools.cache
+def _load(path: Path) -> Any:
+    return yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
 
 
 def _role(prefix: str) -> Path:
@@ -350,7 +390,7 @@ def _role(prefix: str) -> Path:
     return Path(__file__).resolve().parents[3] / "roles" / prefix.rstrip("_")
 
 
-def refused_by_role(host: str, name: str, value: Any) -> list[Problem]:
+def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -> list[Problem]:
     """A role's variable with a value that the role would refuse, after the run has changed hosts."""
     option = _role_options().get(name)
     if option is None or value is None:
@@ -359,12 +399,20 @@ def refused_by_role(host: str, name: str, value: Any) -> list[Problem]:
         found, expected = "a URL with a password", "one without"
         return [Problem(host, name, found, expected, _SERVER.action, "InvalidVariable")]
     if not ArgumentSpecValidator({name: option}).validate({name: value}).error_messages:
-        return []
+        form = forms.OF_ROLES.get(name)
+        if form is None or not is_read or value == "" or form.accepts(value):
+            return []
+        return [Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")]
     expected = f"one of {', '.join(option['choices'])}" if "choices" in option else f"the type {option['type']}"
     found = "another value" if option.get("no_log") else show(value)
     role = next(prefix for prefix in ROLES + LATER_ROLES if name.startswith(prefix)).rstrip("_")
     action = f"Correct it. See roles/{role}/README.md."
     return [Problem(host, name, found, expected, action, "InvalidVariable")]
+
+
+def as_role_reads(name: str, value: Any) -> Any:
+    """The value of a role's variable, which ``refused_by_role`` accepts, in its type."""
+    return ArgumentSpecValidator({name: _role_options()[name]}).validate({name: value}).validated_parameters[name]
 
 
 def empty(host: str, name: str) -> list[Problem]:
@@ -398,6 +446,36 @@ def misspelt(host: str, name: str) -> list[Problem]:
     expected = f"a variable of the role {prefix.rstrip('_')}"
     action = f"Did you mean {prefix}{near[0]}?"
     return [Problem(host, f"variable {name}", "an unknown name", expected, action, "UnknownVariable")]
+
+
+def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem]:
+    """A name that looks like a variable of the collection or of kubespray. It can also be the user's own.
+
+    Args:
+        host: who has it.
+        name: of any variable.
+        given: the names of all variables of this host.
+    """
+    known, found = _all_names(), "an unknown name"
+    ours = look_alikes.SET_BY_THE_PLAN.get(name)
+    if not ours and (name in known or name.startswith(("ansible_", "_"))):
+        return []
+    if name.startswith(ROLES) and name not in known and (of_role := misspelt(host, name)):
+        return of_role
+    if ours := ours or look_alikes.other_name(name, known):
+        ours, found = None if ours in given else ours, "a name that has no effect"
+    else:
+        ours = look_alikes.misspelt(name, known)
+    if not ours:
+        return []
+    expected, action = "a variable of this collection", f"Did you mean {ours}?"
+    return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]
+
+
+def no_network(host: str) -> Problem:
+    """In an INI inventory, ``cluster_network=None`` is no value."""
+    action = "Did you mean none, in lower case? For bridge, remove the variable."
+    return Problem(host, "cluster_network", "no value, which means bridge", "a pod network", action, "UnusedVariable")
 
 
 def differing(values: Mapping[str, Mapping[str, Any]]) -> list[Problem]:

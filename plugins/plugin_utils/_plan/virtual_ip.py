@@ -46,7 +46,7 @@ def parse(value: Any) -> tuple[str, int]:
     """
     interface = ipaddress.ip_interface(str(value))
     address = interface.ip
-    if not is_host_address(str(address)):
+    if "%" in str(value) or not is_host_address(str(address)):
         raise ValueError(f"other hosts cannot reach {address}")
     return str(address), interface.network.prefixlen
 

@@ -254,7 +254,8 @@ def test_hosts_in_a_group_that_no_playbook_uses_are_listed_with_the_right_group(
         ("group worker", "the group workers"),
     ]
     assert [(problem.subject, problem.expected) for problem in warnings] == [
-        ("group loadbalancers", "the group load_balancers")
+        ("group loadbalancers", "the group load_balancers"),
+        ("hosts", "each host in a group of the cluster"),
     ]
 
 

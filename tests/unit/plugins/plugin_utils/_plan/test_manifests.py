@@ -126,7 +126,7 @@ def test_read_all_reports_every_unreadable_manifest(site: Site, tmp_path: Path) 
     ],
 )
 def test_loader_reads_values_as_kubectl_does(text: str, value: object) -> None:
-    assert yaml.load(f"a: {text}", Loader=manifests.ManifestLoader) == {"a": value}
+    assert yaml.load(f"a: {text}", Loader=manifests.documents.ManifestLoader) == {"a": value}
 
 
 def variables(**changes: Any) -> dict[str, Any]:

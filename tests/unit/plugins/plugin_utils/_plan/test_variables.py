@@ -57,11 +57,11 @@ def test_empty_values_mean_that_a_variable_is_not_set(name: str) -> None:
         ("cluster_etcd_ca_file", "ca.crt", "'ca.crt'", "an absolute path"),
         ("cluster_virtual_router_id", 256, "256", "a number from 1 to 255"),
         ("cluster_virtual_router_id", 0, "0", "a number from 1 to 255"),
-        ("cluster_network", "None", "the text None", "a value"),
+        ("cluster_name", "None", "the text None", "a value"),
         ("cluster_virtual_ip_interface", "null", "the text null", "a value"),
         ("cluster_etcd_data_dir", "x", "'x'", "an absolute path of a folder for etcd alone, such as /srv/etcd"),
         ("cluster_name", 1e5, "100000.0", "text"),
-        ("cluster_bin_dir", "opt/bin", "'opt/bin'", "an absolute path"),
+        ("cluster_cni_bin_dir", "opt/bin", "'opt/bin'", "an absolute path"),
         ("cluster_crictl_version", "1.36.0", "'1.36.0'", "a version such as v1.36.0"),
         ("cluster_architecture", "x86_64", "'x86_64'", "one of amd64, arm, arm64, ppc64le, s390x"),
         ("cluster_pod_subnet", "10.244.0.0/16\n", "a space or a line end around the value", "only the value"),
@@ -101,7 +101,7 @@ def test_server_whose_url_cannot_get_a_path_is_refused(url: str) -> None:
 
 
 def test_key_can_be_text_or_a_url() -> None:
-    text = "-----BEGIN PGP PUBLIC KEY BLOCK-----\nComment: https://a.example.com a@b\n\nmQ==\n"
+    text = "-----BEGIN PGP PUBLIC KEY BLOCK-----\nComment: https://a.example.com a@b\n\nmQ==\n\n-----END PGP PUBLIC KEY BLOCK-----"
     for value in (text, "https://mirror.example.com/Release.key"):
         assert variables.convert("w1", "cluster_package_key", value) == value
 

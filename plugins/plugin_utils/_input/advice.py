@@ -1,0 +1,61 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parts of messages that users copy: arguments of ansible-playbook, and the value that they have meant."""
+
+from __future__ import annotations
+
+import difflib
+import json
+import re
+import shlex
+from collections.abc import Collection, Iterable
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address
+
+_PLAIN = re.compile(r"\w[\w.-]*")
+# Other words for choices of variables. The most similar choice is often the wrong one.
+_SYNONYMS = {
+    "amd64": ("x86_64", "x86-64", "x64"),
+    "arm64": ("aarch64", "armv8"),
+    "keep": ("enforcing", "auto"),
+    "nft": ("nftables", "nf_tables", "iptables-nft"),
+    "none": ("false", "null", "~"),
+    "manifest": ("cni", "custom", "canal", "weave", "kube-router", "kube-ovn"),
+    "packages": ("apt", "dnf", "yum", "deb", "rpm"),
+    "permissive": ("disabled", "false"),
+    "stacked": ("internal", "local", "kubeadm"),
+    "systemd": ("cgroupv2", "cgroup2"),
+}
+
+
+def choice(value: object, choices: Collection[str]) -> str | None:
+    """The choice that a value probably means."""
+    word = str(value).lower()
+    same = [one for one in choices if word in _SYNONYMS.get(one, ())]
+    return next(iter(same or difflib.get_close_matches(word, choices, n=1)), None)
+
+
+def only(hosts: Iterable[str]) -> str:
+    """The argument that limits a run to these hosts."""
+    patterns = [*map(_pattern, hosts)]
+    is_plain = len(patterns) > 1 or _PLAIN.fullmatch(patterns[0])
+    return f"--limit {shlex.quote(','.join(patterns) + ('' if is_plain else ','))}"
+
+
+def without(host: str) -> str:
+    """The argument that leaves a host out."""
+    return "--limit " + shlex.quote(f"all{':' if _PLAIN.fullmatch(host) else ','}!{_pattern(host)}")
+
+
+def _pattern(host: str) -> str:
+    """Ansible's pattern for exactly this host. It needs a comma beside it, or Ansible splits it at colons."""
+    if _PLAIN.fullmatch(host) or (find_address(host) and "%" not in host):
+        return host
+    return "~" + re.sub(r"[^\w\x80-\U0010ffff]", lambda found: f"\\x{ord(found[0]):02x}", host) + r"\Z"
+
+
+def extra_variable(name: str, value: str) -> str:
+    """The argument that sets a variable. Ansible splits ``name=value`` at spaces."""
+    is_plain = re.fullmatch(r"[\w.:-]+", value)
+    return f"-e {name}={value}" if is_plain else f"-e {shlex.quote(json.dumps({name: value}, ensure_ascii=False))}"

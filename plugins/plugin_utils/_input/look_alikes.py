@@ -1,0 +1,90 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Names of groups and variables that have no effect: misspelt ones, and those of other installers."""
+
+from __future__ import annotations
+
+import difflib
+import functools
+import re
+from collections.abc import Collection
+
+_GROUPS = {
+    "control_plane": "controller controlplane cp master server",
+    "workers": "agent compute minion node worker",
+    "load_balancers": "balancer haproxy lb loadbalancer",
+    "etcd": "etcd",
+}
+_OF_KUBESPRAY = {
+    "cluster_bin_dir": "bin_dir",
+    "cluster_configuration": "supplementary_addresses_in_ssl_keys kube_kubeadm_apiserver_extra_args kube_feature_gates "
+    "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix kubernetes_audit "
+    "kube_encrypt_secret_data kube_oidc_auth kube_apiserver_node_port_range",
+    "cluster_container_runtime": "container_manager",
+    "cluster_control_plane_endpoint": "loadbalancer_apiserver apiserver_loadbalancer_domain_name kube_apiserver_port",
+    "cluster_etcd_topology": "etcd_deployment_type etcd_kubeadm_enabled",
+    "cluster_kube_proxy_configuration": "kube_proxy_mode kube_proxy_strict_arp",
+    "cluster_kubeadm_skip_phases": "kube_proxy_remove kubeadm_init_phases_skip",
+    "cluster_kubelet_configuration": "kubelet_max_pods kubelet_config_extra_args kube_reserved system_reserved",
+    "cluster_kubernetes_version": "kube_version k8s_version",
+    "cluster_network": "kube_network_plugin",
+    "cluster_node_address": "ip ip6 access_ip access_ip6 node_ip",
+    "cluster_node_name": "kube_override_hostname",
+    "cluster_image_repository": "kube_image_repo",
+    "cluster_pod_subnet": "kube_pods_subnet kube_pods_subnet_ipv6 pod_cidr pod_network_cidr",
+    "cluster_proxy": "http_proxy https_proxy no_proxy additional_no_proxy",
+    "cluster_registry_credentials": "containerd_registry_auth crio_registry_auth",
+    "cluster_registry_mirrors": "containerd_registries_mirrors containerd_registries docker_registry_mirrors "
+    "crio_registries",
+    "cluster_service_subnet": "kube_service_addresses kube_service_addresses_ipv6 service_cidr",
+    "cluster_virtual_ip": "kube_vip_address vip",
+    "cluster_virtual_ip_interface": "kube_vip_interface",
+    "cluster_virtual_ip_provider": "kube_vip_enabled",
+}
+_OTHERS = {name: ours for ours, names in _OF_KUBESPRAY.items() for name in names.split()}
+SET_BY_THE_PLAN = {
+    "virtual_ip_address": "cluster_virtual_ip",
+    "virtual_ip_router_id": "cluster_virtual_router_id",
+    "cni_node_name": "cluster_node_name",
+}
+"""Variables of roles that site.yml sets itself, and the variables for users."""
+_PRODUCT = re.compile(r"^(k8s|kubernetes|kubeadm_ha|kubeadm|kube)_")
+
+
+def _letters(name: str) -> str:
+    return re.sub(r"[-_.]", "", name.lower())
+
+
+def group(name: str) -> str | None:
+    """The group of the collection that another name means, such as ``workers`` for ``kube-node``."""
+    word = re.sub(r"^(k8s|k3s|rke2|kubernetes|kube)|(?<=...)(node|host|server)?s?$", "", _letters(name))
+    word = word or re.sub(r"^.*(node|server)s?$", r"\1", _letters(name))
+    same = [ours for ours, words in _GROUPS.items() if {word, word.removesuffix("s")} & {*words.split()}]
+    return next(iter(same), None) or misspelt_group(name)
+
+
+def misspelt_group(name: str) -> str | None:
+    """The group of the collection with almost this name."""
+    return next(iter(difflib.get_close_matches(name.lower(), _GROUPS, n=1, cutoff=0.8)), None)
+
+
+def other_name(name: str, known: Collection[str]) -> str | None:
+    """The variable of the collection for one of another installer, or for a name without ``cluster_``."""
+    usual = name.lower().replace("-", "_")
+    # One word alone, such as "users", can be anything.
+    bare = [f"cluster_{one}" for one in (usual, _PRODUCT.sub("", usual)) if "_" in usual]
+    return _OTHERS.get(usual) or next((one for one in (*bare, _PRODUCT.sub("", usual)) if one in known), None)
+
+
+@functools.cache
+def misspelt(name: str, known: frozenset[str]) -> str | None:
+    """The variable of the collection with almost this name."""
+    by_letters = _by_letters(known)
+    near = difflib.get_close_matches(_letters(name), by_letters, n=1, cutoff=0.9)
+    return by_letters[near[0]] if near else None
+
+
+@functools.cache
+def _by_letters(known: frozenset[str]) -> dict[str, str]:
+    return {_letters(one): one for one in sorted(known)}
