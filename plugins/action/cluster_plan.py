@@ -46,7 +46,7 @@ class ActionModule(PlanAction):
     OPTIONS = CLUSTER_OPTIONS
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        if not options["scope"]:
+        if not options["scope"] and not options["control_plane"]:
             refuse(cluster_input.no_control_plane(task_vars["groups"]))
         inventory = Inventory(options, task_vars, self._templar)
         problems = input_problems(inventory, first=options["observation"] is None)
@@ -71,7 +71,7 @@ class ActionModule(PlanAction):
 def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any]:
     """The return values without an observation: what ``node_info`` has to look at."""
     objects, problems = manifests.load(inventory.cluster, inventory_dir)
-    refuse(problems)
+    refuse(problems + manifests.read_all(inventory.manifests_of_role(), inventory_dir)[1])
     return {
         "checked_at": time.time(),
         "collection": collection_digest(),

@@ -26,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import openpgp
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, contents, database
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 
 SAMPLES = Path(__file__).parent / "fixtures/snapshots"
 ROUNDS = 3 * int(os.environ.get("UNIT_EXAMPLES", "100"))
@@ -128,6 +129,16 @@ def test_file_with_a_public_key_can_have_comments_but_no_second_key() -> None:
     assert age.check_recipient(f"\ufeff# backups\r\n{recipient}\r\n") == recipient
     with pytest.raises(age.AgeError, match=r"found 2 keys.*\[EncryptionKey]"):
         age.check_recipient(f"{recipient}\n{age.recipient_of(OTHER)}\n")
+
+
+def test_role_sends_only_files_with_public_keys_to_a_host() -> None:
+    public = age.recipient_of(KEY)
+    for text, is_sent in (
+        (f"\ufeff{public}", True),
+        (f"# backups\n{public}", True),
+        (f"{public}\n{KEY.lower()}", False),
+    ):
+        assert evaluator("snapshot", __snapshot_given=text)("{{ __snapshot_recipient }}") == (text if is_sent else "")
 
 
 @pytest.mark.parametrize("manifest", [b"", b"\xff", b"[]", b"7", b"{}", b"[" * 100_000], ids=range(6))

@@ -19,7 +19,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, forms, limits
 
-from . import etcd_settings, installation, kubeadm_input, old_plans, proxied_registries, variables, virtual_ip
+from . import (
+    etcd_settings,
+    installation,
+    kubeadm_input,
+    old_plans,
+    pod_network,
+    proxied_registries,
+    variables,
+    virtual_ip,
+)
 from . import input as cluster_input
 from .state import APPLIED, Details
 
@@ -329,6 +338,12 @@ class Inventory:
                 *etcd_settings.unread(self.set_in_run(etcd_settings.VARIABLES), self.groups),
             ),
         )
+
+    def manifests_of_role(self) -> set[pod_network.Source]:
+        """The manifests in ``cni_manifests``, which takes precedence over ``cluster_network_manifests``."""
+        given = (self.value(host, "cni_manifests") for host in self.scope if self._is_of_role("cni_manifests"))
+        lists = (variables.as_role_reads("cni_manifests", one) for one in given if one)
+        return {source for one in lists for source in pod_network.sources(pod_network.MANIFEST, one, "")}
 
     def virtual_ip_hosts(self) -> dict[str, dict[str, Any]]:
         """The virtual address and its router ID, by host that can have the address."""

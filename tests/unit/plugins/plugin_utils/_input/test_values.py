@@ -155,6 +155,10 @@ def test_value_that_works_is_accepted(name: str, value: Any) -> None:
     assert errors({name: value}) == ""
 
 
+def test_plan_reads_the_manifests_of_the_role() -> None:
+    assert [source.place for source in load({"cni_manifests": ["a.yml"]}).manifests_of_role()] == ["a.yml"]
+
+
 def test_mirror_gets_its_ca_without_a_byte_order_mark() -> None:
     assert container_runtimes.parse_mirrors(mirror(ca=f"\ufeff{CA}\ufeff{CA}"))["docker.io"][0].ca == CA + CA
 

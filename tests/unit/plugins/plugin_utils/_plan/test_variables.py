@@ -101,7 +101,8 @@ def test_server_whose_url_cannot_get_a_path_is_refused(url: str) -> None:
 
 
 def test_key_can_be_text_or_a_url() -> None:
-    text = "-----BEGIN PGP PUBLIC KEY BLOCK-----\nComment: https://a.example.com a@b\n\nmQ==\n\n-----END PGP PUBLIC KEY BLOCK-----"
+    text = "-----BEGIN PGP PUBLIC KEY BLOCK-----\nComment: https://a.example.com a@b\n\nmQ==\n"
+    text += "-----END PGP PUBLIC KEY BLOCK-----\n"
     for value in (text, "https://mirror.example.com/Release.key"):
         assert variables.convert("w1", "cluster_package_key", value) == value
 
