@@ -64,6 +64,7 @@ action_groups:
     - service_config
     - snapshot_key
     - static_pod_restart
+    - support_bundle
     - upgrade_plan
     - user_access
     - verified_binaries
