@@ -117,8 +117,7 @@ class Inventory:
         except limits.TooLarge as error:
             self._problems.append(error.problem(host, name))
         except errors.AnsibleError as error:
-            text = "" if "decrypt" in str(error) else repr(found[name])
-            self._problems.append(variables.unresolved(host, name, str(error), text))
+            self._problems.append(variables.unresolved(host, name, str(error), " ".join(_texts(found[name]))))
         except Refusal as refusal:
             self._problems += refusal.problems
         return None
