@@ -322,12 +322,14 @@ class Inventory:
         return Details(
             applied=self.applied,
             patches=self._by_host("cluster_patches", self.with_kubelet),
+            kubelets=self._by_host(kubeadm_input.OF_NODE, self.with_kubelet),
             nodes=self.nodes,
             runtimes={host: self.runtime(host) for host in self.scope},
             packaged_runtimes=self.packaged_runtimes(),
             hosts_entries=self.having("cluster_hosts_entries"),
             name=cluster["cluster_name"] if "cluster_name" in named else "",
             dns_domain=cluster["cluster_dns_domain"] if "cluster_dns_domain" in named else "",
+            image_repository=cluster["cluster_image_repository"] or "",
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             warnings=(
                 *kubeadm_input.warnings(cluster),
@@ -371,7 +373,7 @@ class Inventory:
         names = ("virtual_ip_password", "cluster_virtual_ip_password")
         given = (self.values(host, names) for host in self.groups["load_balancers"])
         passwords = [next(iter(of_host.values()), None) for of_host in given]
-        wrong = virtual_ip.check_passwords(passwords)
+        wrong = virtual_ip.check_passwords(passwords, address)
         return [
             *virtual_ip.check_places(address, {host: self.values(host, virtual_ip.PLACES) for host in everyone}),
             *(() if any(problem.subject == names[0] for problem in self.problems) else wrong),

@@ -107,7 +107,7 @@ class Variable:
 
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
 VARIABLES: dict[str, Variable] = {
-    "cluster_architecture": Variable(str, "amd64", _ARCHITECTURES),
+    "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
@@ -164,6 +164,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_network": Variable(str, "bridge", tuple(pod_network.NETWORKS), shared=True),
     "cluster_network_manifests": Variable(list, shared=True),
     "cluster_node_address": Variable(str, form=_NODE_ADDRESS),
+    "cluster_node_kubelet_configuration": Variable(dict, groups=("control_plane", "workers")),
     "cluster_node_labels": Variable(dict),
     "cluster_node_name": Variable(str),
     "cluster_node_taints": Variable(list),

@@ -130,10 +130,13 @@ def test_return_value_for_a_host() -> None:
         "join_role": "worker_join",
         "groups": ["plan_join", "plan_join_worker"],
         "packages": [],
+        "kernel_packages": [],
+        "upstream_runtime": False,
         "has_runtime": False,
         "node_ip": "",
         "resolv_conf": "",
         "kubelet_configuration": "",
+        "settings_parts": [],
     }
 
 
