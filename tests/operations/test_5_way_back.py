@@ -41,7 +41,7 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
     run = succeed(recover(confirm))
     assert api().find(f"{NAMESPACES}/deleted")
     assert not api().find(f"{CONFIG_MAPS}/after-the-snapshot")
-    saved, name = re.search(r"The state before the repair is in (\S+) on (\w+)\.", run.output).groups()
+    saved, name = re.search(r"The state before the repair is in\s+(\S+)\s+on\s+(\w+)\.", run.output).groups()
     assert host(name).run(f"grep -q after-the-snapshot {saved}").rc == 0
     assert all(f"etcd member {one}: healthy" in run.output for one in CONTROL_PLANES)
 
