@@ -73,6 +73,7 @@
     - name: Let cluster DNS survive the drain
       kubeadm.ha.cluster_dns: &dns
         nodes: "{{ reboot_made.nodes }}"
+        after_drains: "{{ reboot_made.hosts is truthy }}"
       delegate_to: "{{ reboot_made.api_host }}"
       run_once: true
 

@@ -170,6 +170,7 @@
     - name: Let cluster DNS survive the drain
       kubeadm.ha.cluster_dns:
         nodes: "{{ upgrade_made.nodes }}"
+        after_drains: "{{ upgrade_made.kubelets is truthy }}"
       delegate_to: "{{ upgrade_made.api_host }}"
       run_once: true
 
@@ -251,6 +252,7 @@
     - name: Spread cluster DNS over several nodes
       kubeadm.ha.cluster_dns:
         nodes: "{{ upgrade_made.nodes }}"
+        after_drains: "{{ upgrade_made.kubelets is truthy }}"
       delegate_to: "{{ upgrade_made.api_host }}"
 
     - name: Wait until everything is healthy that was healthy before

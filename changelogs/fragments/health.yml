@@ -12,6 +12,8 @@ minor_changes:
   - remove_node, certificates - refuse what would stop them before the first change. A removal waits for the evicted workloads.
   - compact - shows what a task waits for after 30 seconds.
 bugfixes:
+  - site - sets a sysctl again that was changed on a host.
+  - upgrade, reboot - spread cluster DNS again after a drain has left its pods on one node.
   - upgrade - refuses to undo settings that only one kubelet has, and changed values of kubeadm's own flags.
   - site - fails if the cluster has no scheduler, or if Services, the pod network or cluster DNS do not work.
   - upgrade - refuses changes by hand in the manifest of etcd, copies of manifests, and a control plane without its label.

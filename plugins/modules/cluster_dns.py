@@ -27,6 +27,10 @@ options:
     type: list
     elements: str
     default: []
+  after_drains:
+    description: The run has drained nodes, so that the scheduler had less choice. Then the module moves one more pod.
+    type: bool
+    default: false
   timeout_seconds:
     description: How long to wait for nodes and pods.
     type: int
@@ -74,15 +78,16 @@ class Spread:
         refused: why the API server rejected an eviction, or empty.
     """
 
-    def __init__(self, api: kube_api.KubeApi, names: list[str]) -> None:
-        self._api, self._names, self._pods = api, names, 0
+    def __init__(self, api: kube_api.KubeApi, names: list[str], *, after_drains: bool = False) -> None:
+        self._api, self._names, self._pods, self._after_drains = api, names, 0, after_drains
         self.moved: list[str] = []
         self.refused = ""
 
     def look(self) -> tuple[Document, list[Document]]:
         """The result of ``dns.describe``, and all nodes."""
         nodes = self._api.get(NODES)["items"]
-        return cluster_dns.describe(self._api.get(cluster_dns.PODS)["items"], nodes), nodes
+        pods = self._api.get(cluster_dns.PODS)["items"]
+        return cluster_dns.describe(pods, nodes, uncordoned=self._after_drains and not self.moved), nodes
 
     def is_needed(self) -> bool:
         """Whether pods have to move, now or after the given nodes have joined."""
@@ -145,6 +150,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "nodes": {"type": "list", "elements": "str", "default": []},
+            "after_drains": {"type": "bool", "default": False},
             "timeout_seconds": {"type": "int", "default": 120},
         },
         supports_check_mode=True,
@@ -156,7 +162,7 @@ def main() -> None:
         module.exit_json(changed=changed, moved=[], diff=DIFF if changed else {})
     moved: list[str] = []
     try:
-        spread = Spread(kube_api.local_admin(), names)
+        spread = Spread(kube_api.local_admin(), names, after_drains=module.params["after_drains"])
         moved = spread.moved
         if module.check_mode:
             changed = spread.is_needed()

@@ -507,7 +507,7 @@ ELSEWHERE = {
     "etcd_static_pod": "tests/external/test_3_settings.py",
     "host_packages": "tests/unit/plugins/action/test_host_packages.py",
     "etcd_image": "tests/etcd/test_image.py",
-    "support_bundle": "tests/operations/test_1_health_bundle.py",
+    "support_bundle": "tests/operations/test_1_bundle.py",
     "health_report": "tests/operations/test_1_health.py",
     **dict.fromkeys(
         ("cluster_snapshot_info", "cluster_snapshot_open", "kubeadm_config", "snapshot_key"),

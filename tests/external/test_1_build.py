@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 from external import BALANCERS, ENDPOINT, ETCD, HOSTS, INVENTORY, NODES, is_healthy, site
-from support import KUBECONFIG, CheckModeRun, Run, api, eventually, host, listing, shuffled, succeed
+from release import has_coredns
+from support import KUBECONFIG, CheckModeRun, Run, api, eventually, findings, host, listing, playbook, shuffled, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 
@@ -30,6 +31,9 @@ def test_cluster_is_healthy_after_the_build(build: Run) -> None:
     nodes = {node["metadata"]["name"] for node in api().get("/api/v1/nodes")["items"]}
     assert nodes == set(NODES)
     assert all(f"etcd member {name}: healthy" in build.output for name in ETCD)
+    if has_coredns():
+        health = succeed(playbook(inventory=INVENTORY, book="playbooks/health.yml"))
+        assert findings(health) == set(), health.output
 
 
 def test_kubeconfig_uses_the_virtual_ip(cluster: None) -> None:

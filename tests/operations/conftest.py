@@ -44,7 +44,7 @@ def small_upgrade(hosts, tmp_path_factory):
 
 @pytest.fixture(scope="module", autouse=True)
 def upgrade_beside_other_tests(request):
-    """The upgrade has its own hosts, and mostly waits for pods. So it begins early, beside other tests that wait."""
+    """The upgrade has its own hosts, and mostly waits for pods. It begins early, and ends before the heaviest test."""
     needed = any("small_upgrade" in test.fixturenames for test in request.session.items)
-    if needed and request.path.name >= "test_4":
+    if needed:
         request.getfixturevalue("small_upgrade")

@@ -20,6 +20,7 @@ from typing import Any
 import pytest
 from kubelab.releases import order
 from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
+from lookups import look_up
 from release import RELEASE, has_coredns, variables
 from support import Run, host, lab, playbook, rewritten, succeed
 
@@ -99,12 +100,17 @@ def versions() -> dict[str, str]:
     return {**found, "kube-apiserver": image.rpartition(":")[2]}
 
 
-def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run, Run, Run]:
-    """Return the versions after the build and after the upgrade, a second run of both, and the health report."""
+def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run, Run, Run, list[float]]:
+    """Return the versions after the build and after the upgrade, a second run of both, the health, and DNS times."""
     with serve(tree) as downloads:
         run = runner(downloads, folder)
         succeed(run(OLDER, "site.yml"))
         before, unchanged = versions(), succeed(run(OLDER, "site.yml"))
         succeed(run(NEWER, "playbooks/upgrade.yml"))
         again = succeed(run(NEWER, "playbooks/upgrade.yml"))
-        return before, versions(), unchanged, again, run(NEWER, "playbooks/health.yml")
+        after, health = versions(), run(NEWER, "playbooks/health.yml")
+    lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
+    # The hosts stay for the search for secrets. Their programs would take processor time from the other tests.
+    for name in MACHINES:
+        host(name).run("systemctl stop kubelet bridge-network; pkill -KILL '^(kube-|etcd|coredns)'")
+    return before, after, unchanged, again, health, lookups

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from support import CONTROL_PLANES, NODES, api, eventually, host, playbook, succeed
+from support import CONTROL_PLANES, NODES, api, eventually, findings, host, playbook, succeed
 from traffic import PODS, Writer, pod
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -70,3 +70,5 @@ def test_reboots_hosts_one_by_one_while_a_client_writes() -> None:
     assert cordoned() == {CORDONED}
     api().request("PATCH", node, {"spec": {"unschedulable": None}}, "application/merge-patch+json")
     assert succeed(playbook(book=REBOOT)).changes == set()
+    health = succeed(playbook(book="playbooks/health.yml"))
+    assert findings(health) == set(), health.output

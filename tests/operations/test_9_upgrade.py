@@ -3,21 +3,18 @@
 
 from __future__ import annotations
 
-import re
-
-from lookups import look_up
 from release import has_coredns
 from small_cluster import MACHINES, NEWER, OLDER, WORKER
+from support import findings
 
 
 def test_upgrades_a_small_cluster(small_upgrade):
-    before, after, unchanged, again, health = small_upgrade.result()
+    before, after, unchanged, again, health, lookups = small_upgrade.result()
     assert before == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
     assert after == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
     assert unchanged.changes == again.changes == set()
     assert f"node {WORKER}: Ready, worker, kubelet v{NEWER}" in again.output
     if has_coredns():
-        # The hosts have the disk of this machine.
-        assert {*re.findall(r"\[(\w+)]\. ", health.output)} <= {"DiskSpace"}, health.output
+        assert findings(health) == set(), health.output
         assert health.code == 0
-        assert max(waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)) < 5
+        assert max(lookups) < 5

@@ -192,6 +192,12 @@ def succeed(run: Run) -> Run:
     return run
 
 
+def findings(run: Run) -> set[str]:
+    """The codes in the output of health.yml. The hosts have the disk of this machine, so its warning does not count."""
+    assert "Health of cluster" in run.output, run.output
+    return {*re.findall(r" \[(\w+)]\. ", run.output)} - {"DiskSpace"}
+
+
 def shuffled(folder: Path, inventory: Path = INVENTORY) -> Path:
     """Write a lab inventory with groups and hosts in reverse order. Return its folder."""
 

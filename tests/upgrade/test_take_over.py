@@ -17,7 +17,7 @@ import pytest
 from aging import age
 from kubelab.settings import HOSTS
 from release import RELEASE, upgrade_arguments, upgrade_target, variables
-from support import STATE, Run, api, host, lab, playbook, rewritten, succeed
+from support import STATE, Run, api, findings, host, lab, playbook, rewritten, succeed
 from traffic import expect_service_across_nodes
 
 CONTROL_PLANE, *WORKERS = NODES = ("cp1", "w1", "w2")
@@ -144,6 +144,8 @@ def test_takes_over_without_a_change_of_certificates_and_manifests(cluster: Clus
     before = host(CONTROL_PLANE).check_output(checksums)
     assert f"did not create: {', '.join(NODES)}" in cluster.run("site.yml").output
     assert host(CONTROL_PLANE).check_output(checksums) == before
+    health = succeed(playbook(inventory=cluster.inventory, book="playbooks/health.yml"))
+    assert findings(health) == set(), health.output
 
 
 def test_upgrades_with_both_workers_in_one_batch(cluster: Cluster) -> None:

@@ -67,7 +67,9 @@ def compare(wanted: str, record: str = RECORD) -> dict[str, Any] | None:
         kept = json.loads(read_text(record) or "")
         before = {**kept["state"], **kept["settings"]}
         now = {**state(), **_digests(wanted, kept["salt"])}
-        changed = sorted(name for name in {*before, *now} if before.get(name) != now.get(name))
+        # Records of release 1.0 have other names for sysctls, and no values. The file of the sysctls is compared, too.
+        names = {name for name in before.keys() ^ now.keys() if not name.startswith("sysctl ")} | (before.keys() & now)
+        changed = sorted(name for name in names if before.get(name) != now.get(name))
         return {"differences": changed, "plan": kept["plan"]}
     except (ValueError, KeyError, TypeError):
         return None
@@ -107,7 +109,7 @@ def state() -> dict[str, str]:
     paths = {path for pattern in _PATHS for path in glob.glob(pattern, recursive=True)}
     return {
         **{path: _stamp(path) for path in paths | {path for path in found.values() if path} if os.path.isfile(path)},
-        **{f"sysctl {name}": _sysctl(name) for name in settings.sysctl_settings(read_text(settings.SYSCTL_CONF) or "")},
+        **_sysctls(),
         "swap": " ".join(settings.active_swaps(read_text("/proc/swaps") or "")),
         **_services(),
     }
@@ -119,8 +121,13 @@ def _stamp(path: str) -> str:
     return f"{found.st_size} {found.st_mtime_ns} {found.st_mode:o}"
 
 
-def _sysctl(name: str) -> str:
-    return " ".join((read_text(settings.sysctl_path(name)) or "").split())
+def _sysctls() -> dict[str, str]:
+    """The present values of those that the preparation sets."""
+    paths = settings.sysctl_settings(read_text(settings.SYSCTL_CONF) or "")
+    return {
+        f"sysctl {path.removeprefix('/proc/sys/').replace('/', '.')}": " ".join((read_text(path) or "").split())
+        for path in paths
+    }
 
 
 def _services() -> dict[str, str]:

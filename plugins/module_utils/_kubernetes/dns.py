@@ -25,12 +25,13 @@ _SUBJECT = "cluster DNS"
 _NOT_READY = "node.kubernetes.io/not-ready"
 
 
-def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str, Any]:
+def describe(pods: Iterable[Document], nodes: Collection[Document], *, uncordoned: bool = False) -> dict[str, Any]:
     """The state of cluster DNS, as far as decisions need it.
 
     Args:
         pods: the items of ``PODS``.
         nodes: every Node object of the cluster.
+        uncordoned: nodes may have been cordoned when the pods were scheduled. A Node object does not show that.
 
     Returns:
         ``pods``: how many there are. ``ready``: the node of each Ready pod. ``starting``: by pod name, why a pod is not
@@ -49,7 +50,7 @@ def describe(pods: Iterable[Document], nodes: Collection[Document]) -> dict[str,
     starting = {_name(pod): reason(pod) for pod in active if not _is_ready(pod) and _node_of(pod) in {*up, ""}}
     # The scheduler chose among the nodes of that moment. With the same nodes it would choose the same one again.
     decided = max(map(_scheduled_at, there), default="")
-    came_later = any(_ready_since(node) >= decided for node in free)
+    came_later = any(uncordoned or _ready_since(node) >= decided for node in free)
     metadata = there[0]["metadata"] if there and came_later and not starting else None
     drained = any(DRAINED in node["metadata"].get("annotations", {}) for node in nodes)
     return {

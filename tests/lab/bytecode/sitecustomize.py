@@ -56,5 +56,6 @@ def _cached(source: object, filename: object, mode: str, *more: object, **option
 
 
 builtins.compile = _cached  # type: ignore[assignment]  # the same calls, with looser types
-# Ansible forks for each task, and a collection would then copy most of the memory.
-gc.set_threshold(200_000)
+# Ansible forks for each task, and a collection would then copy most of the memory. Tests live longer, and need them.
+if not any(word.endswith("pytest") for word in getattr(sys, "orig_argv", ())):
+    gc.set_threshold(200_000)

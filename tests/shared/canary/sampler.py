@@ -85,8 +85,9 @@ class Sampler:
     ) -> None:
         self._state, self._harvest, self._mark, self._folders = state, harvest, mark, folders
         self._processes, self._files = processes, files
-        self._ages: dict[int, float] = {}
-        self._programs: dict[int, bytes] = {}
+        self._listed: set[str] = set()
+        self._young: dict[str, float] = {}
+        self._programs: dict[str, bytes] = {}
         self._own = set(Path("/proc/self/environ").read_bytes().split(b"\0"))
         self._written: set[int] = set()
         self._copied: set[tuple[int, int, int, int]] = set()
@@ -137,16 +138,20 @@ class Sampler:
             self._failure = error
 
     def _sample_processes(self, now: float, *, everyone: bool) -> None:
-        pids = {int(name) for name in os.listdir("/proc") if name.isdigit()}
-        self._ages = {pid: self._ages.get(pid, now) for pid in pids}
-        self._programs = {pid: command for pid, command in self._programs.items() if pid in pids}
-        for pid, since in self._ages.items():
-            if everyone or now - since < YOUNG_SECONDS:
-                with contextlib.suppress(OSError):  # it has ended
-                    self._sample(pid)
+        pids = {*os.listdir("/proc")}
+        for name in self._listed - pids:
+            self._young.pop(name, None)
+            self._programs.pop(name, None)
+        self._young = {name: since for name, since in self._young.items() if now - since < YOUNG_SECONDS}
+        self._young |= dict.fromkeys(pids - self._listed, now)
+        self._listed = pids
+        for name in filter(str.isdigit, pids if everyone else self._young):
+            with contextlib.suppress(OSError):  # it has ended
+                self._sample(name)
 
-    def _sample(self, pid: int) -> None:
-        command = Path(f"/proc/{pid}/cmdline").read_bytes()
+    def _sample(self, pid: str) -> None:
+        with open(f"/proc/{pid}/cmdline", "rb", buffering=0) as stream:
+            command = stream.readall()
         if self._programs.get(pid) == command:
             return
         self._programs[pid] = command
@@ -164,7 +169,7 @@ class Sampler:
                 f"kubeadm, process {pid}", Path(f"/proc/{pid}/fd/{int(config[1])}").read_bytes()
             )
         with self._processes.open("ab") as stream:
-            stream.write(b"process %d\n%s\n%s\n" % (pid, command, b"\0".join(environment)))
+            stream.write(b"process %d\n%s\n%s\n" % (int(pid), command, b"\0".join(environment)))
 
     def _sample_files(self) -> None:
         for name, root in self._roots.items():
@@ -176,12 +181,12 @@ class Sampler:
                 with contextlib.suppress(OSError):
                     self._copy(name, path)
 
-    def _copy(self, name: str, path: Path) -> None:
-        state = path.stat()
+    def _copy(self, name: str, path: str) -> None:
+        state = os.stat(path)
         identity = (state.st_dev, state.st_ino, state.st_mtime_ns, state.st_size)
         if identity in self._copied or state.st_size > LARGEST_FILE:
             return
-        with path.open("rb") as stream:
+        with open(path, "rb") as stream:
             head = stream.read(len(PROGRAM))
             if head.startswith((PROGRAM, COMPRESSED)):
                 return
@@ -214,7 +219,7 @@ def _parts(content: bytes) -> list[bytes]:
         return [content]
 
 
-def _regular_files(folder: Path) -> Iterator[Path]:
+def _regular_files(folder: Path | str) -> Iterator[str]:
     """Files below a folder, without links and mounted file systems."""
     try:
         entries = list(os.scandir(folder))
@@ -224,6 +229,6 @@ def _regular_files(folder: Path) -> Iterator[Path]:
     for entry in entries:
         with contextlib.suppress(OSError):
             if entry.is_file(follow_symlinks=False):
-                yield Path(entry.path)
+                yield entry.path
             elif entry.is_dir(follow_symlinks=False) and entry.stat(follow_symlinks=False).st_dev == device:
-                yield from _regular_files(Path(entry.path))
+                yield from _regular_files(entry.path)

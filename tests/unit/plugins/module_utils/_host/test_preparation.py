@@ -60,3 +60,14 @@ def test_interrupted_preparation_differs_from_none(tmp_path: Path, monkeypatch: 
     assert preparation.look(SETTINGS, record) is None
     settings.touch()
     assert preparation.look(SETTINGS, record) == {"differences": ["an interrupted preparation"], "plan": []}
+
+
+def test_changed_sysctl_is_a_difference_and_a_record_without_its_value_is_none(tmp_path, monkeypatch):
+    record, settings = tmp_path / "prepared.json", tmp_path / "sysctl.conf"
+    settings.write_text("kernel.random.uuid = 1\nkernel.ostype = Linux\n")  # the first one changes with each read
+    monkeypatch.setattr(preparation.settings, "SYSCTL_CONF", str(settings))
+    monkeypatch.setattr(preparation, "_services", dict)
+    preparation.write("{}", [], str(record))
+    assert preparation.compare("{}", str(record))["differences"] == ["sysctl kernel.random.uuid"]
+    record.write_text(record.read_text().replace("sysctl kernel.", "sysctl /proc/sys/kernel/"))
+    assert preparation.compare("{}", str(record))["differences"] == []
