@@ -108,7 +108,7 @@ def test_secret_is_found_at_any_position_in_base64(
     known = Known()
     known.secret("data key", secret)
     for encode in (base64.b64encode, base64.urlsafe_b64encode):
-        assert found(tmp_path_factory.getbasetemp(), encode(before + secret + after), known)
+        assert found(tmp_path_factory.mktemp("base64"), encode(before + secret + after), known)
 
 
 @pytest.mark.parametrize("text", [TOKEN, CERTIFICATE_KEY, "s3cr3t-7"], ids=["token", "key", "password"])
