@@ -28,7 +28,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
 
-DEAD, KEPT = "cluster_dead", "cluster_kept"
+DEAD = "cluster_dead"
+KEPT = "cluster_kept"
 
 # The group of the host that does an action. Each play of recover.yml is for one group.
 _GROUPS = {

@@ -30,7 +30,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.bundle impo
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
 
-ALL_BYTES, ALL_SECONDS = 256 << 20, 600
+ALL_BYTES = 256 << 20
+ALL_SECONDS = 600
 # The check of the inventory refuses a password in cluster_proxy.
 _WITH_PASSWORDS = (
     "cluster_registry_credentials",

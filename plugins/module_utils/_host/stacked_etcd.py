@@ -64,10 +64,10 @@ def apply(
         KubeadmFailed: kubeadm refuses the configuration.
         RequestFailed: see ``pod_restart.change_member``.
     """
-    if not differences(cluster):
+    own = facts.etcd_files()
+    if not control_plane.etcd_differences(cluster, own["flags"], own["folder"], own["patched"]):
         return []
-    own, before = facts.etcd_files(), read_text(constants.ETCD_MANIFEST) or ""
-    old = own["folder"]
+    old, before = own["folder"], read_text(constants.ETCD_MANIFEST) or ""
     new = control_plane.etcd_folder(cluster, old, own["patched"])
     moves = os.path.realpath(new) != os.path.realpath(old)
     if moves:

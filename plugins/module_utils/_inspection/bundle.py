@@ -262,7 +262,7 @@ def _of_host(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
         for path in glob.glob(f"{logs}/kube-system_{pod}-*_{'[0-9a-f]' * 32}/{pod}/*.log"):
             with contextlib.suppress(OSError):  # the kubelet removes old logs
                 found.append((os.lstat(path).st_mtime, path))
-        for name, (_time, path) in zip((pod, f"{pod}.previous"), sorted(found, reverse=True)):  # noqa: B905
+        for name, (_time, path) in zip((pod, f"{pod}.previous"), sorted(found, reverse=True)):
             yield f"pods/{name}.log", partial(read_log, path, scrubber)
 
 

@@ -142,9 +142,3 @@ def without_leader(api: KubeApi) -> list[str]:
         return []
     time.sleep(_RENEWAL_SECONDS)  # the clock of this host may be wrong
     return sorted(name for name, lease in leases().items() if lease == old.get(name))
-
-
-def no_leader(names: Iterable[str]) -> Iterator[Problem]:
-    action = "See its log in /var/log/pods on the control planes."
-    for name in names:
-        yield Problem(CLUSTER, name, "no leader", "a leader that renews its lease", action, "NoLeader")

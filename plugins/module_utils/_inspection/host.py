@@ -13,7 +13,7 @@ import re
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 from typing import Any
@@ -142,15 +142,15 @@ def _cgroup_drivers(runtime: str) -> list[str]:
     return []
 
 
-def stale_kubeconfigs(homes: Iterable[str] = ("/root", "/home/*"), admin: str = constants.ADMIN_CONF) -> dict[str, str]:
-    """By path, what is wrong with the kubeconfigs for this cluster in these folders."""
+def stale_kubeconfigs() -> dict[str, str]:
+    """By path, what is wrong with the kubeconfigs for this cluster in the home folders of users."""
     found = {}
-    for path in sorted(path for home in homes for path in glob.glob(f"{home}/.kube/config")):
+    for path in sorted(path for home in ("/root", "/home/*") for path in glob.glob(f"{home}/.kube/config")):
         # Users own these paths, which can be pipes or devices.
         with contextlib.suppress(OSError, ValueError, x509.MalformedCertificate):
             if not os.path.isfile(path) or os.path.getsize(path) > _LARGEST_KUBECONFIG:
                 continue
-            ours, theirs = (kubeconfig.parse(read_text(one) or "") for one in (admin, path))
+            ours, theirs = (kubeconfig.parse(read_text(one) or "") for one in (constants.ADMIN_CONF, path))
             if theirs.server != ours.server or not theirs.ca:
                 continue
             if not any(one.strip() and one.strip() in ours.ca for one in theirs.ca.split("-----BEGIN")):

@@ -8,15 +8,12 @@ from __future__ import annotations
 import contextlib
 import glob
 import json
-import os
 
-from .._common import constants
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._host import facts
-from .._kubernetes import client as kube_api
-from .._kubernetes import kubeconfig
 from .._kubernetes import pods as pod_state
+from . import probes
 
 # Others, such as Cilium, can implement host ports themselves.
 _WITHOUT_HOST_PORTS = {"bridge", "ptp", "flannel", "calico", "weave-net", "bandwidth", "firewall", "tuning", "portmap"}
@@ -39,10 +36,7 @@ def unmapped_pods(timeout: float) -> list[str]:
     if maps_ports():
         return []
     try:
-        server = kubeconfig.parse(read_text(constants.KUBELET_CONF) or "").server.removeprefix("https://")
-        listed = kube_api.kubelet_api(server, timeout).get(
-            f"/api/v1/pods?fieldSelector=spec.nodeName={facts.identity()}"
-        )
+        listed = probes.as_kubelet(timeout).get(f"/api/v1/pods?fieldSelector=spec.nodeName={facts.identity()}")
     except (RequestFailed, ValueError):
         return []
     return sorted(
@@ -54,12 +48,13 @@ def unmapped_pods(timeout: float) -> list[str]:
     )
 
 
-def without_hairpin(folder: str = "/sys/class/net") -> list[str]:
+def without_hairpin() -> list[str]:
     """The bridges of pods that do not send a packet back to the pod from which it came."""
     found = []
     for bridge in ("cni0", "cbr0"):
+        folder = f"/sys/class/net/{bridge}"
         with contextlib.suppress(OSError, ValueError):  # a pod has just ended
-            modes = [int(read_text(path) or "") for path in glob.glob(f"{folder}/{bridge}/brif/veth*/hairpin_mode")]
-            if not all(modes) and not int(read_text(os.path.join(folder, bridge, "flags")) or "", 16) & _PROMISCUOUS:
+            modes = [int(read_text(path) or "") for path in glob.glob(f"{folder}/brif/veth*/hairpin_mode")]
+            if not all(modes) and not int(read_text(f"{folder}/flags") or "", 16) & _PROMISCUOUS:
                 found.append(bridge)
     return found

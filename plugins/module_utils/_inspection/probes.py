@@ -24,17 +24,26 @@ _ATTEMPTS = 3  # a packet can get lost, or go to a pod that has just ended
 _PODS = 3
 
 
+def as_kubelet(timeout: float) -> kube_api.KubeApi:
+    """The API server that this node's kubelet uses, with its rights.
+
+    Raises:
+        RequestFailed, ValueError: its certificate or its kubeconfig cannot be read.
+    """
+    server = kubeconfig.parse(read_text(constants.KUBELET_CONF) or "").server
+    return kube_api.kubelet_api(server.removeprefix("https://"), timeout)
+
+
 def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
     """Send requests from this node to the Service of the API, to cluster DNS, and to some of its pods.
 
     Returns:
         By kind and target, the error of the request, or empty. And why this node cannot read the targets, or empty.
     """
-    text = read_text(constants.KUBELET_CONF)
-    if not text:
+    if not read_text(constants.KUBELET_CONF):
         return {}, ""
     try:
-        api = kube_api.kubelet_api(kubeconfig.parse(text).server.removeprefix("https://"), timeout)
+        api = as_kubelet(timeout)
         service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
         endpoints = api.find("/api/v1/namespaces/kube-system/endpoints/kube-dns") or {}
     except (RequestFailed, ValueError) as error:

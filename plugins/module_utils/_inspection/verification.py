@@ -10,6 +10,7 @@ from typing import Any
 
 from .._common.problems import CLUSTER, Problem
 from .._host import facts
+from .._kubernetes import leaders
 from .._kubernetes.client import KubeApi
 from . import components, probes
 
@@ -31,7 +32,7 @@ def check(
     # A new static pod works long before its first probe. Of the pods that users can add, none stops a run.
     needed = [pod for pod in pods if (pod.crashed_seconds is not None if pod.static else _is_kube_proxy(pod))]
     others = [pod for pod in pods if not pod.static and not _is_kube_proxy(pod) and pod.crashed_seconds is not None]
-    errors = [*components.no_leader(components.without_leader(api)), *components.not_ready(needed)]
+    errors = [*leaders.missing(components.without_leader(api)), *components.not_ready(needed)]
     sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
     for kind, results in sent.items():
         ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}

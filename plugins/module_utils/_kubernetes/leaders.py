@@ -45,5 +45,10 @@ def wait_for(api: KubeApi, components: Iterable[str], seconds: float) -> list[Pr
         return not waiting
 
     wait.until(all_renewed, seconds)
-    found, action = f"no leader for {seconds:.0f} s", "See its log in /var/log/pods on the control planes."
-    return [Problem(CLUSTER, name, found, "a leader that renews its lease", action, "NoLeader") for name in waiting]
+    return missing(waiting)
+
+
+def missing(components: Iterable[str]) -> list[Problem]:
+    """The problem of each of these components, which have no leader."""
+    expected, action = "a leader that renews its lease", "See its log in /var/log/pods on the control planes."
+    return [Problem(CLUSTER, name, "no leader", expected, action, "NoLeader") for name in components]

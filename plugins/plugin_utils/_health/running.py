@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
 from .._plan import conflicts, host_changes
 from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
@@ -75,7 +76,7 @@ def settings(state: State) -> Iterator[Finding]:
 
 @check("NoLeader", "controller manager and scheduler", "a leader for each")
 def leaders(state: State) -> Iterator[Finding]:
-    return each(FAIL, components.no_leader(state.cluster.without_leader))
+    return each(FAIL, leases.missing(state.cluster.without_leader))
 
 
 @check("NodeNotReady", "nodes", "all Ready, and without pressure")

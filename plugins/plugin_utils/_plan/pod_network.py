@@ -377,17 +377,15 @@ def _set_subnet(network: str, objects: Sequence[Document], pods: Sequence[subnet
     return done
 
 
+def _conflict(document: Mapping[str, Any], place: str, found: str, expected: str, action: str) -> Problem:
+    return Problem(CLUSTER, f"{name(document)} in {place}", found, expected, action, "ManifestConflict")
+
+
 def _other_subnets(document: Mapping[str, Any], place: str, pods: Sequence[subnets.Network]) -> list[Problem]:
     """Pod networks in an object that are not in the pod subnet."""
+    expected = f"{', '.join(map(str, pods))}, as in {constants.POD_SUBNET}"
     return [
-        Problem(
-            host=CLUSTER,
-            subject=f"{name(document)} in {place}",
-            found=f"{key}: {text}",
-            expected=f"{', '.join(map(str, pods))}, as in {constants.POD_SUBNET}",
-            action=f"Correct the manifest, or {constants.POD_SUBNET}.",
-            code="ManifestConflict",
-        )
+        _conflict(document, place, f"{key}: {text}", expected, f"Correct the manifest, or {constants.POD_SUBNET}.")
         for key, text in _pod_networks(document)
         if not _agrees(key, text, pods)
     ]
@@ -398,13 +396,12 @@ def _disabled_families(document: Mapping[str, Any], place: str, pods: Sequence[s
     if name(document).rpartition("/")[2] != "cilium-config":
         return []
     return [
-        Problem(
-            host=CLUSTER,
-            subject=f"{name(document)} in {place}",
+        _conflict(
+            document,
+            place,
             found=f"{key}: {text}",
             expected=f"true, because {constants.POD_SUBNET} has {pod}",
             action=f"Render the manifest with `--set ipv{pod.version}.enabled=true`.",
-            code="ManifestConflict",
         )
         for pod in pods
         for key, text in _pairs(document.get("data"), (f"enable-ipv{pod.version}",))

@@ -18,6 +18,7 @@ from .._health import drift
 from .._health.finding import State
 from . import build, host_changes, settings, subnets
 from .state import Observation, Wanted
+from .variables import DEFAULTS
 
 _REPOSITORIES = ("registry.k8s.io", "k8s.gcr.io")
 
@@ -101,7 +102,7 @@ def _contradictions(wanted: Wanted, planes: Mapping[str, Observation]) -> Iterat
         ):
             if flag in flags and subnets.parse(flags[flag]) != given:
                 yield differs(variable, ",".join(map(str, given)), flags[flag])
-        name, domain = details.name or "kubernetes", details.dns_domain or "cluster.local"
+        name, domain = details.name or DEFAULTS["cluster_name"], details.dns_domain or DEFAULTS["cluster_dns_domain"]
         if flags.get("cluster-name", name) != name:
             yield differs("cluster_name", name, flags["cluster-name"])
         running = settings.load(look.kubelet.get("configuration", "")).get("clusterDomain", domain)

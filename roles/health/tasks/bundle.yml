@@ -17,9 +17,8 @@
   run_once: true
   no_log: true # with -vvv, the connection would print what the host sends
   timeout: 120
-  # The index names the hosts that did not answer.
-  ignore_errors: true # noqa: ignore-errors
-  ignore_unreachable: true
+  ignore_errors: true # noqa: ignore-errors - the index names the hosts that failed
+  ignore_unreachable: true # and those that did not answer
   vars:
     ansible_pipelining: true # otherwise Ansible writes the passwords to a temporary file on the host
 
