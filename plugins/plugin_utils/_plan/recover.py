@@ -25,9 +25,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import formats
-from .._health.finding import PASS, UNKNOWN, Finding, State, as_record
-from . import build, conflicts, etcd_hosts, host_changes, machine_checks, repairs, settings, site
+from .._health import formats, reserves, running
+from .._health.finding import FAIL, PASS, UNKNOWN, Finding, State, as_record
+from . import build, conflicts, etcd_hosts, host_changes, repairs, settings, site
 from .state import EtcdLook, Observation, Wanted
 
 # Kinds of problems; see docs/operations/recover.md.
@@ -628,17 +628,9 @@ def _alive(title: str) -> Problem:
 
 def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Sequence[Problem] = ()) -> None:
     """Faulty clocks, disks and certificates, and other problems of hosts."""
-    looks = {host: look for host, look in diagnosis.seen.items() if look}
-    problems = [*others, *(Problem(host, *problem) for host, look in looks.items() for problem in look.unusable)]
-    machines = {host: look.machine for host, look in looks.items() if look.machine}
-    problems += [finding.problem for finding in machine_checks.check_clocks(machines, looked_for_seconds)]
-    problems += [
-        finding.problem
-        for host, machine in machines.items()
-        for finding in machine_checks.check_disks(host, machine)
-        if finding.fatal
-    ]
-    for problem in sorted(set(problems)):
+    state = State(diagnosis.wanted, diagnosis.seen, looked_for_seconds)
+    found = health.run(state, [running.settings, reserves.machines])
+    for problem in sorted({*others, *(one.problem for one in found if one.status == FAIL)}):
         evidence = f"{problem.subject}: found {problem.found}, expected {problem.expected}"
         diagnosis.report(UNHEALTHY, problem.host, evidence, problem.action, repaired=False)
 
@@ -797,7 +789,7 @@ def _restore(diagnosis: _Diagnosis) -> None:
     )
     silent = sorted(host for host in member_hosts(wanted) if diagnosis.seen.get(host) is None)
     empty = sorted(host for host, look in looks.items() if not look.etcd.formed)
-    running = sum(one.answers for one in made.survivors)
+    answering = sum(one.answers for one in made.survivors)
     learners = {member.id for member in listed if member.learner}
     voting = [one.host for one in made.survivors if one.answers and one.member_id not in learners]
     if len(voting) >= quorum(voters) and not diagnosis.ask.confirm:
@@ -805,7 +797,7 @@ def _restore(diagnosis: _Diagnosis) -> None:
         action = "You do not need a restore. Check their load, their disks and the network between them, and run again."
         made.refusals.append(Problem(CLUSTER, "etcd quorum", found, "healthy voters", action, "EtcdQuorum"))
         return
-    evidence = f"{running} of {voters} voters run, the quorum is {quorum(voters)}"
+    evidence = f"{answering} of {voters} voters run, the quorum is {quorum(voters)}"
     evidence += f"; no answer from {', '.join(silent)}" if silent else ""
     evidence += f"; no data on {', '.join(empty)}" if empty else ""
     remaining = "; ".join(map(str, made.survivors)) or "none"
