@@ -13,6 +13,7 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RUNTIMES
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 
@@ -94,3 +95,18 @@ def test_own_unit_starts_the_kubelet_as_the_packages_do(monkeypatch: pytest.Monk
 def test_kubelet_starts_after_each_container_runtime() -> None:
     (after,) = re.findall("^After=(.*)$", (ROLE / "templates/kubelet.service.j2").read_text(), re.MULTILINE)
     assert {runtime.service for runtime in RUNTIMES.values()} <= {*after.split()}
+
+
+@pytest.mark.parametrize(
+    ("machine", "given", "expected"),
+    [("x86_64", {}, "amd64"), ("aarch64", {}, "arm64"), ("aarch64", {"cluster_architecture": "arm"}, "arm")],
+)
+def test_programs_are_those_for_the_processor_of_the_host(
+    machine: str, given: dict[str, str], expected: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("platform.machine", lambda: machine)
+    value = evaluator("kubernetes_packages", cluster_kubernetes_version="1.34.2", **given)
+    lists = yaml.safe_load((ROLE / "vars/main.yml").read_text())
+    downloads = [*lists["__kubernetes_packages_binaries"], *lists["__kubernetes_packages_archives"]]
+    urls = [platforms.for_this_host(value(one["url"])) for one in downloads]
+    assert [re.findall(r"linux[/-](\w+)", url) for url in urls] == [[expected]] * 5

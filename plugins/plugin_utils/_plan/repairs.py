@@ -102,7 +102,8 @@ def _contradictions(wanted: Wanted, planes: Mapping[str, Observation]) -> Iterat
         ):
             if flag in flags and subnets.parse(flags[flag]) != given:
                 yield differs(variable, ",".join(map(str, given)), flags[flag])
-        name, domain = details.name or DEFAULTS["cluster_name"], details.dns_domain or DEFAULTS["cluster_dns_domain"]
+        name = details.name or str(DEFAULTS["cluster_name"])
+        domain = details.dns_domain or str(DEFAULTS["cluster_dns_domain"])
         if flags.get("cluster-name", name) != name:
             yield differs("cluster_name", name, flags["cluster-name"])
         running = settings.load(look.kubelet.get("configuration", "")).get("clusterDomain", domain)
