@@ -530,18 +530,22 @@ def control_plane() -> dict[str, Any]:
 
     Returns:
         ``arguments`` and ``mounts`` by pod, see ``static_pods``. ``names``: those in the API server's certificate.
-        ``patched``: by pod, the names of flags in this host's patches for kubeadm. ``server``: its own API server.
+        ``patched``: by pod, the flags and mounts in this host's patches for kubeadm. ``server``: its own API server.
         ``image``: that of the API server.
     """
     found = {pod: read_text(path) for pod, path in zip(constants.CONTROL_PLANE_PODS, constants.POD_MANIFESTS)}
     manifests = {pod: text for pod, text in found.items() if text is not None}
+    mounts = {pod: static_pods.mounts_of(text) for pod, text in manifests.items()}
     return {
         "arguments": {pod: static_pods.arguments_of(text) for pod, text in manifests.items()},
-        "mounts": {pod: static_pods.mounts_of(text) for pod, text in manifests.items()},
+        "mounts": mounts,
         "names": api_server_names(),
         "image": static_pods.image_of(manifests.get("kube-apiserver", "")),
         "server": f"https://{static_pods.api_endpoint_of(manifests.get('kube-apiserver', ''))}",
-        "patched": {pod: patches.flags(pod) for pod in manifests},
+        "patched": {
+            pod: [*patches.flags(pod), *(path for path in paths if patches.have_path(pod, path))]
+            for pod, paths in mounts.items()
+        },
     }
 
 

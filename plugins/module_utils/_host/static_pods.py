@@ -25,7 +25,7 @@ _FLAG = re.compile(r"""^\s*- ['"]?--([a-z0-9-]+)=(.*?)['"]?$""", re.MULTILINE)
 _ARGUMENT = re.compile(r"^( *)- (['\"]?--.*(?:\n\1 +\S.*)*)$", re.MULTILINE)
 _CONTINUED = re.compile(r"\n *")
 _IMAGE = re.compile(r"^(\s*image: )['\"]?([^\s'\"]+)['\"]?$", re.MULTILINE)
-_MOUNT = re.compile(r"^ *- mountPath: (\S+)$", re.MULTILINE)
+_MOUNT = re.compile(r"""^ *(?:- )?mountPath: ['"]?(\S+?)['"]?(?: +#.*| *)$""", re.MULTILINE)
 _API_ENDPOINT = re.compile(
     r"""^\s*kubeadm\.kubernetes\.io/kube-apiserver\.advertise-address\.endpoint: ['"]?(\S+?)['"]?$""", re.MULTILINE
 )

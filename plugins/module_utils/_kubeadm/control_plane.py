@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
@@ -56,6 +57,12 @@ _VALUES = {
     "use-service-account-credentials": "true",
 }
 _VALUES_FOR_ETCD = {"listen-metrics-urls": "http://127.0.0.1:2381", "snapshot-count": "10000"}
+# The paths that kubeadm mounts itself, some only if the host has them. Source: phases/controlplane/volumes.go.
+_MOUNTS_OF_KUBEADM = """
+/etc/ca-certificates /etc/pki /etc/pki/ca-trust /etc/pki/tls/certs /etc/ssl/certs /usr/local/share/ca-certificates
+/usr/share/ca-certificates /etc/kubernetes/pki /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf
+/usr/libexec/kubernetes/kubelet-plugins/volume/exec
+"""
 # With another value, a running member would lose its data or its place in the cluster, or its clients would lose it.
 FIXED_FOR_ETCD = frozenset(
     (
@@ -118,6 +125,19 @@ def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[D
             and (written[name] != values if name in written else name not in _OF_KUBEADM.split() or name in _VALUES)
         ]
     return changes
+
+
+def mounts_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[tuple[str, str]]:
+    """The pod and the path of each mount that kubeadm would not write again. See ``added_by_hand``."""
+    etcd_files = (find(cluster, f"etcd.external.{name}") or "" for name in ("caFile", "certFile", "keyFile"))
+    own = [*_MOUNTS_OF_KUBEADM.split(), cluster.get("certificatesDir"), *map(posixpath.dirname, etcd_files)]
+    own.append(dict(arguments(find(cluster, "controllerManager.extraArgs"))).get("flex-volume-plugin-dir"))
+    found = []
+    for pod, section in SECTIONS.items():
+        extra = (volume["mountPath"] for volume in find(cluster, f"{section}.extraVolumes") or ())
+        written = {posixpath.normpath(path) for path in (*own, *extra, *host["patched"].get(pod, ())) if path}
+        found += [(pod, path) for path in host["mounts"].get(pod, ()) if posixpath.normpath(path) not in written]
+    return found
 
 
 def etcd_by_hand(

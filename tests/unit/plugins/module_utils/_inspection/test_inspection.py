@@ -118,3 +118,12 @@ def test_host_ports_need_the_capability_in_the_first_configuration(tmp_path, plu
     (tmp_path / "10-first.conflist").write_text(json.dumps({"plugins": plugins}))
     (tmp_path / "99-loopback.conf").write_text('{"type": "loopback"}')
     assert network.maps_ports(str(tmp_path)) == maps
+
+
+def test_mounts_are_read_as_people_write_them_and_patches_name_theirs(tmp_path, monkeypatch):
+    manifest = tmp_path / "manifest"
+    manifest.write_text("- mountPath: /a\n  name: a\n- name: b\n  mountPath: '/b' # ours\n# - mountPath: /c\n")
+    monkeypatch.setattr(facts.constants, "POD_MANIFESTS", [str(manifest)])
+    monkeypatch.setattr(facts.patches, "_texts", lambda *_: ['{"volumeMounts": [{"mountPath": "/b"}]}'])
+    found = facts.control_plane()
+    assert (found["mounts"], found["patched"]) == ({"kube-apiserver": ["/a", "/b"]}, {"kube-apiserver": ["/b"]})

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster imp
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import Pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook, Observation, Wanted
 
@@ -125,6 +125,32 @@ def test_without_any_answer_nothing_that_needs_one_passes():
 )
 def test_each_fault_has_one_finding(given, expected):
     assert found(given) == ({tuple(expected.split())} if expected else set())
+
+
+EXTRA = "apiServer: {extraVolumes: [{name: a, hostPath: /b, mountPath: /srv/a/}]}"
+
+
+@pytest.mark.parametrize(
+    ("pod", "path", "recorded", "patched", "by_hand"),
+    [
+        ("kube-apiserver", "/srv/a", "", [], True),
+        ("kube-apiserver", "/etc/kubernetes/pki/more", "", [], True),
+        ("kube-apiserver", "/srv/a/", EXTRA, [], False),
+        ("kube-scheduler", "/srv/a/", EXTRA, [], True),
+        ("kube-apiserver", "/srv/a", "", ["/srv/a"], False),
+        ("kube-apiserver", "/etc/pki", "", [], False),
+        ("kube-apiserver", "/etc/pki/tls/certs", "", [], False),
+        ("kube-apiserver", "/srv/a", "certificatesDir: /srv/a/", [], False),
+        ("kube-apiserver", "/srv/a", "etcd: {external: {keyFile: /srv/a/client.key}}", [], False),
+        ("kube-controller-manager", "/a", "controllerManager: {extraArgs: {flex-volume-plugin-dir: /a}}", [], False),
+    ],
+)
+def test_mount_that_kubeadm_would_drop_is_found(pod, path, recorded, patched, by_hand):
+    pods = {"arguments": {}, "mounts": {pod: [path]}, "patched": {pod: patched}, "names": []}
+    given = state(planes={"settings": {"cluster": f"kind: a\n{recorded}"}}, cp2={"control_plane": pods})
+    problems = checks.problems(given, [drift.changed_by_hand], PLANES)
+    expected = [("cp2", f"{pod} volume {path}", "ChangedByHand")] if by_hand else []
+    assert [(one.host, one.subject, one.code) for one in problems] == expected
 
 
 def test_drains_are_refused_unless_the_run_continues_an_interrupted_one():

@@ -414,7 +414,11 @@ def test_a_budget_stops_only_the_nodes_with_its_pods() -> None:
 def test_flags_that_kubeadm_would_remove_are_refused(flag: str, ignored: bool, refused: bool) -> None:
     cluster = Cluster.of("1.35.1")
     cluster.more = {
-        "control_plane": {"arguments": {"kube-apiserver": [f"{flag}=x", "secure-port=6443"]}, "patched": {}},
+        "control_plane": {
+            "arguments": {"kube-apiserver": [f"{flag}=x", "secure-port=6443"]},
+            "mounts": {},
+            "patched": {},
+        },
         "settings": {"cluster": "kubernetesVersion: v1.35.1"},
     }
     wanted = cluster.wanted(NEWEST[36], needs=Needs(ignored=frozenset({"changedbyhand"} if ignored else ())))
@@ -424,6 +428,17 @@ def test_flags_that_kubeadm_would_remove_are_refused(flag: str, ignored: bool, r
     assert bool(made.refusals) == refused
     cluster.more["settings"] = {"cluster": f"apiServer: {{extraArgs: [{{name: {flag}, value: x}}]}}"}
     assert upgrade.decide(wanted, cluster.looks(), upgrade.Ask()).refusals == []
+
+
+@pytest.mark.parametrize(("ignored", "refused"), [((), {"kube-apiserver volume /a"}), (("changedbyhand",), set())])
+def test_mounts_that_kubeadm_would_remove_are_refused(ignored: tuple[str, ...], refused: set[str]) -> None:
+    cluster = Cluster.of("1.35.1")
+    cluster.more = {
+        "control_plane": {"arguments": {}, "mounts": {"kube-apiserver": ["/etc/ssl/certs", "/a"]}, "patched": {}},
+        "settings": {"cluster": "kubernetesVersion: v1.35.1"},
+    }
+    wanted = cluster.wanted(NEWEST[36], needs=Needs(ignored=frozenset(ignored)))
+    assert {one.subject for one in upgrade.decide(wanted, cluster.looks(), upgrade.Ask()).refusals} == refused
 
 
 def test_etcd_without_the_data_of_the_cluster_is_refused() -> None:
