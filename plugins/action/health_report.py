@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, formats, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import UNKNOWN, Finding, State, each
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
 
@@ -50,6 +51,8 @@ class ActionModule(action.PlanAction):
         now = datetime.datetime.now(datetime.timezone.utc)
         made = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
         Display().display(formats.text(made))
+        for problem in codes.unknown_waivers(options["waivers"]):
+            Display().warning(str(problem))
         writes = options["directory"] and not self._task.check_mode
         paths = _write(options["directory"], formats.files(made)) if writes else []
         return {"report": made, "paths": paths, "fails": made["status"] in report.FAILS_ON[options["fail_on"]]}

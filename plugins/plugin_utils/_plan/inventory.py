@@ -17,7 +17,7 @@ from ansible.vars.manager import VariableManager
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, forms, limits
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits
 
 from . import (
     etcd_settings,
@@ -334,6 +334,7 @@ class Inventory:
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),
+                *codes.misspelt_ignored(cluster["cluster_kubeadm_ignore_preflight_errors"] or ()),
                 *self.unused_groups(groups)[1],
                 *proxied_registries.check(cluster, self.host_names()),
                 *etcd_settings.unread(self.set_in_run(etcd_settings.VARIABLES), self.groups),

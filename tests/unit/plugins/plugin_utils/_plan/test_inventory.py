@@ -145,3 +145,8 @@ def test_variable_without_an_effect_in_its_group_is_reported() -> None:
     (problem,) = inventory.Inventory(options, task_vars(hosts), Templar(None)).problems
     assert (problem.host, problem.subject) == ("w1", "cluster_kubelet_configuration")
     assert problem.code == "UnusedVariable"
+
+
+def test_misspelt_code_to_ignore_is_a_warning_of_the_plan() -> None:
+    given = {"cluster_kubeadm_ignore_preflight_errors": ["ChangeByHand"]}
+    assert "Did you mean ChangedByHand?" in [one.action for one in load(w1=given).details({}).warnings]
