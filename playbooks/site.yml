@@ -34,6 +34,7 @@
   any_errors_fatal: true
   roles:
     - role: kubeadm.ha.container_runtime
+      container_runtime_version: "{{ cluster_plan_made.hosts[inventory_hostname].runtime_version }}"
       when: container_runtime_repository | length > 0
     - role: kubeadm.ha.kubernetes_packages
       when: kubernetes_packages_method == 'packages'
@@ -76,6 +77,7 @@
       preflight_hosts_complete: "{{ cluster_plan_made.is_complete }}"
     - role: kubeadm.ha.container_runtime
       container_runtime_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      container_runtime_version: "{{ cluster_plan_made.hosts[inventory_hostname].runtime_version }}"
       container_runtime_upstream: "{{ cluster_plan_made.hosts[inventory_hostname].upstream_runtime }}"
       container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # preflight installs the distribution's packages
     - role: kubeadm.ha.kubernetes_packages

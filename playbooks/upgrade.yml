@@ -29,6 +29,21 @@
         upgrade_observation: __cluster_plan_observation
         upgrade_outside: "{{ __cluster_plan_outside.results }}"
 
+- name: Check the new container runtime on all hosts before the first change
+  hosts: upgrade_runtime
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Download it, and check its configuration
+      ansible.builtin.import_role:
+        name: kubeadm.ha.container_runtime
+        tasks_from: check
+      vars: &runtime
+        container_runtime_version: "{{ upgrade_made.runtimes[inventory_hostname] | default('') }}"
+        container_runtime_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+        container_runtime_install_packages: "{{ container_runtime_name == 'crio' and inventory_hostname in upgrade_made.runtimes }}"
+
 - name: Take a snapshot
   hosts: upgrade_snapshot
   gather_facts: false
@@ -88,11 +103,10 @@
       vars:
         kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
-    - name: Configure the container runtime for this version
+    - name: Upgrade the container runtime, and configure it for this version
       ansible.builtin.import_role:
         name: kubeadm.ha.container_runtime
-      vars:
-        container_runtime_install_packages: false
+      vars: *runtime
 
     - name: Run the new kubelet and etcd
       ansible.builtin.import_role:
@@ -189,11 +203,19 @@
             kubernetes_packages_only_kubeadm: true
             kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
-        - name: Configure the container runtime for this version
+        - name: Upgrade the container runtime, and configure it for this version
           ansible.builtin.import_role:
             name: kubeadm.ha.container_runtime
-          vars:
-            container_runtime_install_packages: false
+          vars: *runtime
+
+        - name: Wait until the node is Ready with the new container runtime
+          kubeadm.ha.node_ready:
+            endpoint: "{{ cluster_control_plane_endpoint }}"
+            runtime_version: "{{ upgrade_made.runtimes[inventory_hostname] }}"
+          # An old kubelet may not work with it. Then the wait for the new kubelet follows.
+          when: >-
+            inventory_hostname in upgrade_made.runtimes and upgrade_made.names[inventory_hostname] in upgrade_made.nodes
+            and upgrade_made.kubelets[inventory_hostname] is version('v1.23', '>=')
 
         # If the host reboots after the installation, it starts the new kubelet. So its configuration comes first.
         - name: Configure the new kubelet
@@ -237,6 +259,17 @@
   serial: "{{ (groups.upgrade_workers | default([]) | map('extract', hostvars, 'upgrade_made') | first | default({'batch': 1})).batch }}"
   any_errors_fatal: true
   tasks: *kubelet
+
+# kubeadm has renewed admin.conf, which kube-vip reads only when it starts.
+- name: Restart what runs with former certificates, one host after the other
+  hosts: upgrade_static_pods
+  gather_facts: false
+  order: sorted
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Restart static pods
+      kubeadm.ha.static_pod_restart:
 
 - name: Verify
   hosts: upgrade_end

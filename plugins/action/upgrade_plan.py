@@ -75,6 +75,7 @@ def answer(
         "current": str(made.current or ""),
         "path": [str(version) for version in made.path],
         "kubelets": made.kubelets,
+        "runtimes": {host: wanted.runtime_of(host).version for host in made.runtimes},
         "etcd_hosts": {
             host: {"node_name": look.node_name, "address": look.address, "before": before}
             for host, before in made.etcd.items()
@@ -99,9 +100,15 @@ def groups(wanted: Wanted, made: upgrade.Upgrade, *, apply: bool) -> dict[str, l
         for host in hosts:
             # A play runs on the hosts of its first group first.
             found[host].append(f"{group}_last" if host == [*hosts][-1] else group)
-    if made.path or made.etcd:
+    for host in made.runtimes:
+        found[host].append("upgrade_runtime")
+    if made.affects_etcd(wanted):
         found[min(found)].append("upgrade_snapshot")
     for host in made.kubelets:
         found[host].append("upgrade_control_plane" if host in wanted.control_plane else "upgrade_workers")
+    # Also without other steps, because a run may have been interrupted just before this one.
+    for host in wanted.control_plane & wanted.scope:
+        if made.names.get(host) in made.nodes:
+            found[host].append("upgrade_static_pods")
     found[min(found)].append("upgrade_end")
     return found

@@ -163,6 +163,7 @@ hosts:
     - C(node_ip) is the address for the kubelet. If the node is registered with another address, C(kubelet_flags) is the
       new text of C(kubeadm-flags.env). C(kubelet_configuration) is the changed configuration of the kubelet, or empty.
       C(settings_parts) is for the option O(kubeadm.ha.control_plane_settings#module:parts).
+    - C(runtime_version) is the version of the container runtime that the host gets, or empty if it keeps its own.
   returned: when a plan was made
   type: dict
 anchor:

@@ -29,6 +29,15 @@ options:
     type: str
     choices: [containerd, crio, docker]
     default: containerd
+  version:
+    description:
+      - The release that the service must run, such as V(2.3.4). For CRI-O, it can be a minor version. Drain a node
+        before you change it.
+      - containerd's programs must be in C(/opt/containerd-releases/VERSION/bin). The module selects them in a drop-in
+        of the unit, and links C(containerd) and C(ctr) in C(/usr/local/bin) to them.
+      - CRI-O must be installed with this version. The module restarts it if an older program still runs.
+      - If it is not set, the service keeps its programs.
+    type: str
   kubernetes_version:
     description: The Kubernetes version.
     type: str
@@ -140,12 +149,13 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     container_runtimes,
     containerd_imports,
     facts,
     runtime_files,
+    runtime_releases,
     toml,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, DOCKER
@@ -154,13 +164,40 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Se
 PATIENCE_SECONDS = 20.0
 
 
-def installed_version(module: AnsibleModule, command: str) -> container_runtimes.RuntimeVersion | None:
-    """The version of the installed runtime, or None."""
+def installed_version(module: AnsibleModule, command: str, release: str) -> container_runtimes.RuntimeVersion | None:
+    """The version of the installed runtime, or None. In check mode, also None if it is not the wanted release yet.
+
+    Raises:
+        Refusal: it is another release.
+    """
     path = module.get_bin_path(command)
     if path is None:
         return None
     _code, output, _error = module.run_command([path, "--version"], check_rc=True)
-    return container_runtimes.parse_version(output)
+    found = runtime_releases.number(output)
+    if not release or runtime_releases.fits(found, release):
+        return container_runtimes.parse_version(output)
+    if module.check_mode:
+        return None
+    action = "Install this version first, as the role container_runtime does."
+    raise Refusal([Problem("this host", path, found or "no version", release, action, "ContainerRuntimeVersion")])
+
+
+def use_release(name: str, release: str) -> str:
+    """Let this module run the programs of containerd's release. Return their folder; empty for those of the package.
+
+    Raises:
+        Refusal: the release has another form.
+    """
+    if release and not re.fullmatch(r"[0-9]+\.[0-9]+(\.[0-9]+)?", release):
+        expected = "a release such as 2.3.4"
+        raise Refusal([Problem("this host", "version", repr(release), expected, "Correct it.", "InvalidVariable")])
+    if name != CONTAINERD:
+        return ""
+    folder = runtime_releases.FOLDER.format(release) if release else runtime_releases.selected()
+    if folder:
+        os.environ["PATH"] = f"{folder}:{os.environ.get('PATH', '')}"
+    return folder
 
 
 def lack_of_containerd(module: AnsibleModule, path: str) -> str | None:
@@ -277,12 +314,14 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
         {login["registry"]: login["login"] for login in options["registry_credentials"]}
     )
     runtime = container_runtimes.RUNTIMES[name]
-    version = installed_version(module, runtime.command)
+    release = options["version"] or ""
+    folder = use_release(name, release)
+    version = installed_version(module, runtime.command, release)
     if version is None and not module.check_mode:
         raise ServiceFailed(
             f"{name}: found no {runtime.command} in the PATH, expected a program [MissingProgram]. Install {name}."
         )
-    shown_version = version or runtime.assumed
+    shown_version = version or (container_runtimes.parse_version(release) if release else runtime.assumed)
     if version is None:
         module.warn(f"{name} is not installed yet. Check mode shows the files for version {shown_version}.")
     problems = container_runtimes.incompatible("this host", name, shown_version, kubernetes)
@@ -309,6 +348,8 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
     service = Service(module, runtime.service)
     path = container_runtimes.socket_path(endpoint)
     try:
+        if folder:  # first, because a new containerd reads an old configuration, but not the other way round
+            service.write(runtime_releases.DROP_IN, runtime_releases.drop_in(folder))
         if name == CONTAINERD:
             keep_original(service)
             service.reads(glob.glob(runtime_files.CONTAINERD_DROP_INS))
@@ -316,7 +357,7 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
             service.write(
                 file.path,
                 file.content,
-                validate=file.validate,
+                validate=file.validate if version else (),
                 read_at_start=file.read_at_start,
                 secret=file.secret,
             )
@@ -327,7 +368,7 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
             service.remove(proxy.path)
         for old in stale(name, files):
             service.remove(old, read_at_start=name == CRIO)
-        service.settle(enabled=True, started=True)
+        service.settle(enabled=True, started=True, follows_program=bool(release))
         found = None if module.check_mode else lacking(module, name, path, PATIENCE_SECONDS if service.actions else 0.0)
         if found and not service.actions:
             service.act(f"restart {runtime.service}", "systemctl", "restart", runtime.service)
@@ -337,6 +378,8 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
     except ServiceFailed as error:
         restored = not module.check_mode and service.roll_back()
         raise ServiceFailed(f"{error}" + ("\nIts old files were restored." if restored else "")) from error
+    if folder:
+        service.actions += [f"link {link}" for link in runtime_releases.link(folder, check_mode=module.check_mode)]
     result: dict[str, Any] = {"changed": bool(service.actions), "actions": service.actions, "diff": service.diffs}
     return {**result, "version": str(version)} if version else result
 
@@ -345,6 +388,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "name": {"type": "str", "choices": list(container_runtimes.RUNTIMES), "default": CONTAINERD},
+            "version": {"type": "str"},
             "kubernetes_version": {"type": "str", "required": True},
             "sandbox_image": {"type": "str", "required": True},
             "cgroup_driver": {"type": "str", "choices": ["systemd", "cgroupfs"], "default": "systemd"},

@@ -23,6 +23,9 @@ options:
     description: The control plane endpoint, C(host:port).
     type: str
     required: true
+  runtime_version:
+    description: Also wait until the node reports this release, or this minor version, of its container runtime.
+    type: str
   timeout_seconds:
     description: How long to wait.
     type: int
@@ -53,22 +56,25 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 
-def is_ready(node: Document, boot: str) -> bool:
-    """Whether a Node object is Ready since this boot of its host."""
+def is_ready(node: Document, boot: str, runtime: str | None = None) -> bool:
+    """Whether a Node object is Ready since this boot of its host, with this version of its container runtime."""
     registered = node.get("status", {}).get("nodeInfo", {}).get("bootID")
-    return registered == boot and bool(kube_api.describe_node(node)["ready"])
+    found = kube_api.describe_node(node)
+    fits = not runtime or runtime_releases.fits(runtime_releases.number(found["runtime"] or ""), runtime)
+    return registered == boot and fits and bool(found["ready"])
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "endpoint": {"type": "str", "required": True},
+            "runtime_version": {"type": "str"},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
@@ -76,8 +82,10 @@ def main() -> None:
     name, boot, seconds = facts.identity() or "", (read_text(BOOT_ID) or "").strip(), module.params["timeout_seconds"]
     with reported(module):
         api = kube_api.kubelet_api(module.params["endpoint"], timeout=5.0)
-        if not module.check_mode and not wait.until(lambda: is_ready(api.get(f"/api/v1/nodes/{name}"), boot), seconds):
-            found, action = f"not Ready {seconds} s after the reboot", "See the kubelet's journal on that host."
+        runtime, path = module.params["runtime_version"], f"/api/v1/nodes/{name}"
+        if not module.check_mode and not wait.until(lambda: is_ready(api.get(path), boot, runtime), seconds):
+            event = f"the start of its container runtime {runtime}" if runtime else "the reboot"
+            found, action = f"not Ready {seconds} s after {event}", "See the kubelet's journal on that host."
             raise Refusal([Problem(name, "node", found, "Ready", action, "NodeNotReady")])
     module.exit_json(changed=False, name=name)
 

@@ -99,9 +99,14 @@ path:
   elements: str
   sample: [1.35.6, 1.36.2]
 kubelets:
-  description: By host, the present version of each kubelet that is upgraded.
+  description: By host, the present version of each kubelet whose node is drained and upgraded.
   returned: when O(decide) is true
   type: dict
+runtimes:
+  description: By host whose container runtime is upgraded, its new version.
+  returned: when O(decide) is true
+  type: dict
+  sample: {cp1: 2.3.4}
 etcd_hosts:
   description:
     - By etcd host that is upgraded, its C(node_name), its C(address), and the Kubernetes version C(before).

@@ -34,9 +34,13 @@ options:
       sha256:
         description:
           - The hexadecimal checksum of the download. If it is not set, the module downloads it from the URL with
-            C(.sha256) appended.
+            O(binaries[].checksum_suffix) appended.
           - If it is set and the URL is not an archive, the module also compares it with the installed program.
         type: str
+      checksum_suffix:
+        description: The suffix of the file with the checksum on the server.
+        type: str
+        default: .sha256
       dest:
         description: The program's path, or the folder for the files of an archive.
         type: path
@@ -53,7 +57,7 @@ options:
         default: []
       version:
         description:
-          - The version in the output of the program.
+          - The version in the output of the program. There, it can have a C(v) before it.
           - The module does not replace a program with C(version unknown) in its output. CNI plugins from packages of a
             distribution have this output.
         type: str
@@ -148,7 +152,7 @@ class Installer:
             return str(problem)
         text = (output + error).strip()
         wanted = binary["version"]
-        pattern = rf"(?<![\w.]){re.escape(wanted)}(?![\w.])|\bversion unknown\b"
+        pattern = rf"(?<![\w.])v?{re.escape(wanted)}(?![\w.])|\bversion unknown\b"
         if code == 0 and re.search(pattern, text):
             return wanted
         return text.splitlines()[0] if text else f"exit code {code}"
@@ -160,7 +164,7 @@ class Installer:
             ChangeFailed: the download, or the program in it, is not the expected one.
         """
         url, dest = platforms.for_this_host(binary["url"]), binary["dest"]
-        expected = binary["sha256"] or self._published_checksum(url)
+        expected = binary["sha256"] or self._published_checksum(url + binary.get("checksum_suffix", ".sha256"))
         path = self._fetch(url)
         digest = self._module.sha256(path)
         if digest != expected:
@@ -206,10 +210,10 @@ class Installer:
                 raise HTTPException("an incomplete answer")
 
     def _published_checksum(self, url: str) -> str:
-        with open(self._fetch(f"{url}.sha256"), encoding="ascii", errors="replace") as file:
+        with open(self._fetch(url), encoding="ascii", errors="replace") as file:
             checksum = re.match(r"[0-9a-f]{64}\b", file.read())
         if not checksum:
-            raise ChangeFailed(f"{url}.sha256: found no SHA-256, expected one [Checksum]. Set the checksum yourself.")
+            raise ChangeFailed(f"{url}: found no SHA-256, expected one [Checksum]. Set the checksum yourself.")
         return checksum[0]
 
     def _unpack(self, archive_path: str, dest: str) -> None:
@@ -241,6 +245,7 @@ def main() -> None:
                 "options": {
                     "url": {"type": "str", "required": True},
                     "sha256": {"type": "str"},
+                    "checksum_suffix": {"type": "str", "default": ".sha256"},
                     "dest": {"type": "path", "required": True},
                     "members": {"type": "list", "elements": "str", "default": []},
                     "versioned": {"type": "list", "elements": "str", "default": []},

@@ -174,7 +174,7 @@ def incompatible(host: str, runtime: str, version: RuntimeVersion, kubernetes: v
         expected = "1.6 or later"
     else:
         return []
-    action = "Install another version of containerd."
+    action = "Set cluster_container_runtime_version to such a release."
     expected = f"{expected} for Kubernetes {kubernetes}"
     return [Problem(host, "containerd", str(version), expected, action, "ContainerRuntimeVersion")]
 
@@ -188,11 +188,14 @@ def deprecated(host: str, reported: str, kubernetes: versions.Version) -> list[P
     name, _separator, version = reported.partition("://")
     if name == "cri-o" and not version.startswith(f"1.{kubernetes.minor}."):
         expected = f"1.{kubernetes.minor}, because its minor versions follow those of Kubernetes"
-        action = "This run does not upgrade it. Afterwards, drain the node and install this version."
+        action = "upgrade.yml installs this version if cluster_crio_repository is not set, or is the one for it."
         return [Problem(host, "CRI-O", version, expected, action, "ContainerRuntimeVersion")]
     if name != CONTAINERD or not version.startswith("1.") or kubernetes.minor < 38:
         return []
-    action = "Install containerd 2 first. Otherwise, kubeadm may refuse the host, or its kubelet may not start."
+    action = (
+        "Set cluster_container_runtime_version. For a running cluster, run upgrade.yml with it before you change the "
+        "version of Kubernetes. Otherwise, kubeadm may refuse the host, or its kubelet may not start."
+    )
     expected = f"2.0 or later for Kubernetes {kubernetes}"
     return [Problem(host, CONTAINERD, version, expected, action, "ContainerRuntimeVersion")]
 

@@ -20,7 +20,7 @@ from typing import Any
 
 from .._common import constants
 from .._common.files import WRITTEN, read_text
-from . import commands, platforms, settings, systemd
+from . import commands, platforms, runtime_releases, settings, systemd
 from .container_runtimes import RUNTIMES
 
 # State of a listening socket in /proc/net/tcp (proc(5), include/net/tcp_states.h).
@@ -32,7 +32,7 @@ TIME_SERVICES = ("chrony", "chronyd", "systemd-timesyncd", "ntp", "ntpd", "ntpse
 RESOLVER = "systemd-resolved"
 # Default folders for images, containers, the data of etcd, and logs.
 DATA_FOLDERS = (constants.KUBELET, "/var/lib/containerd", constants.ETCD_DATA_DIR, "/var/log")
-_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+_PATH = runtime_releases.PATH
 # In cloud-init's templates of /etc/hosts.
 _CLOUD_INIT_HOSTS = "Your system has configured 'manage_etc_hosts' as True"
 # Files that runs replace on load balancers, and a part without which the service does nothing, as in Debian's file.
@@ -66,6 +66,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         - ``occupied``: by folder, the files in ``EMPTY_FOLDERS``.
         - ``cni``: names of the CNI configuration files.
         - ``runtimes``: installed programs of container runtimes.
+        - ``runtime_releases``: see ``runtime_releases.running``.
         - ``hosts_of_cloud_init``: cloud-init writes /etc/hosts at each boot.
         - ``unmanaged``: those of HAProxy and keepalived that run with a file that this collection did not write.
         - ``swap``: devices and files in use as swap.
@@ -96,6 +97,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "occupied": {folder: names for folder in EMPTY_FOLDERS if (names := _names(folder))},
         "cni": _cni_configurations(),
         "runtimes": [one.command for one in RUNTIMES.values() if shutil.which(one.command, path=_PATH)],
+        "runtime_releases": runtime_releases.running(),
         "hosts_of_cloud_init": _CLOUD_INIT_HOSTS in (read_text("/etc/hosts") or ""),
         "unmanaged": [name for name in _REPLACED if is_unmanaged(name) and systemd.runs(name)],
         "swap": settings.active_swaps(read_text("/proc/swaps") or ""),

@@ -212,8 +212,8 @@ def _containerd_config(version: RuntimeVersion, wanted: Wanted) -> Settings:
         # Deprecated, but containerd 2 keeps it: nothing else has passwords for mirrors (containerd#12366).
         ours = merged(ours, {"registry": {"configs": _login(registry, *login)}})
     cri = merged(merged(wanted.cri_of_others, ours), wanted.cri)
-    config_version = next(number for first, number in _CONFIG_VERSIONS if version >= first)
-    _refuse_what_is_not_read(version, config_version, wanted.settings)
+    config_version = _config_version(version)
+    refuse(unread_settings(version, wanted.settings))
     return {
         "imports": [CONTAINERD_DROP_INS],
         "version": config_version,
@@ -221,14 +221,18 @@ def _containerd_config(version: RuntimeVersion, wanted: Wanted) -> Settings:
     }
 
 
-def _refuse_what_is_not_read(version: RuntimeVersion, config_version: int, settings: Mapping[str, Any]) -> None:
-    """Refuse settings of other versions of the configuration. containerd ignores them without an error."""
+def _config_version(version: RuntimeVersion) -> int:
+    return next(number for first, number in _CONFIG_VERSIONS if version >= first)
+
+
+def unread_settings(version: RuntimeVersion, settings: Mapping[str, Any]) -> list[Problem]:
+    """Settings of other versions of the configuration. containerd ignores them without an error."""
+    config_version = _config_version(version)
     expected = f"settings of version {config_version} for containerd {version}"
-    problems = [
+    return [
         Problem(CLUSTER, "cluster_containerd_settings", found, expected, action, "UnsupportedSetting")
         for found, action in _not_read(config_version, settings)
     ]
-    refuse(problems)
 
 
 def _not_read(config_version: int, settings: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

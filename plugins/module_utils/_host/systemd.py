@@ -288,6 +288,8 @@ class Service:
             else:
                 with contextlib.suppress(FileNotFoundError):
                     os.unlink(change.subject)
+        if any(change.subject.startswith(UNIT_FOLDERS) for change, _secret in self._changes):
+            self.module.run_command(["systemctl", "daemon-reload"])
         if self._changes:
             self.module.run_command(["systemctl", "restart", self.name])
         return bool(self._changes)

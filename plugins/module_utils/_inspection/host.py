@@ -22,13 +22,14 @@ from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
 from .._host import certificates, commands, facts, reboot, static_pods
+from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import x509
 from . import logs, network, probes
 
 _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
-_RUNTIMES = {"containerd": "containerd", "crio": "crio", "cri-dockerd": "cri-docker"}
+_RUNTIMES = {**{name: name for name in RUNTIMES if name != DOCKER}, "cri-dockerd": "cri-docker"}
 """By the name of a socket, its service."""
 _LARGEST_KUBECONFIG = 1 << 16
 

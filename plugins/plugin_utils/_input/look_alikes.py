@@ -22,6 +22,7 @@ _OF_KUBESPRAY = {
     "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix kubernetes_audit "
     "kube_encrypt_secret_data kube_oidc_auth kube_apiserver_node_port_range",
     "cluster_container_runtime": "container_manager",
+    "cluster_container_runtime_version": "containerd_version crio_version",
     "cluster_control_plane_endpoint": "loadbalancer_apiserver apiserver_loadbalancer_domain_name kube_apiserver_port",
     "cluster_etcd_topology": "etcd_deployment_type etcd_kubeadm_enabled",
     "cluster_kube_proxy_configuration": "kube_proxy_mode kube_proxy_strict_arp",

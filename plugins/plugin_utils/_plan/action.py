@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
-from . import etcd_settings, installation, machine_checks, old_plans, subnets, variables, virtual_ip
+from . import etcd_settings, installation, machine_checks, old_plans, runtimes, subnets, variables, virtual_ip
 from . import input as cluster_input
 from .inventory import GROUPS, Inventory
 from .state import Observation, Wanted
@@ -92,7 +92,10 @@ def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]
             problems += inventory.virtual_ip(virtual.address) if virtual else []
     problems += cluster_input.check_runtimes(inventory.runtimes, version)
     problems += etcd_settings.check(inventory.etcd, version)
+    kubernetes = versions.find(version)
     for host, settings in inventory.installations.items():
+        if kubernetes:
+            problems += runtimes.check_inventory(host, inventory.values(host, runtimes.VARIABLES), kubernetes)
         problems += installation.check_inventory(host, settings, str(version))
     for host, node in inventory.nodes.items():
         problems += node_labels.check(host, node["labels"], node["taints"])
@@ -115,8 +118,9 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
     cluster = inventory.cluster
     external = cluster["cluster_etcd_topology"] == "external"
     skipped = kubeadm_config.skipped_phases(cluster["cluster_configuration"], cluster["cluster_kubeadm_skip_phases"])
+    version = versions.parse(cluster["cluster_kubernetes_version"])
     return Wanted(
-        version=versions.parse(cluster["cluster_kubernetes_version"]),
+        version=version,
         endpoint=cluster["cluster_control_plane_endpoint"],
         **inventory.groups,
         addresses=inventory.addresses(),
@@ -135,6 +139,10 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         needs=machine_checks.Needs.of(cluster, external_etcd=external),
         scope=frozenset(options["scope"]),
         installations=inventory.installations,
+        runtimes={
+            host: runtimes.Runtime.from_variables(inventory.values(host, runtimes.VARIABLES), version)
+            for host in inventory.with_kubelet
+        },
         virtual_ip=virtual_ip.of(cluster),
     )
 

@@ -41,6 +41,7 @@ from . import (
     node_registration,
     pod_network,
     rolling,
+    runtimes,
     settings,
     subnets,
     variables,
@@ -370,6 +371,16 @@ def _programs(run: Run) -> Found:
     return errors, warnings + installation.check_nodes(version, run.source.nodes)
 
 
+def _runtimes(run: Run) -> Found:
+    """The container runtimes of nodes and etcd members, which this run does not change."""
+    warnings: list[Problem] = []
+    for host, look in run.with_kubelet.items():
+        if host in run.plan.steps and look.is_member:
+            wanted = run.wanted.runtime_of(host)
+            warnings += runtimes.check_member(host, wanted, look.release_of(wanted), run.wanted.version)
+    return [], warnings
+
+
 def _cordoned(run: Run) -> Found:
     """Nodes that a run has cordoned. It may still work on them."""
     advice = "If no other run is working on this node, uncordon it and remove the run's mark"
@@ -542,6 +553,7 @@ OF_STEPS: tuple[Check, ...] = (
     _machines,
     _networks,
     _programs,
+    _runtimes,
     _cordoned,
     _taken_over,
     _virtual_ip,

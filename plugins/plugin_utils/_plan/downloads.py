@@ -12,10 +12,11 @@ import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, RUNTIMES
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
-from . import installation, virtual_ip
+from . import installation, runtimes, virtual_ip
 from .inventory import Inventory
 from .machine_checks import Finding
 from .state import Observation
@@ -39,11 +40,27 @@ _CRIO = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.{}/de
 def needed(inventory: Inventory, host: str) -> dict[str, dict[str, str]]:
     """The options ``packages`` and ``programs`` of the module ``node_info`` for a host.
 
-    Empty if the inventory changes them with the variables of roles.
+    Without those that the inventory changes with the variables of roles.
     """
+    containerd = _containerd(inventory, host)
     if inventory.values(host, _OF_ROLES):
-        return {"packages": {}, "programs": {}}
-    return {"packages": _packages(inventory, host), "programs": _programs(inventory, host)}
+        return {"packages": {}, "programs": containerd}
+    return {"packages": _packages(inventory, host), "programs": _programs(inventory, host) | containerd}
+
+
+def _containerd(inventory: Inventory, host: str) -> dict[str, str]:
+    version = inventory.value(host, runtimes.VERSION)
+    if not version or host not in inventory.installations or inventory.runtime(host) != CONTAINERD:
+        return {}
+    server = inventory.value(host, "cluster_containerd_url") or DEFAULTS["cluster_containerd_url"]
+    suffix = "" if CONTAINERD in (inventory.installations[host].checksums or ()) else ".sha256sum"
+    url = f"{server}/v{version}/containerd-static-{version}-linux-{ARCHITECTURE}.tar.gz{suffix}"
+    return {containerd_path(version): url}
+
+
+def containerd_path(version: str) -> str:
+    """The name of a release of containerd in ``Observation.unavailable``."""
+    return f"{runtime_releases.FOLDER.format(version)}/{CONTAINERD}"
 
 
 def _packages(inventory: Inventory, host: str) -> dict[str, str]:

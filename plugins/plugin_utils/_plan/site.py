@@ -204,7 +204,7 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
 
 
 def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:
-    step, look = plan.steps[host], seen[host]
+    step, look, runtime = plan.steps[host], seen[host], wanted.runtime_of(host)
     return {
         "action": step.action,
         "plan": str(step),
@@ -219,6 +219,7 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "kernel_packages": list(look.machine.get("kernel_packages", ())) if look else [],
         "upstream_runtime": host_software.needs_upstream(look, wanted.details.packaged_runtimes.get(host)),
         "has_runtime": host_software.has_runtime(look, wanted.details.runtimes.get(host, CONTAINERD)),
+        "runtime_version": runtime.for_site(look.release_of(runtime), is_member=look.is_member) if look else "",
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "settings_parts": plan.settings.parts(host),

@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .etcd_settings import EtcdSettings
 from .installation import Installation
 from .machine_checks import Needs
+from .runtimes import Runtime
 from .subnets import Network
 
 _OF_API = ("nodes", "labels", "subnets", "network", "dns", "versions", "settings", "budgets", "servers")
@@ -198,6 +199,15 @@ class Observation:
     cluster_health: Cluster | None = None
     cluster_health_error: str = ""
 
+    @property
+    def is_member(self) -> bool:
+        """Whether the host has run as a node or as a member of etcd."""
+        return self.has_run or bool(self.etcd.flags)
+
+    def release_of(self, runtime: Runtime) -> str:
+        """The release of this container runtime on the host; empty if it is missing or unknown."""
+        return str(self.machine.get("runtime_releases", {}).get(runtime.name, ""))
+
     @classmethod
     def from_result(cls, result: Mapping[str, Any]) -> Observation:
         """From the return values of the module ``node_info``.
@@ -314,6 +324,7 @@ class Wanted:
         needs: the requirements for machines.
         scope: the hosts that this run may change (``--limit``).
         installations: how programs are installed, by host.
+        runtimes: the container runtime and its version, by host.
         virtual_ip: the virtual IP of the endpoint.
         node_names: node names from the inventory, by host.
         details: see ``Inventory.details``. ``site.make`` needs them.
@@ -338,6 +349,7 @@ class Wanted:
     needs: Needs = field(default_factory=Needs)
     scope: frozenset[str] = frozenset()
     installations: Mapping[str, Installation] = field(default_factory=dict)
+    runtimes: Mapping[str, Runtime] = field(default_factory=dict)
     virtual_ip: VirtualIp | None = None
     node_names: Mapping[str, str] = field(default_factory=dict)
     details: Details = field(default_factory=Details)
@@ -345,6 +357,10 @@ class Wanted:
     def node_name(self, host: str) -> str:
         """The node name of a host that did not answer, from the inventory."""
         return self.node_names.get(host, host).lower()
+
+    def runtime_of(self, host: str) -> Runtime:
+        """The container runtime of a host."""
+        return self.runtimes.get(host, Runtime())
 
     def etcd_of(self, host: str) -> EtcdSettings:
         """The settings of a host's own etcd member."""

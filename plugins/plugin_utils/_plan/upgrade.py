@@ -7,6 +7,7 @@ Pure. If etcd is too old for its next minor version, each member first restarts 
 hosts are upgraded, and go straight to the target version. Control planes go through every minor version, one
 host at a time. Kubelets follow when all API servers have the target version, so each node is drained once. They may be
 three minor versions older than the API server until then (two before 1.28). This also limits how far one run goes.
+A host gets a new container runtime in the same step as its kubelet, also if only the runtime changes.
 
 Source: Kubernetes' version skew policy; cmd/kubeadm/app/phases/upgrade of 1.36.
 """
@@ -22,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes, runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import ETCD_FOLDER, Difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -30,7 +31,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._health import checks as health
 from .._health import drift
 from .._health.finding import State
-from . import conflicts, etcd_hosts, installation, machine_checks, removed_settings, rolling, settings
+from . import (
+    conflicts,
+    downloads,
+    etcd_hosts,
+    installation,
+    machine_checks,
+    removed_settings,
+    rolling,
+    runtimes,
+    settings,
+)
 from .state import Observation, Wanted
 
 MOST_ROUNDS = 3
@@ -73,6 +84,8 @@ class Upgrade(rolling.Rolling):
         kubelets: hosts whose kubelet is upgraded, with its version before, from the node.
         etcd: etcd hosts that are upgraded, in this order, with the Kubernetes version that they were installed for.
         etcd_images: hosts whose etcd member first restarts with a newer patch release, in this order, with its image.
+        runtimes: hosts whose container runtime is upgraded, with its release before. They are also in ``kubelets`` or
+            in ``etcd``.
     """
 
     current: Version | None = None
@@ -82,6 +95,11 @@ class Upgrade(rolling.Rolling):
     kubelets: dict[str, str] = field(default_factory=dict)
     etcd: dict[str, str] = field(default_factory=dict)
     etcd_images: dict[str, str] = field(default_factory=dict)
+    runtimes: dict[str, str] = field(default_factory=dict)
+
+    def affects_etcd(self, wanted: Wanted) -> bool:
+        """Whether etcd members or API servers can restart. A new CRI-O creates all pods of its host again."""
+        return bool(self.path or self.etcd or self.runtimes.keys() & wanted.control_plane)
 
 
 def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> Upgrade:
@@ -102,6 +120,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if cluster is None:
         return made
     members = rolling.find_members(made, everyone)
+    _plan_runtimes(made, wanted, everyone)
     _plan_etcd_hosts(made, wanted, everyone, members)
     _plan_control_planes(made, wanted, cluster, ask)
     _plan_kubelets(made, wanted, looks, cluster)
@@ -109,15 +128,49 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if made.path or made.kubelets or made.etcd:
         _check_cluster(made, wanted, everyone, cluster)
         _check_hosts(made, wanted, everyone)
+        _check_runtimes(made, wanted, everyone, cluster)
         made.refusals += conflicts.unfinished_ca(looks) + conflicts.etcd_alarms(members)
         errors, warnings = rolling.blocked_drains(cluster, {made.names[host] for host in made.kubelets}, wanted.needs)
         made.refusals += errors + removed_settings.check(cluster.settings, wanted.version)
         made.warnings += warnings
     _look_first(made, State(wanted, seen))
-    if made.path or made.etcd:
+    if made.affects_etcd(wanted):
         made.refusals += _check_etcd(made, wanted, looks, members)
+    if made.path or made.etcd.keys() & _old_etcd_hosts(wanted, everyone):
         _plan_old_members(made, wanted, everyone, members, ask.etcd_image)
     return made
+
+
+def _plan_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]) -> None:
+    """Find the hosts whose container runtime is upgraded, and check that they can download it."""
+    for host in sorted(wanted.scope & looks.keys()):
+        runtime, look = wanted.runtime_of(host), looks[host]
+        found = look.release_of(runtime)
+        if runtime.differs(found):
+            made.runtimes[host] = found or "unknown"
+            made.refusals += runtimes.check_change(host, runtime, found)
+            path = downloads.containerd_path(runtime.version)
+            lacking = replace(look, unavailable={name: why for name, why in look.unavailable.items() if name == path})
+            errors, warnings = machine_checks.sort_out(downloads.unavailable({host: lacking}), {host}, wanted.needs)
+            made.refusals += errors
+            made.warnings += warnings
+
+
+def _check_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
+    """Check that the container runtimes fit the target version of Kubernetes."""
+    for host in sorted({*made.kubelets, *made.etcd}):
+        runtime, look = wanted.runtime_of(host), looks[host]
+        before = runtime.reported(look.release_of(runtime))
+        if not runtime_releases.number(before):
+            before = cluster.nodes.get(look.node_name, {}).get("runtime") or ""
+        coming = runtime.version if runtime.is_set else f"{runtime.version}.0"
+        after = runtime.reported(coming) if host in made.runtimes else before
+        if after.startswith(container_runtimes.CONTAINERD) and (release := runtime_releases.number(after)):
+            version = container_runtimes.parse_version(release)
+            made.refusals += container_runtimes.incompatible(host, runtime.name, version, wanted.version)
+        # The new kubeadm runs on control planes before they get their new runtime.
+        is_late = runtime.name == container_runtimes.CONTAINERD and any(host in hosts for hosts in made.rounds)
+        made.warnings += container_runtimes.deprecated(host, before if is_late else after, wanted.version)
 
 
 def _plan_etcd_hosts(
@@ -125,7 +178,7 @@ def _plan_etcd_hosts(
 ) -> None:
     """Find the etcd hosts that are upgraded. The leader is the last one, so that it changes only once."""
     roles = {member.name: member.leader for member in members}
-    hosts = wanted.scope & _old_etcd_hosts(wanted, looks)
+    hosts = wanted.scope & (_old_etcd_hosts(wanted, looks) | (wanted.etcd & made.runtimes.keys()))
     for host in sorted(hosts, key=lambda host: (roles.get(looks[host].node_name, False), host)):
         before = looks[host].etcd.kubernetes
         version = versions.find(before)
@@ -196,9 +249,8 @@ def _plan_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         if node is None:
             made.refusals.append(rolling.no_node(host, looks[host].node_name))
         # After an interruption, a node may report the new version before its last steps.
-        elif node["kubelet"] != f"v{wanted.version}" or node.get("drained"):
+        elif node["kubelet"] != f"v{wanted.version}" or node.get("drained") or host in made.runtimes:
             made.kubelets[host] = node["kubelet"] or "unknown"
-            made.warnings += container_runtimes.deprecated(host, node.get("runtime") or "", wanted.version)
 
 
 def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
@@ -219,7 +271,7 @@ def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         for code, (kind, hosts) in lagging.items()
         if hosts - wanted.scope
     ]
-    for name in made.control_planes if made.path else ():
+    for name in made.control_planes if made.path or made.runtimes.keys() & wanted.control_plane else ():
         if not cluster.nodes[name]["ready"]:
             made.refusals.append(rolling.not_ready(name, "ControlPlaneNodesReady"))
     ready = {*made.nodes}
@@ -429,6 +481,15 @@ def _left_behind(name: str, kubelet: Version, target: Version, rule: str) -> Pro
     )
 
 
+def _changes(wanted: Wanted, made: Upgrade, host: str, kubelet: str, before: str) -> str:
+    """The versions that change on a host, for the printed plan."""
+    runtime, before = wanted.runtime_of(host), before.removeprefix("v")
+    changes = [f"{runtime.name} {made.runtimes[host]} -> {runtime.version}"] if host in made.runtimes else []
+    if before != str(wanted.version) or not changes:
+        changes.append(f"{kubelet} {before} -> {wanted.version}")
+    return ", ".join(changes)
+
+
 def text(wanted: Wanted, made: Upgrade) -> str:
     """The printed plan: the versions, what restarts on each host, and the warnings."""
     cluster = f", cluster {pki.cluster_id(made.ca)}" if made.ca else ""
@@ -439,13 +500,13 @@ def text(wanted: Wanted, made: Upgrade) -> str:
     if made.etcd_images:
         images = ", ".join(sorted({*made.etcd_images.values()}))
         lines.append(f"  first, etcd restarts with {images}, one member at a time: {', '.join(made.etcd_images)}")
-    rows = [(host, f"kubelet and etcd restart, {before} -> {wanted.version}") for host, before in made.etcd.items()]
+    rows = [(host, _changes(wanted, made, host, "kubelet and etcd restart,", old)) for host, old in made.etcd.items()]
     for host in sorted({*made.kubelets, *(one for hosts in made.rounds for one in hosts)}):
         steps = [str(version) for version, hosts in zip(made.path, made.rounds) if host in hosts]
         pods = "control plane pods" if wanted.external_etcd else "etcd and control plane pods"
         restarts = [f"{pods} restart for {', '.join(steps)}"] if steps else []
         if host in made.kubelets:
-            restarts.append(f"drained once, kubelet {made.kubelets[host].removeprefix('v')} -> {wanted.version}")
+            restarts.append(f"drained once, {_changes(wanted, made, host, 'kubelet', made.kubelets[host])}")
         rows.append((host, "; then ".join(restarts)))
     width = max((len(host) for host, _steps in rows), default=0)
     lines += [f"  {host:<{width}}  {steps}" for host, steps in rows]

@@ -56,6 +56,11 @@ _KEY = Type(
     action="Correct it. A file on the hosts needs file://. The server must not require a password.",
 )
 _RELEASE = Type("a version such as v1.36.0", like(re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+\S*")), action="Start it with v.")
+_RUNTIME_RELEASE = Type(
+    "a release such as 2.3.4",
+    like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}")),
+    action="Write three numbers, without a v.",
+)
 _LISTENS = Type("an IP address without a port, or *", forms.is_bind_address)
 # A reset empties the folder of etcd's data.
 _SYSTEM_FOLDERS = {
@@ -119,10 +124,12 @@ VARIABLES: dict[str, Variable] = {
     "cluster_cni_plugins_version": Variable(str, "v1.7.1", form=_RELEASE),
     "cluster_configuration": Variable(dict, groups=_CONTROL_PLANE),
     "cluster_container_runtime": Variable(str, "containerd", tuple(container_runtimes.RUNTIMES)),
+    "cluster_container_runtime_version": Variable(str, form=_RUNTIME_RELEASE),
     "cluster_containerd_cri_settings": Variable(dict),
     "cluster_containerd_key": Variable(str, form=_KEY),
     "cluster_containerd_repository": Variable(str, form=_SERVER),
     "cluster_containerd_settings": Variable(dict),
+    "cluster_containerd_url": Variable(str, "https://github.com/containerd/containerd/releases/download", form=_SERVER),
     "cluster_control_plane_endpoint": Variable(str, shared=True),
     "cluster_control_plane_schedulable": Variable(bool, False, groups=_CONTROL_PLANE),
     "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),

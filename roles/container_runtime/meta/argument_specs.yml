@@ -8,7 +8,7 @@ argument_specs:
     version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
-    options:
+    options: &options
       container_runtime_name:
         description:
           - The runtime. V(docker) needs Kubernetes before 1.24.
@@ -18,6 +18,14 @@ argument_specs:
           - containerd
           - crio
           - docker
+      container_runtime_version:
+        description:
+          - The release of containerd or CRI-O, such as V(2.3.4). For CRI-O, it can be a minor version. If it is empty,
+            the host keeps the one that it has.
+          - The role downloads containerd from C(cluster_containerd_url), with the checksum in C(cluster_checksums) or
+            on that server. It does not drain a node before it changes the release.
+          - Defaults to C(cluster_container_runtime_version). C(site.yml) and C(upgrade.yml) set it from their plans.
+        type: str
       container_runtime_kubernetes_version:
         description:
           - The Kubernetes version of the cluster.
@@ -112,3 +120,12 @@ argument_specs:
           - The folder of CNI plugins.
           - Defaults to C(cluster_cni_bin_dir), or to V(/opt/cni/bin).
         type: path
+  check:
+    short_description: Check that a host can get another version of its container runtime
+    description:
+      - Downloads containerd into a folder of its own, and lets it read its new configuration. For CRI-O, asks the apt
+        repository for the package. The running service and its files do not change.
+    version_added: 1.0.0
+    author:
+      - The kubeadm.ha developers (@kubeadm-ha)
+    options: *options

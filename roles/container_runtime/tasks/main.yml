@@ -3,16 +3,8 @@
   ansible.builtin.include_tasks: "{{ 'repository_' ~ __container_runtime_format if container_runtime_repository else 'packages' }}.yml"
   when: container_runtime_install_packages | bool and container_runtime_packages | length > 0
 
+- name: Download containerd
+  ansible.builtin.import_tasks: download.yml
+
 - name: Configure the container runtime
-  kubeadm.ha.container_runtime:
-    name: "{{ container_runtime_name }}"
-    kubernetes_version: "{{ container_runtime_kubernetes_version }}"
-    socket: "{{ container_runtime_cri_socket }}"
-    cgroup_driver: "{{ container_runtime_cgroup_driver }}"
-    sandbox_image: "{{ container_runtime_sandbox_image }}"
-    cni_bin_dir: "{{ container_runtime_cni_bin_dir }}"
-    registry_mirrors: "{{ container_runtime_registry_mirrors }}"
-    registry_credentials: "{{ container_runtime_registry_credentials | dict2items('registry', 'login') }}"
-    environment: "{{ container_runtime_environment }}"
-    cri_settings: "{{ container_runtime_cri_settings }}"
-    settings: "{{ container_runtime_settings }}"
+  ansible.builtin.import_tasks: configure.yml

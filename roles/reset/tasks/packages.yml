@@ -25,11 +25,16 @@
       allow_change_held_packages: true # this collection puts them on hold
       lock_timeout: 600
 
+- name: packages | Look for releases of containerd
+  ansible.builtin.stat:
+    path: "{{ __reset_containerd | last }}"
+  register: __reset_releases
+
 - name: packages | Remove programs, units and package repositories
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
-  loop: "{{ __reset_files[reset_install_method] }}"
+  loop: "{{ __reset_files[reset_install_method] + (__reset_containerd if __reset_releases.stat.exists and not __reset_docker.matched else []) }}"
   loop_control:
     label: "{{ item }}"
 

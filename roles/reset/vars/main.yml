@@ -16,3 +16,9 @@ __reset_files:
     - /etc/apt/keyrings/kubernetes.gpg
     - /etc/yum.repos.d/kubernetes.repo
   existing: []
+# The folder is the last one, because it shows that the other files are of this collection.
+__reset_containerd:
+  - /usr/local/bin/containerd
+  - /usr/local/bin/ctr
+  - /etc/systemd/system/containerd.service.d/90-kubeadm-ha-release.conf
+  - /opt/containerd-releases

@@ -133,6 +133,7 @@ def test_return_value_for_a_host() -> None:
         "kernel_packages": [],
         "upstream_runtime": False,
         "has_runtime": False,
+        "runtime_version": "",
         "node_ip": "",
         "resolv_conf": "",
         "kubelet_configuration": "",

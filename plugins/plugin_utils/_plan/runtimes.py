@@ -1,0 +1,109 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which release of its container runtime a host gets, and from which playbook. Pure.
+
+site.yml installs it on new hosts. Only upgrade.yml changes it on nodes and etcd members.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes, runtime_files
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import (
+    CONTAINERD,
+    CRIO,
+    DOCKER,
+    parse_version,
+)
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_releases import fits
+
+VERSION = "cluster_container_runtime_version"
+_OF_ROLE = ("container_runtime_packages", "container_runtime_repository")
+VARIABLES = (VERSION, "cluster_container_runtime", "cluster_containerd_settings", "cluster_crio_repository", *_OF_ROLE)
+
+
+@dataclass(frozen=True)
+class Runtime:
+    """The container runtime that the inventory describes for a host.
+
+    Attributes:
+        name: a key of ``container_runtimes.RUNTIMES``.
+        version: a release, or a minor version of CRI-O; empty for any.
+        is_set: the user has set the version. Otherwise it follows from that of Kubernetes.
+    """
+
+    name: str = CONTAINERD
+    version: str = ""
+    is_set: bool = False
+
+    @classmethod
+    def from_variables(cls, values: Mapping[str, Any], kubernetes: Version) -> Runtime:
+        """From those of ``VARIABLES`` that a host has. CRI-O follows Kubernetes if its repository does."""
+        name, minor = values.get("cluster_container_runtime", CONTAINERD), f"1.{kubernetes.minor}"
+        if VERSION in values:
+            return cls(name, values[VERSION], is_set=True)
+        follows = f"/v{minor}/" in values.get("cluster_crio_repository", f"/v{minor}/")
+        return cls(name, minor if name == CRIO and follows and not values.keys() & _OF_ROLE else "")
+
+    def reported(self, release: str) -> str:
+        """A release in the form in which a node reports it."""
+        return f"{'cri-o' if self.name == CRIO else self.name}://{release}"
+
+    def differs(self, found: str) -> bool:
+        """Whether upgrade.yml replaces this release, which is empty if it is unknown."""
+        if not self.version or fits(found, self.version):
+            return False
+        return self.is_set or (bool(found) and parse_version(found) < parse_version(self.version))
+
+    def for_site(self, found: str, *, is_member: bool) -> str:
+        """The version that site.yml gives to the role; empty to keep what the host has."""
+        is_free = not is_member and (self.is_set or not found)
+        return self.version if is_free or fits(found, self.version) else ""
+
+
+def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -> list[Problem]:
+    """Why a host cannot get the version in its variables."""
+    wanted = Runtime.from_variables(values, kubernetes)
+    if not wanted.is_set:
+        return []
+    version, repository = parse_version(wanted.version), values.get("cluster_crio_repository")
+    if wanted.name == DOCKER or (wanted.name == CRIO and repository == ""):
+        expected = f"none, because {wanted.name} comes from the repositories of the host"
+        return [Problem(host, VERSION, wanted.version, expected, "Remove it for this host.", "ConflictingVariables")]
+    if wanted.name == CONTAINERD:
+        settings = values.get("cluster_containerd_settings", {})
+        unread = runtime_files.unread_settings(version, settings) if _are_tables(settings) else []
+        return container_runtimes.incompatible(host, CONTAINERD, version, kubernetes) + unread
+    if repository is None and "container_runtime_repository" not in values and version != (1, kubernetes.minor):
+        expected = f"a release of CRI-O 1.{kubernetes.minor}, as in the repository for Kubernetes {kubernetes}"
+        action = "Correct it, remove it, or set cluster_crio_repository."
+        return [Problem(host, VERSION, wanted.version, expected, action, "ConflictingVariables")]
+    return []
+
+
+def _are_tables(settings: Mapping[str, Any]) -> bool:
+    """Another check reports other values."""
+    plugins = settings.get("plugins", {})
+    return isinstance(plugins, Mapping) and isinstance(plugins.get(runtime_files.CRI_V1, {}), Mapping)
+
+
+def check_member(host: str, wanted: Runtime, found: str, kubernetes: Version) -> list[Problem]:
+    """The warnings of site.yml about the release on a node or etcd member."""
+    if not wanted.differs(found):
+        return container_runtimes.deprecated(host, wanted.reported(found), kubernetes) if found else []
+    action = "This run keeps it. To change it, run upgrade.yml."
+    return [Problem(host, wanted.name, found or "no version", wanted.version, action, "ContainerRuntimeVersion")]
+
+
+def check_change(host: str, wanted: Runtime, found: str) -> list[Problem]:
+    """The error of an older minor version. It may not read the data of a newer one."""
+    if not found or parse_version(found) <= parse_version(wanted.version):
+        return []
+    action = f"Set {VERSION} to a release of {parse_version(found)} or later. To go back, remove the host and add it."
+    return [Problem(host, wanted.name, f"version {found}", f"{wanted.version} or older", action, "Downgrade")]
