@@ -4,8 +4,9 @@
 from __future__ import annotations
 
 import pytest
+import yaml
 
-from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import ROLES, evaluator
 
 UPSTREAM = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:"
 RPM_KEY = "repodata/repomd.xml.key"
@@ -27,3 +28,13 @@ def test_repository_is_upstreams_or_the_configured_one(variables: dict[str, str]
     )
     assert value("{{ container_runtime_repository }}") == repository
     assert value("{{ container_runtime_repository_key }}") == key
+
+
+@pytest.mark.parametrize(
+    ("version", "package"), [("", "cri-o"), ("1.34", "cri-o-1.34.*"), ("1.34.1", "cri-o-1.34.1-*")]
+)
+def test_dnf_installs_the_wanted_version(version: str, package: str) -> None:
+    tasks = yaml.safe_load((ROLES / "container_runtime/tasks/repository_rpm.yml").read_text())
+    variables = {"container_runtime_version": version, "container_runtime_packages": ["cri-o"]}
+    value = evaluator("container_runtime", cluster_container_runtime="crio", **variables)
+    assert value(tasks[1]["ansible.builtin.dnf"]["name"]) == [package, "container-selinux"]

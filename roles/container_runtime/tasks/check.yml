@@ -5,11 +5,13 @@
 - name: check | Let containerd read its new configuration
   ansible.builtin.import_tasks: configure.yml
   check_mode: true
-  changed_when: false
+  vars:
+    __container_runtime_only_checks: true
   when: container_runtime_name == 'containerd'
 
 - name: check | Ask the repository for CRI-O
   ansible.builtin.import_tasks: repository_deb.yml
   check_mode: true
-  changed_when: false
+  vars:
+    __container_runtime_only_checks: true
   when: container_runtime_name == 'crio' and __container_runtime_format == 'deb'

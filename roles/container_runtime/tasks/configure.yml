@@ -13,3 +13,5 @@
     environment: "{{ container_runtime_environment }}"
     cri_settings: "{{ container_runtime_cri_settings }}"
     settings: "{{ container_runtime_settings }}"
+  register: __container_runtime_configured
+  changed_when: __container_runtime_configured is changed and __container_runtime_only_checks is not defined

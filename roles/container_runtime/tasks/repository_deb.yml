@@ -7,6 +7,7 @@
     packages: "{{ dict(container_runtime_packages | product(['*'])) | combine({'cri-o': __container_runtime_crio} if __container_runtime_crio else {}) }}"
     downgrade: "{{ __container_runtime_crio is truthy }}" # the plan allows only an older patch release
   register: __container_runtime_installed
+  changed_when: __container_runtime_installed is changed and __container_runtime_only_checks is not defined
 
 - name: Hold CRI-O at its present version
   ansible.builtin.dpkg_selections:

@@ -195,3 +195,10 @@ def test_download_is_repeated_unless_it_is_refused(host: Host, server: Path, mon
             host.install(binary)
         host.install(binary)
         mirror.shutdown()
+
+
+def test_archive_with_the_checksum_and_version_of_containerd(host: Host, server: Path) -> None:
+    source = archive(server, "v2.3.4")
+    Path(f"{source}.sha256").rename(f"{source}.sha256sum")
+    host.install(host.binary(source, version="2.3.4", checksum_suffix=".sha256sum"))
+    assert not host.is_wanted(host.binary(source, version="3.4"))

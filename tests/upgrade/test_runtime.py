@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A small cluster is built with containerd 1, and upgrade.yml moves it to containerd 2. Kubernetes stays.
+
+The programs are those of Debian testing, which run on Debian 12. The test serves them with upstream's paths.
+"""
+
+from __future__ import annotations
+
+import functools
+import hashlib
+import json
+import re
+import subprocess
+import tarfile
+import threading
+from collections.abc import Callable, Iterator
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+
+import pytest
+from kubelab import chroot
+from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
+from release import RELEASE, has_coredns
+from support import Run, findings, host, lab, playbook, rewritten, succeed
+
+pytestmark = [
+    pytest.mark.on_demand,
+    pytest.mark.skipif(RELEASE.minor < 24, reason="the lab can use Docker, and containerd 2 needs a later Kubernetes"),
+]
+
+CONTROL_PLANE, WORKER = MACHINES = ("w8", "w9")
+UPGRADE = "playbooks/upgrade.yml"
+KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
+
+
+def pack(folder: Path) -> str:
+    """Write the archive and its checksum into the folder ``server``, and return the release."""
+    chroot.make(folder / "root", folder / "debian.log", "extract", ["containerd"], suite="forky")
+    programs = folder / "root/usr/bin"
+    printed = subprocess.run([programs / "containerd", "--version"], capture_output=True, text=True, check=True).stdout
+    release = re.findall(r" v?(2\.\d+\.\d+)", printed)[0]
+    archive = folder / "server" / f"v{release}" / f"containerd-static-{release}-linux-amd64.tar.gz"
+    archive.parent.mkdir(parents=True)
+    with tarfile.open(archive, "w:gz", compresslevel=1) as tar:
+        for name in ("containerd", "containerd-shim-runc-v2", "ctr"):
+            tar.add(programs / name, f"bin/{name}")
+    Path(f"{archive}.sha256sum").write_text(f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.name}\n")
+    return release
+
+
+@pytest.fixture(scope="module")
+def server(boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[str, str]]:
+    """The URL of a server with containerd 2, and its release. The hosts are new."""
+    folder = tmp_path_factory.mktemp("containerd")
+    release = pack(folder)
+    boot(*MACHINES)
+    lab("reinstall", *MACHINES)  # with --keep-lab, they can have an earlier cluster
+    handler = functools.partial(SimpleHTTPRequestHandler, directory=folder / "server")
+    with ThreadingHTTPServer((CONTROLLER_ADDRESS, 0), handler) as served:
+        threading.Thread(target=served.serve_forever).start()
+        try:
+            yield f"http://{CONTROLLER_ADDRESS}:{served.server_port}", release
+        finally:
+            served.shutdown()
+
+
+def nodes() -> dict[str, tuple[str, bool]]:
+    """By node, its container runtime, and whether it is cordoned."""
+    items = json.loads(host(CONTROL_PLANE).check_output(f"{KUBECTL} get nodes --output json"))["items"]
+    return {
+        one["metadata"]["name"]: (one["status"]["nodeInfo"]["containerRuntimeVersion"], "unschedulable" in one["spec"])
+        for one in items
+    }
+
+
+def test_moves_a_cluster_to_containerd_2(server: tuple[str, str], tmp_path: Path) -> None:
+    url, release = server
+
+    def reduce(everything: dict[str, Any]) -> None:
+        everything["vars"] |= {
+            "cluster_control_plane_endpoint": f"{HOSTS[CONTROL_PLANE].address}:6443",
+            "cluster_virtual_ip": "",
+            "cluster_containerd_url": url,
+            "cluster_kubeconfig_path": str(tmp_path / "kubeconfig"),
+        }
+        groups = {"control_plane": CONTROL_PLANE, "workers": WORKER}
+        everything["children"] = {group: {"hosts": {name: None}} for group, name in groups.items()}
+
+    inventory = rewritten(tmp_path, reduce)
+
+    def run(book: str, version: str = release) -> Run:
+        return playbook("-e", f"cluster_container_runtime_version={version}", inventory=inventory, book=book)
+
+    succeed(playbook(inventory=inventory))
+    before, etcd = nodes(), host(CONTROL_PLANE).check_output("pgrep -x etcd")
+    assert all(runtime.startswith("containerd://1.") for runtime, _cordoned in before.values()), before
+
+    kept = succeed(run("site.yml"))
+    assert kept.changes == set()
+    assert "[ContainerRuntimeVersion]" in kept.output
+
+    missing = run(UPGRADE, "2.99.0")
+    assert (missing.code != 0, missing.changes) == (True, set()), missing.output
+    assert "[PackageRepository]" in missing.output
+
+    succeed(run(UPGRADE))
+    for name, (runtime, cordoned) in nodes().items():
+        assert re.match(rf"containerd://v?{re.escape(release)}\b", runtime), name
+        assert not cordoned, name
+        dump = host(name).check_output("containerd config dump")
+        assert "restrict_oom_score_adj = true" in dump  # from cluster_containerd_cri_settings
+        assert "version = 2" not in host(name).file("/etc/containerd/config.toml").content_string.splitlines()
+    assert host(CONTROL_PLANE).check_output("pgrep -x etcd") == etcd, "containers continue to run"
+
+    # containerd 2 has to stop pods that containerd 1 started, and to start them again.
+    proxy = f"{KUBECTL} --namespace kube-system rollout"
+    host(CONTROL_PLANE).check_output(f"{proxy} restart ds/kube-proxy && {proxy} status ds/kube-proxy --timeout=90s")
+    for name in MACHINES:
+        assert host(name).run(f"pgrep -f '^/opt/containerd-releases/{release}/bin/containerd-shim'").succeeded, name
+
+    assert succeed(run(UPGRADE)).changes == set()
+    again = succeed(run("site.yml"))
+    assert again.changes == set()
+    assert "[ContainerRuntimeVersion]" not in again.output
+    if has_coredns():
+        health = run("playbooks/health.yml")
+        assert (findings(health), health.code) == (set(), 0), health.output
