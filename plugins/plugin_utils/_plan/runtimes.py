@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtime
     DOCKER,
     parse_version,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.containerd_imports import CRI_V1
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_releases import fits
 
 VERSION = "cluster_container_runtime_version"
@@ -90,7 +91,7 @@ def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -
 def _are_tables(settings: Mapping[str, Any]) -> bool:
     """Another check reports other values."""
     plugins = settings.get("plugins", {})
-    return isinstance(plugins, Mapping) and isinstance(plugins.get(runtime_files.CRI_V1, {}), Mapping)
+    return isinstance(plugins, Mapping) and isinstance(plugins.get(CRI_V1, {}), Mapping)
 
 
 def check_member(host: str, wanted: Runtime, found: str, kubernetes: Version) -> list[Problem]:
