@@ -32,6 +32,7 @@ action_groups:
     - etcd_wipe
     - health_report
     - held_packages
+    - host_firewall
     - host_packages
     - host_prepared
     - interrupted_packages

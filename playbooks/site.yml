@@ -1,6 +1,7 @@
 ---
 # The plan puts the hosts into these groups, which exist only during the run:
 #   plan_interrupted_packages, plan_expired_keys   hosts whose package manager needs a repair first
+#   plan_firewall                                  hosts whose firewall the run opens
 #   plan_prepare                                   hosts whose configuration differs from the wanted one
 #   plan_virtual_ip, plan_kube_vip                 hosts that can have the virtual IP, with keepalived or kube-vip
 #   plan_etcd_client                               control planes that need a client certificate for etcd
@@ -37,6 +38,25 @@
       when: container_runtime_repository | length > 0
     - role: kubeadm.ha.kubernetes_packages
       when: kubernetes_packages_method == 'packages'
+
+- name: Open the firewalls
+  hosts: plan_firewall:!cluster_dead
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Open what the host needs, and close what it no longer needs
+      kubeadm.ha.host_firewall:
+        ports: "{{ __firewall.ports }}"
+        protocols: "{{ __firewall.protocols }}"
+        subnets: "{{ __firewall.subnets }}"
+        pod_interface: "{{ __firewall.pod_interface }}"
+        load_balancer_port: "{{ __firewall.load_balancer_port }}"
+        vrrp_peers: "{{ __firewall.vrrp_peers }}"
+        interfaces: "{{ __firewall.interfaces }}"
+        address: "{{ __firewall.address }}"
+        required: "{{ __firewall.required }}"
+      vars:
+        __firewall: "{{ cluster_plan_made.hosts[inventory_hostname].firewall }}"
 
 - name: Prepare the load balancers
   hosts: load_balancers:&plan_prepare:!cluster_dead

@@ -163,6 +163,7 @@ hosts:
     - C(node_ip) is the address for the kubelet. If the node is registered with another address, C(kubelet_flags) is the
       new text of C(kubeadm-flags.env). C(kubelet_configuration) is the changed configuration of the kubelet, or empty.
       C(settings_parts) is for the option O(kubeadm.ha.control_plane_settings#module:parts).
+    - C(firewall) has the options for M(kubeadm.ha.host_firewall). It is empty if the firewall stays as it is.
   returned: when a plan was made
   type: dict
 anchor:

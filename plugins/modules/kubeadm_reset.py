@@ -13,6 +13,7 @@ description:
   - Runs C(kubeadm reset) if necessary, and removes what it leaves behind. This is the pod network's configuration,
     links and routes, and the cluster's iptables rules and kubeconfigs. It is also etcd's data, and the files of this
     collection.
+  - Removes the rules that M(kubeadm.ha.host_firewall) has added. Those of a load balancer need O(load_balancer).
   - Keeps other iptables rules, CNI networks and kubeconfigs, the container runtime, and all programs. If the module
     empties a folder that is a mount point, the file system stays mounted.
   - Connects to no other host. If the rest of the cluster continues to run, remove the host's etcd member and node
@@ -94,6 +95,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     write_atomic,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     container_runtimes,
     facts,
@@ -175,6 +177,7 @@ class Reset:
             self._decrypted,
             self._folders,
             self._own_files,
+            self._firewall,
         )
         changes = [change for look in looks for change in look()]
         self._virtual_servers()
@@ -439,6 +442,10 @@ class Reset:
         known = (systemd.show(self._module.run_command, name) for name in (BRIDGE_NETWORK, KUBELET_SERVICE))
         if not units and any(unit.needs_daemon_reload for unit in known):
             yield Change("systemd units", "old versions in memory", "reloaded", self._reload)
+
+    def _firewall(self) -> Iterator[Change]:
+        stays = not self._module.params["load_balancer"]
+        yield from opening.closing(self._module.run_command, keeps_load_balancer=stays)
 
     def _remove_unit(self, path: str) -> None:
         _unlink(path)

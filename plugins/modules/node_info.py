@@ -132,6 +132,7 @@ machine:
       C(addresses) that other hosts can reach. Whether it has a C(default_route), and its C(name_servers).
     - The TCP ports that are in use (C(listening)), and their C(owners) if the host has no files of kubeadm. What the
       host's firewall blocks for all other hosts (C(blocked)), such as C(10250/tcp).
+    - The last options of M(kubeadm.ha.host_firewall), if the firewall still has their rules (C(opened)).
     - The running C(services) for firewalls, networks and time. The free space on C(disks) by folder. Folders that
       kubeadm needs empty, but that have files (C(occupied)).
     - The files of the C(cni) configuration. If the host has no files of kubeadm, also the C(networks) of its addresses
@@ -317,6 +318,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     download_check,
     facts,
@@ -411,6 +413,7 @@ def main() -> None:
     ports.update(map(int, re.findall(r":(\d+)$", options["endpoint"])))
     needed = [*(f"{port}/tcp" for port in sorted(ports)), "8472/udp"]
     kind["blocked"] = firewall.blocked(needed, kind["interface"], (found["virtual_ip"] or {}).get("interface", ""))
+    kind["opened"] = opening.applied(module.run_command) if options["settings"] else None
     prepared = preparation.look(options["settings"]) if options["settings"] else None
     is_unchanged = prepared is not None and not prepared["differences"]
     module.exit_json(

@@ -505,6 +505,7 @@ ELSEWHERE = {
     ),
     "api_server_etcd": "tests/external/test_6_foreign.py",
     "etcd_static_pod": "tests/external/test_3_settings.py",
+    "host_firewall": "tests/variants/test_firewall_open.py",
     "host_packages": "tests/unit/plugins/action/test_host_packages.py",
     "etcd_image": "tests/etcd/test_image.py",
     "support_bundle": "tests/operations/test_1_bundle.py",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts with ufw or firewalld: the plan lists blocked ports, and prints the commands that open them."""
+"""Hosts with ufw or firewalld: the plan refuses blocked ports, and prints the commands that open them."""
 
 from __future__ import annotations
 
@@ -70,8 +70,10 @@ def test_printed_command_opens_the_blocked_ports(inventory: Path, firewall: str,
     machine.check_output(start)
     try:
         assert blocked() == list(PORTS)
-        plan = succeed(playbook(inventory=inventory, book="playbooks/plan.yml")).output
-        (found,) = re.findall(rf"Warning: {HOST}: {firewall}: found (.*) blocked, .*`(.*)`", plan)
+        plan = playbook(inventory=inventory, book="playbooks/plan.yml")
+        assert plan.code != 0
+        # Ansible can print an error several times, and with its line ends escaped.
+        (found,) = {*re.findall(rf"Error: {HOST}: {firewall}: found (.*?) blocked, .*?`(.*?)`", plan.output)}
         assert found[0] == "6443/tcp, 2379/tcp, 2380/tcp, 10250/tcp, pod traffic"
         machine.check_output(found[1])
         assert blocked() == []

@@ -12,7 +12,19 @@ import pytest
 PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
 COLLECTION = "ansible_collections.kubeadm.ha.plugins."
 # A package may import those to its right.
-LAYERS = ("_plan", "_input", "_snapshot", "_inspection", "_host", "_etcd", "_kubernetes", "_kubeadm", "_pki", "_common")
+LAYERS = (
+    "_plan",
+    "_input",
+    "_snapshot",
+    "_inspection",
+    "_host",
+    "_firewall",
+    "_etcd",
+    "_kubernetes",
+    "_kubeadm",
+    "_pki",
+    "_common",
+)
 
 
 def imported(path: Path) -> set[str]:

@@ -32,7 +32,7 @@ POD_TRAFFIC = "pod traffic"
 # Stands for the packets between hosts that share a virtual IP.
 VRRP = "VRRP"
 # The interface of pods in the networks that the collection configures, and a port that rules do not name.
-_POD_INTERFACE, _NO_PORT = "cni0", 65535
+POD_INTERFACE, _NO_PORT = "cni0", 65535
 # Without /etc/protocols, rules show numbers.
 _PROTOCOLS = {"6": "tcp", "17": "udp", "112": "vrrp"}
 # kube-proxy's mark on packets for Services that it masquerades. Other packets for pods do not have it.
@@ -193,7 +193,7 @@ def _iptables_test(option: str, value: str, packet: Packet) -> bool | None:
     if option == "-p":
         return _contains(value, packet.protocol)
     if option in ("-i", "-o"):
-        return fnmatchcase(packet.interface if option == "-i" else _POD_INTERFACE, value.replace("+", "*"))
+        return fnmatchcase(packet.interface if option == "-i" else POD_INTERFACE, value.replace("+", "*"))
     if option in ("--dport", "--dports"):
         ranges = ([int(port) for port in part.split(":")] for part in value.split(","))
         return any(one[0] <= packet.port <= one[-1] for one in ranges)
@@ -270,8 +270,8 @@ def _nft_test(left: Any, right: Any, packet: Packet) -> bool | None:
         "meta l4proto": packet.protocol,
         "meta iif": packet.interface,
         "meta iifname": packet.interface,
-        "meta oif": _POD_INTERFACE,
-        "meta oifname": _POD_INTERFACE,
+        "meta oif": POD_INTERFACE,
+        "meta oifname": POD_INTERFACE,
         "ct state": "new",
         "ct status": "",  # a new connection has none yet
     }.get(f"{protocol} {name}")

@@ -20,6 +20,7 @@ from typing import Any
 
 from .._common import constants
 from .._common.files import WRITTEN, read_text
+from .._firewall import ufw
 from . import commands, platforms, settings, systemd
 from .container_runtimes import RUNTIMES
 
@@ -193,9 +194,7 @@ def _running() -> list[str]:
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)
     except (OSError, subprocess.SubprocessError):  # no systemd, or one that does not answer
         return []
-    # The state of ufw.service is no evidence: ufw can be enabled without it until the next boot, and disabled with it.
-    ufw = re.search(r"^ENABLED=yes", read_text("/etc/ufw/ufw.conf") or "", re.MULTILINE)
-    return [*running_units(done.stdout), *(["ufw"] if ufw and shutil.which("ufw", path=_PATH) else [])]
+    return [*running_units(done.stdout), *(["ufw"] if ufw.is_enabled() else [])]
 
 
 def _owners(sockets: Iterable[str]) -> dict[str, str]:

@@ -26,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
     lost_data_problem,
     quorum,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.request import Request
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
@@ -36,6 +37,7 @@ from . import (
     conflicts,
     etcd_hosts,
     node_registration,
+    open_firewalls,
     pod_network,
     preparation,
     rolling,
@@ -127,6 +129,7 @@ class Plan:
         unlisted: the addresses of control planes outside of the inventory, by node name.
         settings: the settings of existing nodes that change.
         labels: the labels and taints of existing nodes that change, by host.
+        firewalls: what the run opens, by host whose firewall has to change.
         groups: by host, the groups by which the plays of site.yml select it.
     """
 
@@ -148,6 +151,7 @@ class Plan:
     unlisted: dict[str, str] = field(default_factory=dict)
     settings: ChangedSettings = field(default_factory=ChangedSettings)
     labels: dict[str, node_labels.Change] = field(default_factory=dict)
+    firewalls: dict[str, Request] = field(default_factory=dict)
     groups: dict[str, list[str]] = field(default_factory=dict)
 
 
@@ -163,6 +167,7 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
     everyone = wanted.control_plane | wanted.workers | wanted.load_balancers | wanted.etcd
     plan.is_complete = all(seen.get(host) for host in everyone)
     plan.refusals += _without_address(plan, wanted)
+    plan.firewalls = open_firewalls.decide(wanted, seen)
     plan.etcd = etcd_hosts.decide(wanted, seen)
     plan.api_host = choose_api_host(nodes, wanted.control_plane)
     if plan.api_host:
@@ -196,6 +201,13 @@ def joined(plan: Plan, nodes: Mapping[str, Observation]) -> dict[str, Observatio
 
 def joining(plan: Plan) -> set[str]:
     return {host for host, step in plan.steps.items() if step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)}
+
+
+def is_new(step: Step, look: Observation) -> bool:
+    """Whether a host becomes a node or an etcd host, and has not begun to."""
+    if step.action in (phases.START, phases.ADD):
+        return not etcd_hosts.has_begun(look)
+    return step.action in (phases.INITIALISE, phases.JOIN)
 
 
 def choose_api_host(nodes: Mapping[str, Observation], control_planes: Collection[str]) -> str | None:
@@ -307,7 +319,9 @@ def _initialise(
     if problem:
         plan.refusals.append(problem)
         return
-    plan.refusals += endpoint_checks.unreachable(wanted, nodes)
+    plan.refusals += endpoint_checks.unreachable(
+        wanted, open_firewalls.not_waiting(wanted, seen, plan.firewalls, nodes)
+    )
     if not with_files:
         plan.refusals += etcd_hosts.check_unused({host: look for host in wanted.etcd if (look := seen.get(host))})
     # An etcd outside of the inventory can be reached only from hosts that have its client certificate.

@@ -14,7 +14,6 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
@@ -39,6 +38,7 @@ from . import (
     installation,
     machine_checks,
     node_registration,
+    open_firewalls,
     pod_network,
     rolling,
     settings,
@@ -224,7 +224,8 @@ def _rejoins(run: Run) -> Found:
 def _endpoint(run: Run) -> Found:
     """The endpoint has to lead to the cluster."""
     joining = build.joining(run.plan)
-    errors, warnings = endpoint.without_api_server(run.wanted, run.nodes, joining)
+    nodes = open_firewalls.not_waiting(run.wanted, run.seen, run.plan.firewalls, run.nodes)
+    errors, warnings = endpoint.without_api_server(run.wanted, nodes, joining)
     warnings += endpoint.left_out(run.wanted, joining)
     if run.plan.unlisted and run.wanted.load_balancers & run.wanted.scope:
         warnings.append(endpoint.unlisted(run.plan.unlisted))
@@ -287,8 +288,7 @@ def _external_etcd(run: Run) -> Found:
 def _machines(run: Run) -> Found:
     """The requirements for machines. A problem is an error on new hosts, and a warning on others."""
     wanted, steps = run.wanted, run.plan.steps
-    new = {*run.doing(phases.INITIALISE, phases.JOIN)}
-    new |= {host for host in run.doing(phases.START, phases.ADD) if not etcd_hosts.has_begun(run.with_kubelet[host])}
+    new = {host for host, look in run.with_kubelet.items() if host in steps and build.is_new(steps[host], look)}
     looks = {host: look for host, look in run.with_kubelet.items() if look.machine}
     findings: list[machine_checks.Finding] = []
     for host in sorted(looks.keys() & steps.keys()):
@@ -296,7 +296,7 @@ def _machines(run: Run) -> Found:
             host=host,
             node_name=looks[host].node_name,
             address=looks[host].address,
-            machine=looks[host].machine,
+            machine=_opened(run, host, looks[host]),
             control_plane=host in wanted.control_plane,
             etcd=wanted.etcd_of(host) if host in wanted.etcd else None,
             joins=steps[host].action != phases.INITIALISE,
@@ -306,22 +306,25 @@ def _machines(run: Run) -> Found:
         findings += check(candidate, wanted.version, wanted.needs)
     machines = {host: look.machine for host, look in looks.items()}
     findings += machine_checks.check_distinct(machines) + machine_checks.check_clocks(machines, run.looked_for_seconds)
-    port = wanted.needs.balancer_port or split_endpoint(wanted.endpoint)[1]
-    for host in sorted(wanted.load_balancers & wanted.scope):
-        if look := run.seen.get(host):
-            findings += machine_checks.check_load_balancer(host, look.machine, port, _vrrp_peers(run, host))
     return machine_checks.sort_out(findings, new, wanted.needs)
 
 
-def _vrrp_peers(run: Run, host: str) -> list[str]:
-    """The IPv4 addresses of the other hosts whose keepalived shares the virtual IP with this host.
-
-    Those of IPv6 are left out, because the rules for them are not checked.
-    """
+def _firewalls_of_balancers(run: Run) -> Found:
     wanted = run.wanted
-    others = wanted.virtual_ip_hosts - {host} if wanted.virtual_ip and not wanted.virtual_ip.in_pods else ()
-    looks = (run.seen.get(other) for other in sorted(others))
-    return [address for look in looks if look and (address := look.virtual_ip.get("address")) and ":" not in address]
+    looks = {host: look for host in sorted(wanted.load_balancers & wanted.scope) if (look := run.seen.get(host))}
+    findings: list[machine_checks.Finding] = []
+    for host, look in looks.items():
+        # The rules for IPv6 are not checked.
+        peers = [peer for peer in open_firewalls.vrrp_peers(wanted, run.seen, host) if ":" not in peer]
+        port = open_firewalls.balancer_port(wanted, host)
+        findings += machine_checks.check_load_balancer(host, _opened(run, host, look), port, peers, look.address)
+    new = [host for host, look in looks.items() if open_firewalls.is_new_balancer(look)]
+    return machine_checks.sort_out(findings, new, wanted.needs)
+
+
+def _opened(run: Run, host: str, look: Observation) -> machine_checks.Machine:
+    """A machine after this run has opened its firewall. The module checks what stays blocked."""
+    return {**look.machine, "blocked": []} if host in run.plan.firewalls else look.machine
 
 
 def _networks(run: Run) -> Found:
@@ -540,6 +543,7 @@ OF_STEPS: tuple[Check, ...] = (
     _etcd_hosts,
     _external_etcd,
     _machines,
+    _firewalls_of_balancers,
     _networks,
     _programs,
     _cordoned,

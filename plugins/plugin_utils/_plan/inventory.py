@@ -327,6 +327,8 @@ class Inventory:
             runtimes={host: self.runtime(host) for host in self.scope},
             packaged_runtimes=self.packaged_runtimes(),
             hosts_entries=self.having("cluster_hosts_entries"),
+            open_firewalls=frozenset(host for host in self.scope if self.value(host, "cluster_firewall") == "open"),
+            balancer_ports=self._balancer_ports(),
             name=cluster["cluster_name"] if "cluster_name" in named else "",
             dns_domain=cluster["cluster_dns_domain"] if "cluster_dns_domain" in named else "",
             image_repository=cluster["cluster_image_repository"] or "",
@@ -339,6 +341,12 @@ class Inventory:
                 *etcd_settings.unread(self.set_in_run(etcd_settings.VARIABLES), self.groups),
             ),
         )
+
+    def _balancer_ports(self) -> dict[str, int]:
+        hosts = self.groups["load_balancers"] & frozenset(self.scope)
+        ports = self._by_host("cluster_load_balancer_port", hosts)
+        of_role = self._by_host("load_balancer_port", hosts) if self._is_of_role("load_balancer_port") else {}
+        return ports | {host: variables.as_role_reads("load_balancer_port", port) for host, port in of_role.items()}
 
     def manifests_of_role(self) -> set[pod_network.Source]:
         """The manifests in ``cni_manifests``, which takes precedence over ``cluster_network_manifests``."""

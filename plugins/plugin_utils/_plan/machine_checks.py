@@ -20,7 +20,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import is_node_name
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, alike
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import RESOLVER, TIME_SERVICES
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find, is_host_address
 
@@ -438,37 +437,47 @@ def _clock_service(candidate: Candidate) -> Iterator[Finding]:
     yield Finding(problem, fatal=False)
 
 
+def duties(candidate: Candidate, needs: Needs) -> firewalls.Duties:
+    """What a node or an etcd host does for other hosts."""
+    if candidate.etcd:
+        return firewalls.Duties(etcd_ports=(candidate.etcd.client_port, candidate.etcd.peer_port))
+    return firewalls.Duties(
+        api_server=candidate.control_plane,
+        is_only=candidate.is_only,
+        etcd_ports=constants.ETCD_PORTS[:2] if candidate.control_plane and needs.etcd_data else (),
+        network=needs.network,
+        node_ports=needs.node_ports,
+    )
+
+
 def check_firewall(candidate: Candidate, needs: Needs, *, is_new: bool = True) -> Iterator[Finding]:
-    """The warning that the firewall of a node or etcd host blocks what other hosts need."""
+    """The problem that the firewall of a node or etcd host blocks what other hosts need."""
     if ":" in candidate.address and not is_new:
         return  # its IPv6 rules are not checked
-    if candidate.etcd:
-        needed = firewalls.needed([candidate.etcd.client_port, candidate.etcd.peer_port])
-        clients = "control planes and other etcd hosts"
-    else:
-        ports = [constants.API_PORT] if candidate.control_plane else []
-        if is_new or not candidate.is_only:
-            ports += constants.ETCD_PORTS[:2] if candidate.control_plane and needs.etcd_data else ()
-            ports.append(constants.KUBELET_PORTS[-1])
-        needed = firewalls.needed(ports, needs.network, is_new=is_new)
-        clients = "other nodes"
-    for problem in firewalls.check(candidate.host, candidate.machine, needed, clients, needs.pods):
-        yield Finding(problem, fatal=False)
+    own = duties(candidate, needs)
+    clients = "control planes and other etcd hosts" if candidate.etcd else "other nodes"
+    fatal = is_new and firewalls.stops_build(own, candidate.machine, candidate.address)
+    expected = firewalls.checked(own, is_new=is_new)
+    for problem in firewalls.check(candidate.host, candidate.machine, expected, clients, needs.pods):
+        yield Finding(problem, fatal=fatal)
 
 
-def check_load_balancer(host: str, machine: Machine, port: int, peers: Collection[str] = ()) -> list[Finding]:
-    """The warning that the firewall of a load balancer blocks the port of the control plane endpoint, or VRRP.
+def check_load_balancer(
+    host: str, machine: Machine, port: int, peers: Collection[str] = (), address: str = ""
+) -> list[Finding]:
+    """The problem that the firewall of a load balancer blocks the port of the control plane endpoint, or VRRP.
 
     Args:
         host: its inventory name.
         machine: see ``machine.collect``.
         port: of the endpoint.
         peers: addresses of the load balancers with which it shares a virtual IP.
+        address: its own address.
     """
-    needed, clients = firewalls.needed([port]), "users and nodes"
-    if peers:
-        needed, clients = [*needed, VRRP], "users, nodes and other load balancers"
-    return [Finding(problem, fatal=False) for problem in firewalls.check(host, machine, needed, clients, peers=peers)]
+    own = firewalls.Duties(balancer_port=port, vrrp=bool(peers))
+    clients = "users, nodes and other load balancers" if peers else "users and nodes"
+    problems = firewalls.check(host, machine, firewalls.checked(own), clients, peers=peers)
+    return [Finding(problem, fatal=firewalls.stops_build(own, machine, address)) for problem in problems]
 
 
 def _listed(ports: Iterable[int]) -> str:

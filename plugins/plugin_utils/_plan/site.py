@@ -23,6 +23,7 @@ from . import (
     host_software,
     labels,
     node_registration,
+    open_firewalls,
     rolling,
     settings,
     variables,
@@ -124,6 +125,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
+        "plan_firewall": host in plan.firewalls,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -166,6 +168,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     width = max((len(host) for host in plan.steps), default=0)
     act = max((len(str(step)) for step in plan.steps.values()), default=0)
     lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]
+    lines += open_firewalls.lines(plan.firewalls)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
@@ -222,7 +225,16 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "settings_parts": plan.settings.parts(host),
+        "firewall": _firewall(wanted, seen, plan, host),
     }
+
+
+def _firewall(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:
+    look = seen[host]
+    if look is None or host not in plan.firewalls:
+        return {}
+    is_new = build.is_new(plan.steps[host], look)
+    return open_firewalls.options(wanted, seen, host, plan.firewalls[host], is_new=is_new)
 
 
 def _kubelet(wanted: Wanted, step: build.Step, host: str, seen: Mapping[str, Observation | None]) -> dict[str, str]:

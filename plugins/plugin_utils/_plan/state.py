@@ -269,6 +269,8 @@ class Details:
         runtimes: the container runtime by host.
         packaged_runtimes: see ``Inventory.packaged_runtimes``.
         hosts_entries: the hosts with ``cluster_hosts_entries``.
+        open_firewalls: the hosts with ``cluster_firewall: open``.
+        balancer_ports: the port of HAProxy by host, if it is set.
         name: of the cluster; empty if the inventory has none.
         dns_domain: empty if the inventory has none.
         image_repository: empty if the inventory has none.
@@ -283,6 +285,8 @@ class Details:
     runtimes: Mapping[str, str] = field(default_factory=dict)
     packaged_runtimes: Mapping[str, str] = field(default_factory=dict)
     hosts_entries: frozenset[str] = frozenset()
+    open_firewalls: frozenset[str] = frozenset()
+    balancer_ports: Mapping[str, int] = field(default_factory=dict)
     name: str = ""
     dns_domain: str = ""
     image_repository: str = ""

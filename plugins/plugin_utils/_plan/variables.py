@@ -145,6 +145,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_etcd_local": Variable(dict, groups=_ETCD),
     "cluster_etcd_peer_port": Variable(int, 2380, form=TYPES["port"], groups=_ETCD),
     "cluster_etcd_topology": Variable(str, "stacked", ("stacked", "external"), shared=True),
+    "cluster_firewall": Variable(str, "keep", ("keep", "open")),
     "cluster_hosts_entries": Variable(bool, False),
     "cluster_image_repository": Variable(str, form=TYPES["images"], shared=True),
     "cluster_init_configuration": Variable(dict, groups=_CONTROL_PLANE),

@@ -282,21 +282,19 @@ def test_missing_time_synchronization_is_a_warning_except_in_containers() -> Non
         ([], "firewall", "nft list ruleset"),
     ],
 )
-def test_what_a_firewall_blocks_is_a_warning_with_the_commands(
-    services: list[str], subject: str, commands: str
-) -> None:
+def test_what_a_firewall_blocks_is_an_error_with_the_commands(services: list[str], subject: str, commands: str) -> None:
     needs = Needs.of({"cluster_pod_subnet": "10.244.0.0/16"}, external_etcd=False)
     blocked = ["pod traffic", "2379/tcp", "10250/tcp", "8472/udp"]
     (finding,) = check(services=["chrony", *services], blocked=blocked, interface="eth1", needs=needs)
     assert (finding.problem.subject, finding.problem.found) == (subject, "2379/tcp, 10250/tcp, pod traffic blocked")
     assert f"`{commands}`" in finding.problem.action
-    assert finding.fatal is False
+    assert finding.fatal is True
 
 
 def test_docker_that_drops_the_packets_of_pods_is_a_warning_with_the_commands() -> None:
     needs = Needs.of({"cluster_pod_subnet": "10.244.0.0/16"}, external_etcd=False)
     (finding,) = check(runtimes=["containerd", "dockerd"], blocked=["pod traffic"], needs=needs)
-    assert finding.problem.subject == "Docker"
+    assert (finding.problem.subject, finding.fatal) == ("Docker", False)
     assert "`iptables -I DOCKER-USER -s 10.244.0.0/16 -j ACCEPT && iptables" in finding.problem.action
 
 

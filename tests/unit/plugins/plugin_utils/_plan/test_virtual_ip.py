@@ -324,10 +324,10 @@ def test_place_does_nothing_without_an_address_or_hosts_of_this_run() -> None:
 
 
 @pytest.mark.parametrize(
-    ("in_pods", "peer", "warned"),
+    ("in_pods", "peer", "refused"),
     [(False, ADDRESSES["lb2"], {"lb1"}), (True, ADDRESSES["lb2"], set()), (False, "2001:db8::12", set())],
 )
-def test_firewall_that_blocks_vrrp_is_reported(in_pods: bool, peer: str, warned: set[str]) -> None:
+def test_firewall_that_blocks_vrrp_is_reported(in_pods: bool, peer: str, refused: set[str]) -> None:
     """Then both hosts can have the address at the same time. kube-vip does not use VRRP."""
     cluster = SimulatedCluster(1, 0)
     balancers = {host: dataclasses.replace(look(host), machine={"blocked": []}) for host in ("lb1", "lb2")}
@@ -337,8 +337,8 @@ def test_firewall_that_blocks_vrrp_is_reported(in_pods: bool, peer: str, warned:
     made = site.make(
         wanted("lb1", "lb2", virtual_ip=VirtualIp(ADDRESS, 32, 10, in_pods)), {**cluster.looks(), **balancers}
     )
-    problems = [problem for problem in made.warnings if problem.code == "Firewalld"]
-    assert {problem.host for problem in problems} == warned
+    problems = [problem for problem in made.refusals if problem.code == "Firewalld"]
+    assert {problem.host for problem in problems} == refused
     assert all(ADDRESSES["lb2"] in problem.action for problem in problems)
 
 
