@@ -29,6 +29,7 @@ CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 PROTOCOL = "98"
 WATCH_SECONDS = 300
 CHECK_SECONDS = 2
+MASQUERADE_SECONDS = 10
 CONNECT_SECONDS = 15
 # The first probe follows 5 seconds of silence. The connection ends after 3 probes without an answer (tcp(7)).
 KEEPALIVE = {socket.TCP_KEEPIDLE: 5, socket.TCP_KEEPINTVL: 2, socket.TCP_KEEPCNT: 3}
@@ -45,7 +46,8 @@ def main() -> None:
     parser.add_argument("--pod-subnet", required=True, help="network of all pods")
     options = parser.parse_args()
     news: queue.SimpleQueue[Nodes] = queue.SimpleQueue()
-    watcher = threading.Thread(target=watch, args=(options.endpoint, options.pod_subnet, news), daemon=True)
+    threading.Thread(target=keep_masquerading, args=(options.pod_subnet,), daemon=True).start()
+    watcher = threading.Thread(target=watch, args=(options.endpoint, news), daemon=True)
     watcher.start()
     nodes, reported = None, None
     while watcher.is_alive():  # systemd starts the service again if the watcher fails
@@ -64,12 +66,11 @@ def main() -> None:
             reported = missing
 
 
-def watch(endpoint: str, pod_subnet: str, news: queue.SimpleQueue[Nodes]) -> None:
+def watch(endpoint: str, news: queue.SimpleQueue[Nodes]) -> None:
     """Put the nodes' networks into the queue each time they change."""
     known = None
     while True:
         try:
-            masquerade(pod_subnet)
             for nodes in node_networks(endpoint):
                 if nodes != known:
                     news.put(nodes)
@@ -176,6 +177,16 @@ def write_conflist(network: str) -> None:
         stream.write(content)
         os.fchmod(stream.fileno(), 0o644)
     os.replace(stream.name, CONFLIST)
+
+
+def keep_masquerading(pod_subnet: str) -> None:
+    """A reload of firewalld can empty iptables."""
+    while True:
+        try:
+            masquerade(pod_subnet)
+        except (OSError, subprocess.CalledProcessError) as error:
+            print(f"masquerading: {error}", file=sys.stderr, flush=True)
+        time.sleep(MASQUERADE_SECONDS)
 
 
 def masquerade(pod_subnet: str) -> None:
