@@ -137,6 +137,7 @@ def test_return_value_for_a_host() -> None:
         "resolv_conf": "",
         "kubelet_configuration": "",
         "settings_parts": [],
+        "firewall": {},
     }
 
 
