@@ -55,7 +55,7 @@ def look(run: Runner, request: Request, owned: Collection[str], *, closes: bool)
         default = output(run, [_ONLINE, "--get-default-zone"]).strip()
         return edit({RUNTIME: runtime, PERMANENT: permanent}, default, request, owned)
     if not closes or not owned:
-        return Edit(owned, owned)
+        return Edit([*owned], [*owned])
     before = _read(owned) & _present({PERMANENT: parse(output(run, [_OFFLINE, "--list-all-zones"]))})
     needed = {value for _kind, value in _openings(request)}
     after = {rule for rule in before if rule.value in needed}
