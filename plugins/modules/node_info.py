@@ -221,8 +221,9 @@ etcd_files:
     - Information about the host's etcd member from its files. The C(flags) in its manifest. The Kubernetes version for
       which an etcd host runs it (C(kubernetes)). Whether the kubelet runs it without a cluster (C(service_manager)).
       Whether an interrupted kubeadm has left an incomplete CA (C(ca_in_the_making)).
-    - Three values are only set if the member does not answer. Its data has no other member (C(began_alone)). It has no
-      raft log (C(without_log)). etcd reports an incomplete log (C(log_cut)).
+    - Five values are only set if the member does not answer. Its data has no other member (C(began_alone)). It has no
+      raft log (C(without_log)). etcd reports an incomplete log (C(log_cut)), or unreadable data (C(damaged)). Its
+      C(process) exists.
     - Its C(data), or none, with the C(cluster_id) and the C(member_id). Whether the cluster ever had a leader
       (C(formed)), and the C(initial_cluster) of its first start.
   returned: success

@@ -600,10 +600,11 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         - ``patched``: the names of the flags in this host's patches of etcd, and the folder if they have it.
         - ``kubernetes``: the Kubernetes version for which an etcd host runs its member; empty if unknown.
         - ``data``: see ``data_dir.look``.
-        - ``began_alone``: see ``data_dir.began_alone``. This and the next three are False unless it is silent.
+        - ``began_alone``: see ``data_dir.began_alone``. This and the next four are False unless it is silent.
         - ``without_log``: its data has no write-ahead log.
         - ``log_cut``: see ``log_is_cut``.
         - ``damaged``: see ``is_damaged``.
+        - ``process``: its process exists.
         - ``service_manager``: the kubelet runs it without a cluster.
         - ``ca_in_the_making``: kubeadm was interrupted while it created etcd's CA or certificates.
     """
@@ -620,6 +621,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         "without_log": silent and not etcd_data.has_log(folder),
         "log_cut": silent and log_is_cut(),
         "damaged": silent and is_damaged(),
+        "process": silent and any(static_pods.is_trusted(pid, "etcd") for pid, _ in static_pods.processes("etcd")),
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
     }

@@ -159,7 +159,7 @@ class Survivor:
     data_dir: str
 
     def __str__(self) -> str:
-        index = str(self.index) if self.index else "unknown, because the member does not run"
+        index = str(self.index) if self.index else "unknown, because the member does not answer"
         member = hexadecimal(self.member_id) or "with an unknown ID"
         return f"{self.host}: member {member}, raft index {index}, data in {self.data_dir}"
 
@@ -789,15 +789,15 @@ def _restore(diagnosis: _Diagnosis) -> None:
     )
     silent = sorted(host for host in member_hosts(wanted) if diagnosis.seen.get(host) is None)
     empty = sorted(host for host, look in looks.items() if not look.etcd.formed)
-    answering = sum(one.answers for one in made.survivors)
+    up = [one for one in made.survivors if looks[one.host].etcd.runs]
     learners = {member.id for member in listed if member.learner}
-    voting = [one.host for one in made.survivors if one.answers and one.member_id not in learners]
+    voting = [one.host for one in up if one.member_id not in learners]
     if len(voting) >= quorum(voters) and not diagnosis.ask.confirm:
         found = f"{len(voting)} of {voters} voters that run ({', '.join(sorted(voting))}), but none is healthy"
         action = "You do not need a restore. Check their load, their disks and the network between them, and run again."
         made.refusals.append(Problem(CLUSTER, "etcd quorum", found, "healthy voters", action, "EtcdQuorum"))
         return
-    evidence = f"{answering} of {voters} voters run, the quorum is {quorum(voters)}"
+    evidence = f"{len(up)} of {voters} voters run, the quorum is {quorum(voters)}"
     evidence += f"; no answer from {', '.join(silent)}" if silent else ""
     evidence += f"; no data on {', '.join(empty)}" if empty else ""
     remaining = "; ".join(map(str, made.survivors)) or "none"

@@ -47,6 +47,7 @@ class EtcdLook:
         without_log: the member does not answer, and its data has no write-ahead log.
         log_cut: the member's last log message says that its write-ahead log is shorter than the leader's record of it.
         damaged: the member does not answer, and its last log says that it cannot read its data.
+        process: the member does not answer, but its process exists.
         service_manager: the kubelet is configured to run static pods without a cluster.
         ca_in_the_making: kubeadm was interrupted while it created etcd's CA, or certificates for this host.
     """
@@ -67,6 +68,7 @@ class EtcdLook:
     without_log: bool = False
     log_cut: bool = False
     damaged: bool = False
+    process: bool = False
     service_manager: bool = False
     ca_in_the_making: bool = False
 
@@ -74,6 +76,11 @@ class EtcdLook:
     def lost(self) -> bool:
         """Whether the host has lost data that a voter needs, as far as the host alone shows it."""
         return not self.answers and (not self.formed or self.without_log or self.log_cut or self.damaged)
+
+    @property
+    def runs(self) -> bool:
+        """Whether the member runs with its data. On an overloaded host, it does not answer in time."""
+        return self.answers or (self.process and not self.lost)
 
     @classmethod
     def from_results(cls, etcd: Mapping[str, Any], files: Mapping[str, Any]) -> EtcdLook:

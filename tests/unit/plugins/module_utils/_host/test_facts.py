@@ -369,7 +369,7 @@ def test_files_of_etcd_are_read_while_it_does_not_answer(tmp_path: Path, monkeyp
         monkeypatch.setattr(constants, name, str(tmp_path / name))
     monkeypatch.setattr(constants, "KUBERNETES", str(tmp_path))
     monkeypatch.setattr(facts.pki, "ETCD_IN_THE_MAKING", str(tmp_path / "making"))
-    searched = ("began_alone", "without_log", "log_cut", "damaged", "service_manager", "ca_in_the_making")
+    searched = ("began_alone", "without_log", "log_cut", "damaged", "process", "service_manager", "ca_in_the_making")
     assert facts.etcd_files(str(tmp_path)) == {
         "flags": {},
         "folder": "",

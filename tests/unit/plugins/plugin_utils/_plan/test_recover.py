@@ -520,6 +520,18 @@ def test_restore_is_not_offered_while_most_voters_run() -> None:
     assert "recover_confirm" not in recover.text(cluster.wanted(), made)
 
 
+@pytest.mark.parametrize(("damaged", "code"), [(False, "EtcdQuorum"), (True, "Confirmation")])
+def test_members_that_run_and_do_not_answer_in_time_need_no_restore(damaged, code):
+    cluster = built()
+    seen = cluster.looks()
+    for name in cluster.control_plane:
+        etcd = dataclasses.replace(seen[name].etcd, answers=False, leader=False, process=True, damaged=damaged)
+        seen[name] = dataclasses.replace(seen[name], api_answers=False, members=(), etcd=etcd)
+    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    assert codes(made) == {code}
+    assert ("recover_confirm" in recover.text(cluster.wanted(), made)) == damaged
+
+
 def test_lost_quorum_needs_confirmation() -> None:
     cluster = built()
     cluster.die("cp1")
