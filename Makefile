@@ -4,7 +4,8 @@ SHELL := bash
 .DEFAULT_GOAL := help
 
 # Both are optional: the Python for the tests, and a minor version of ansible-core, such as 2.18.
-PYTHON ?= python3
+# The system's own Python comes first, because Ansible is a fifth slower with one that pyenv has compiled.
+PYTHON ?= $(shell /usr/bin/python3 -c 'import ensurepip, tomllib' 2>/dev/null && echo /usr/bin/)python3
 VENV := .venv$(if $(ANSIBLE_CORE),/ansible-$(ANSIBLE_CORE))
 BIN := $(VENV)/bin
 TOOLS := .venv/release

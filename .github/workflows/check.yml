@@ -36,4 +36,4 @@ jobs:
           python-version: ${{ matrix.versions.python }}
       - name: Install age, with which tests open snapshots
         run: sudo apt-get update -qq && sudo apt-get install -qq -y age
-      - run: make ${{ matrix.target }} ANSIBLE_CORE=${{ matrix.versions.ansible }}
+      - run: make ${{ matrix.target }} PYTHON=python3 ANSIBLE_CORE=${{ matrix.versions.ansible }}
