@@ -153,6 +153,7 @@ def test_half_broken_cluster_is_not_called_healthy_and_not_upgraded(undo, tmp_pa
     flag = '{"cluster_configuration": {"apiServer": {"extraArgs": {"event-ttl": "2h"}}}}'
     diagnosis = playbook("-e", flag, book="playbooks/recover.yml")
     assert "No problems." not in diagnosis.output
+    assert set(diagnosis.changed.values()) == {0}
     assert {("cluster", "AdmissionWebhook")} <= errors(diagnosis)
     assert "cluster: lost ConfigMap: cluster_configuration: found other settings" in diagnosis.output
     assert ("cluster", "MissingConfigMap") in errors(diagnosis)

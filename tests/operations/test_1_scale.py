@@ -38,7 +38,7 @@ LABELS = {"app": "guarded"}
 @pytest.fixture(scope="module")
 def client(cluster: None, request: pytest.FixtureRequest) -> Iterator[Writer]:
     """A client that writes through the load balancer during all tests. No acknowledged write may be lost."""
-    with Writer("scale") as writer:
+    with Writer("scale", per_second=2) as writer:
         yield writer
         writer.goes_on()
     with request.config.pluginmanager.getplugin("capturemanager").global_and_fixture_disabled():

@@ -58,13 +58,7 @@ def expect_healthy_cluster() -> None:
         eventually(lambda name=name: node_is_ready(name), f"{name} is Ready")
     again = repair()
     assert set(again.changed.values()) == {0}, again.changes
-    assert "No problems." in again.output
-
-
-def test_check_mode_only_diagnoses_and_reports_no_problems_in_a_healthy_cluster() -> None:
-    run = repair("--check")
-    assert "No problems." in run.output
-    assert run.changes == set()
+    assert "No problems." in again.output, again.output.partition("Diagnosis of")[2][:3000]
 
 
 def delete_data(name: str) -> None:
@@ -110,16 +104,17 @@ def break_more():
 
 
 def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation(pytestconfig) -> None:
-    with Writer("recover") as writer:
+    with Writer("recover", per_second=2) as writer:
         if has_coredns():
             assert "cp1" in places()
             expect_answers_without("cp1", 25, pytestconfig)  # not the API's gap, because other suites run meanwhile
         else:
             lab("power-off", "cp1")
         eventually(lambda: not node_is_ready("cp1"), "cp1 is not Ready")
-        output = diagnose()
-        assert "cp1: dead: no answer over SSH" in output
-        assert "the repair removes its member and node." in output
+        checked = repair("--check")
+        assert "cp1: dead: no answer over SSH" in checked.output
+        assert "the repair removes its member and node." in checked.output
+        assert (checked.changes, voters()) == (set(), set(CONTROL_PLANES))
         run = repair()
         # The run tries to contact the host only once.
         assert [line["task"] for line in run.tasks if line["on"] == "cp1" and line["outcome"] == "unreachable"] == [

@@ -79,7 +79,9 @@ class Writer:
         started: the number of writes, with those that failed.
     """
 
-    def __init__(self, label: str) -> None:
+    def __init__(self, label: str, per_second: int = WRITES_PER_SECOND) -> None:
+        """Ten writes a second need a quarter of a processor. Long tests that do not measure the gap use fewer."""
+        self._per_second = per_second
         self.written: dict[str, str] = {}
         self.wrong: list[str] = []
         self.started = 0
@@ -91,7 +93,7 @@ class Writer:
 
     def __enter__(self) -> Writer:
         self._clock.start()
-        eventually(lambda: len(self.written) >= WRITES_PER_SECOND, "a client writes")
+        eventually(lambda: len(self.written) >= self._per_second, "a client writes")
         return self
 
     def __exit__(
@@ -109,7 +111,7 @@ class Writer:
                     return
                 self.started += 1
                 pool.submit(self._write, f"{self._label}-{number}", str(time.monotonic_ns()))
-                due += 1 / WRITES_PER_SECOND
+                due += 1 / self._per_second
 
     def _write(self, name: str, value: str) -> None:
         metadata = {"name": name, "labels": {"writer": self._label}}
@@ -124,8 +126,9 @@ class Writer:
         if read is None or read["data"]["value"] != value:
             self.wrong.append(name)
 
-    def goes_on(self, writes: int = 3 * WRITES_PER_SECOND) -> None:
-        """Wait until the API has acknowledged this number of further writes."""
+    def goes_on(self, writes: int = 0) -> None:
+        """Wait until the API has acknowledged this number of further writes, by default those of three seconds."""
+        writes = writes or 3 * self._per_second
         wanted = len(self.written) + writes
         eventually(lambda: len(self.written) >= wanted, f"{writes} more writes are acknowledged")
 
