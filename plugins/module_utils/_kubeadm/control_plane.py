@@ -127,8 +127,8 @@ def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[D
     return changes
 
 
-def mounts_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """The pod and the path of each mount that kubeadm would not write again. See ``added_by_hand``."""
+def mounts_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Difference]:
+    """The mounts that kubeadm would not write again. See ``added_by_hand``."""
     etcd_files = (find(cluster, f"etcd.external.{name}") or "" for name in ("caFile", "certFile", "keyFile"))
     own = [*_MOUNTS_OF_KUBEADM.split(), cluster.get("certificatesDir"), *map(posixpath.dirname, etcd_files)]
     own.append(dict(arguments(find(cluster, "controllerManager.extraArgs"))).get("flex-volume-plugin-dir"))
@@ -136,7 +136,8 @@ def mounts_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[
     for pod, section in SECTIONS.items():
         extra = (volume["mountPath"] for volume in find(cluster, f"{section}.extraVolumes") or ())
         written = {posixpath.normpath(path) for path in (*own, *extra, *host["patched"].get(pod, ())) if path}
-        found += [(pod, path) for path in host["mounts"].get(pod, ()) if posixpath.normpath(path) not in written]
+        others = [path for path in host["mounts"].get(pod, ()) if posixpath.normpath(path) not in written]
+        found += [Difference(f"{pod} volume {path}", "mounted", NONE) for path in others]
     return found
 
 

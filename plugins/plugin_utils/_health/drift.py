@@ -60,13 +60,8 @@ def changed_by_hand(state: State) -> Iterator[Finding]:
                 action = f"The pod does not work ({program.log or program.error}). Remove the flag from its manifest."
                 problem = replace(problem, action=action)
             yield Finding(WARN, problem)
-        for pod, path in control_plane.mounts_by_hand(recorded, look.control_plane):
-            action = (
-                f"An upgrade would remove it. To keep it, add it to {control_plane.SECTIONS[pod]}.extraVolumes of "
-                "cluster_configuration, and run site.yml."
-            )
-            wrong, expected = "a mount that only the manifest has", f"the same volume in {settings.KUBEADM_CONFIG}"
-            yield Finding(WARN, Problem(host, f"{pod} volume {path}", wrong, expected, action, "ChangedByHand"))
+        for one in control_plane.mounts_by_hand(recorded, look.control_plane):
+            yield Finding(WARN, settings.by_hand(host, one, "An upgrade would undo it."))
 
 
 def _kubelet(state: State, look: Observation) -> tuple[list[control_plane.Difference], list[control_plane.Difference]]:

@@ -31,6 +31,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     etcd_by_hand,
     etcd_differences,
     missing_names,
+    mounts_by_hand,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, arguments, find, show
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.documents import ManifestLoader
@@ -184,6 +185,8 @@ def _control_planes(
         if look.control_plane and (made.add(host, own + hidden) or not is_recorded):
             made.control_planes.append(host)
             made.undone[host] = [one for one in added_by_hand(after, look.control_plane) if one not in own]
+            unrecorded = mounts_by_hand(before, look.control_plane)  # the inventory may remove the others
+            made.undone[host] += [one for one in mounts_by_hand(after, look.control_plane) if one in unrecorded]
             made.refusals += lost_encryption(host, made.undone[host]) + _other_subnets(own)
         member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
         if made.add(host, wanted := etcd_differences(etcd, *member)):
@@ -209,11 +212,12 @@ def etcd_fields(configuration: Mapping[str, Any]) -> Document:
 
 def by_hand(host: str, one: Difference, effect: str) -> Problem:
     """A setting of a manifest that ``kubeadm-config`` lacks. The effect says what would undo it."""
-    pod = one.setting.split()[0]
-    field = "etcd.local.dataDir" if one.setting == ETCD_FOLDER else f"{SECTIONS.get(pod, 'etcd.local')}.extraArgs"
+    pod, name = one.setting.split()[:2]
+    kind, entries = ("volume", "extraVolumes") if name == "volume" else ("flag", "extraArgs")
+    field = "etcd.local.dataDir" if one.setting == ETCD_FOLDER else f"{SECTIONS.get(pod, 'etcd.local')}.{entries}"
     action = f"{effect} To keep it, set it in {field} of cluster_configuration, and run site.yml."
     if pod in SECTIONS and one.wanted == NONE:
-        found, expected = "a flag that only the manifest has", f"the same flag in {KUBEADM_CONFIG}"
+        found, expected = f"a {kind} that only the manifest has", f"the same {kind} in {KUBEADM_CONFIG}"
         return Problem(host, one.setting, found, expected, action, "ChangedByHand")
     return Problem(host, one.setting, one.found, f"{one.wanted}, as in {KUBEADM_CONFIG}", action, "ChangedByHand")
 

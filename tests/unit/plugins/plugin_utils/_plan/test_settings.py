@@ -356,3 +356,19 @@ def test_value_that_a_person_gave_to_a_flag_of_kubeadm_is_a_change_by_hand():
     metrics = member(**{"listen-metrics-urls": "http://0.0.0.0:2381", "snapshot-count": "10000"})
     made = decide({"cp1": metrics}, STACKED, cluster={"etcd": {"local": {"extraArgs": QUOTA}}})
     assert [one.setting for one in made.undone["cp1"]] == ["etcd --listen-metrics-urls"]
+
+
+def test_volume_that_was_added_by_hand_is_not_dropped_silently():
+    look = control_plane()
+    look.control_plane["mounts"] = {"kube-apiserver": ["/srv/by-hand", "/srv/removed", "/srv/added"]}
+    volumes = "apiServer:\n  extraVolumes: [{name: a, hostPath: /a, mountPath: /srv/removed}]\n"
+    wanted = {
+        "apiServer": {
+            "extraVolumes": [{"name": "a", "hostPath": "/a", "mountPath": "/srv/added"}],
+            "extraArgs": {"v": "2"},
+        }
+    }
+    made = decide({"cp1": look}, {**RECORDED, "cluster": CLUSTER.replace("apiServer:\n", volumes)}, cluster=wanted)
+    (undone,) = made.undone["cp1"]
+    assert undone.setting == "kube-apiserver volume /srv/by-hand"
+    assert "apiServer.extraVolumes" in settings.by_hand("cp1", undone, "").action
