@@ -124,7 +124,7 @@ def expect_traffic(servers: dict[str, tuple[str, str]]) -> None:
     marks = ["-s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE", *(f"{one}:8080" for one, _ in servers.values())]
 
     def has_rules(name: str) -> bool:
-        saved = host(name).check_output("iptables-save -t nat")
+        saved = host(name).check_output("iptables-legacy-save -t nat; iptables-nft-save -t nat")
         return all(mark in saved for mark in marks)
 
     eventually(lambda: all(map(has_rules, MACHINES)), "both nodes have the rules for Services and pods", 75)
