@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import re
+import signal
 
 import pytest
 from owner import create_owner
@@ -24,9 +25,12 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
     eventually(lambda: not api().find(f"{NAMESPACES}/deleted"), "the namespace is gone")
     api().create(CONFIG_MAPS, {"metadata": {"name": "after-the-snapshot"}})
 
-    def recover(confirm, snapshot=owner.snapshots[0]):
+    def recover(confirm, snapshot=owner.snapshots[0], killed_at="", **more):
         given = {"recover_snapshot": str(snapshot), "recover_private_key": str(owner.private), "recover_apply": True}
-        return playbook("-e", json.dumps({**given, "recover_confirm": confirm}), book="playbooks/recover.yml")
+        options = json.dumps({**given, "recover_confirm": confirm, **more})
+        run = playbook("-e", options, book="playbooks/recover.yml", env={"KUBEADM_HA_KILL": killed_at})
+        assert not killed_at or run.code == -signal.SIGKILL, run.output[-6000:]
+        return run
 
     # This confirmation is for a lost quorum, and users repeat it.
     unconfirmed = succeed(recover(cluster_id()))
@@ -38,6 +42,8 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
     assert "Decrypt the snapshot on this host" in failure
     assert api().find(f"{CONFIG_MAPS}/after-the-snapshot")
 
+    for play in ("Remove lost etcd members", "Rename the data of the other members", "Restore etcd"):
+        recover(confirm, killed_at=play)
     run = succeed(recover(confirm))
     assert api().find(f"{NAMESPACES}/deleted")
     assert not api().find(f"{CONFIG_MAPS}/after-the-snapshot")
@@ -47,6 +53,14 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
 
     api().delete(f"{NAMESPACES}/deleted")
     api().create(CONFIG_MAPS, {"metadata": {"name": "after-the-restore"}})
-    assert succeed(recover(confirm)).changes == set()
-    api().delete(f"{CONFIG_MAPS}/after-the-restore")
+    again = succeed(recover(confirm))
+    assert again.changes == set()
+    assert api().find(f"{CONFIG_MAPS}/after-the-restore")
+
+    confirm = re.search(r"To go back to it.*recover_confirm=([\w-]+)", again.output)[1]
+    to_saved = {"recover_private_key": "", "recover_survivor": name}
+    recover(confirm, saved, killed_at="Delete lost nodes", **to_saved)
+    succeed(recover(confirm, saved, **to_saved))
+    assert not api().find(f"{CONFIG_MAPS}/after-the-restore")
+    api().delete(f"{CONFIG_MAPS}/after-the-snapshot")
     succeed(playbook(book="playbooks/health.yml"))

@@ -2,12 +2,14 @@
 """Records the result of each task as a line of JSON in the file KUBEADM_HA_RECORD.
 
 ``result`` is the complete result, as Ansible shows it at the highest verbosity.
+The run is killed when the play with the name in KUBEADM_HA_KILL begins.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import signal
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase
@@ -43,6 +45,10 @@ class CallbackModule(CallbackBase):
         }
         with open(os.environ["KUBEADM_HA_RECORD"], "a", encoding="utf-8") as stream:
             stream.write(json.dumps(line, default=str) + "\n")
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        if play.get_name() == os.environ.get("KUBEADM_HA_KILL"):
+            os.kill(os.getpid(), signal.SIGKILL)
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._keep("ok", result)
