@@ -383,7 +383,7 @@
       run_once: true
 
 - name: Record which hosts are prepared
-  hosts: plan_prepare:!cluster_dead:!cluster_kept
+  hosts: plan_prepare:plan_control_plane_settings:!cluster_dead:!cluster_kept # etcd's manifest is in the record
   gather_facts: false
   tasks:
     - name: Record the settings and the state of each host

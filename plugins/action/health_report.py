@@ -54,7 +54,10 @@ class ActionModule(action.PlanAction):
         for problem in codes.unknown_waivers(options["waivers"]):
             Display().warning(str(problem))
         writes = options["directory"] and not self._task.check_mode
-        paths = _write(options["directory"], formats.files(made)) if writes else []
+        files = formats.files(made, warnings_fail=options["fail_on"] == "warn") if writes else {}
+        paths = _write(options["directory"], files) if writes else []
+        if paths:
+            Display().display(f"The report is in {os.path.dirname(paths[0])}.")
         return {"report": made, "paths": paths, "fails": made["status"] in report.FAILS_ON[options["fail_on"]]}
 
 

@@ -148,6 +148,7 @@ def test_half_broken_cluster_is_not_called_healthy_and_not_upgraded(undo, tmp_pa
     run, found = report(tmp_path, "-e", '{"health_waivers": {"AggregatedAPI": "being removed"}}')
     assert run.code != 0
     assert {*refusing, ("cluster", "StaleEndpoint"), ("cluster", "MissingConfigMap")} <= found.keys()
+    assert found["w1", "StaleEndpoint"]["status"] == "fail"  # nothing listens there
     assert found["cluster", "AggregatedAPI"]["waived"] == "being removed"
     assert found["cluster", "ChangedByHand"]["status"] == "unknown"
     flag = '{"cluster_configuration": {"apiServer": {"extraArgs": {"event-ttl": "2h"}}}}'

@@ -109,7 +109,8 @@ def test_flags_and_data_folder_of_etcd_change_while_a_client_writes():
         assert "--quota-backend-bytes=8589934592" in running
         assert "--data-dir=/var/lib/etcd-disk2" in running
         assert host(name).check_output("ls -A /var/lib/etcd") == ""
-    assert change(configuration=etcd("/var/lib/etcd-disk2")).changes == set()
+    again = change(configuration=etcd("/var/lib/etcd-disk2"))
+    assert (again.changes, "prepares it again" in again.output) == (set(), False)
     assert "Warning: cp" not in succeed(playbook(book="playbooks/health.yml")).output
 
 

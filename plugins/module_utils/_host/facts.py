@@ -242,11 +242,10 @@ def _endpoint(endpoint: str | None, timeout: float) -> dict[str, Any]:
     error = _unreachable(endpoint, timeout) if endpoint else None
     if not endpoint or error:
         return {"answers": False, "ca": None, "error": error}
-    try:
-        info = kube_api.cluster_info(f"https://{endpoint}", timeout)
-    except RequestFailed:
-        return {"answers": False, "ca": None, "error": None}
-    return {"answers": True, "ca": _hash(info), "error": None}
+    for _attempt in range(2):  # a load balancer can choose an API server that has just stopped
+        with contextlib.suppress(RequestFailed):
+            return {"answers": True, "ca": _hash(kube_api.cluster_info(f"https://{endpoint}", timeout)), "error": None}
+    return {"answers": False, "ca": None, "error": None}
 
 
 def _unreachable(endpoint: str, timeout: float) -> str | None:

@@ -13,12 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 from .._common import constants
 from .._common.files import read_text
-from .._common.https_json import RequestFailed
+from .._common.https_json import RequestFailed, split_endpoint
 from .._common.problems import Problem
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 
-SERVICE, DNS, POD = "service", "dns", "pod"
+SERVICE, DNS, POD, PROXY = "service", "dns", "pod", "proxy"
 
 _ATTEMPTS = 3  # a packet can get lost, or go to a pod that has just ended
 _PODS = 3
@@ -35,13 +35,14 @@ def as_kubelet(timeout: float) -> kube_api.KubeApi:
 
 
 def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
-    """Send requests from this node to the Service of the API, to cluster DNS, and to some of its pods.
+    """Send requests from this node to the Service of the API, to cluster DNS and some of its pods, and to kube-proxy's
+    API server.
 
     Returns:
         By kind and target, the error of the request, or empty. And why this node cannot read the targets, or empty.
     """
-    if not read_text(constants.KUBELET_CONF):
-        return {}, ""
+    if not read_text(constants.KUBELET_CONF) or not read_text(constants.KUBELET_CERTIFICATE):
+        return {}, ""  # a missing certificate has its own finding
     try:
         api = as_kubelet(timeout)
         service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
@@ -51,15 +52,25 @@ def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
     address, port = service["clusterIP"], service["ports"][0]["port"]
     server, name = cluster_dns(read_text(constants.KUBELET_CONFIGURATION) or "")
     pods = [one for subset in endpoints.get("subsets") or () for one in subset.get("addresses") or ()][:_PODS]
-    with ThreadPoolExecutor(_PODS + 2) as pool:
+    with ThreadPoolExecutor(_PODS + 3) as pool:
         asked = {
             SERVICE: {address: pool.submit(connection, address, port, timeout)},
             DNS: {server: pool.submit(lookup, server, name, timeout)} if server and pods else {},
+            PROXY: {one: pool.submit(connection, *split_endpoint(one), timeout) for one in _server_of_kube_proxy(api)},
             POD: {
                 f"{pod['ip']} on {pod.get('nodeName')}": pool.submit(connection, pod["ip"], 53, timeout) for pod in pods
             },
         }
     return {kind: {target: one.result() for target, one in some.items()} for kind, some in asked.items()}, ""
+
+
+def _server_of_kube_proxy(api: kube_api.KubeApi) -> list[str]:
+    """Without it, kube-proxy runs and is Ready, and old Services answer. A kubelet reads only what its pods mount."""
+    try:
+        text = api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["kubeconfig.conf"]
+    except (RequestFailed, KeyError):
+        return []
+    return re.findall(r"(?m)^ +server: https://([\w.:\[\]-]+:\d+)$", text)[:1]
 
 
 def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Problem]:
@@ -68,6 +79,9 @@ def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Proble
         if error and kind == SERVICE:
             action = "See the log of kube-proxy on this node, and the host's firewall."
             yield Problem(host, f"Service address {target}", error, "a connection", action, "ServiceUnreachable")
+        elif error and kind == PROXY:
+            action = "New Services get no rules. Correct the ConfigMap kube-system/kube-proxy, and delete its pods."
+            yield Problem(host, f"kube-proxy's API server {target}", error, "a connection", action, "StaleEndpoint")
         elif error and kind == DNS:
             action = "See the logs of CoreDNS and of kube-proxy, and the ConfigMap kube-system/coredns."
             yield Problem(host, f"cluster DNS at {target}", error, "an address", action, "ClusterDNS")

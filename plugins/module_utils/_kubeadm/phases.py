@@ -64,7 +64,7 @@ def join_step(
     if not node["control_plane"]:
         return FINISH, "the node has no control plane label: it was removed, or kubeadm join was interrupted"
     if votes is not None and not votes():
-        return FINISH, "kubeadm join was interrupted: its etcd member is not a voter"
+        return FINISH, "its etcd member is not a voter: it is replaced, or kubeadm join was interrupted"
     # With stacked etcd, the API server comes after the etcd member. The label may be from an earlier installation.
     if votes is not None and not {*POD_MANIFESTS} & {*files}:
         return FINISH, "kubeadm join was interrupted: no manifest of the API server"

@@ -45,16 +45,17 @@ def lines(records: Iterable[Record]) -> list[str]:
     ]
 
 
-def files(report: Record) -> dict[str, str]:
+def files(report: Record, *, warnings_fail: bool = False) -> dict[str, str]:
     """The content of each file, by its name. Write them as UTF-8."""
     # People pass these files on, and a quoted log can have a URL with a login.
     report = {**report, "findings": [{k: without_secrets(v) for k, v in f.items()} for f in report["findings"]]}
     shown = _printable(report)
     findings = _findings(shown)
+    tests = [{**one, "status": "fail"} if warnings_fail and one["status"] == "warn" else one for one in findings]
     return {
         "health.json": json.dumps(report, indent=2) + "\n",
         "health.html": _page(shown, findings),
-        "health.xml": _junit(shown, findings),
+        "health.xml": _junit(shown, tests),
         "health.prom": _metrics(shown, findings),
     }
 

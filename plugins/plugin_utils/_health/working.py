@@ -94,8 +94,9 @@ def _probed(state: State, kind: str) -> Iterator[Finding]:
 def services(state: State) -> Iterator[Finding]:
     yield from _probed(state, probes.SERVICE)
     for host, found in state.hosts.items():
+        yield from each(FAIL, probes.problems(host, probes.PROXY, found.probes.get(probes.PROXY, {})))
         if found.unprobed:
-            expected, action = "an answer", "Services, DNS and pods are not checked from this node until then."
+            expected, action = "an answer", "Without it, Services, DNS and pods are not checked from this node."
             yield Finding(
                 UNKNOWN, Problem(host, "API, as the kubelet", found.unprobed, expected, action, "NoAPIServer")
             )

@@ -175,7 +175,9 @@ class Plan:
         """The certificates and the plan for people."""
         width = max((len(host) for host, _one in self.listed), default=0)
         lines = ["Certificates, soonest expiry first (UTC)"]
-        lines += [f"  {one.ends:%Y-%m-%d %H:%M}  {host:<{width}}  {one.path}" for host, one in self.listed]
+        for host, one in self.listed:
+            ends = "missing" if one.ends == expiry.LOST.ends else f"{one.ends:%Y-%m-%d %H:%M}"
+            lines.append(f"  {ends:<16}  {host:<{width}}  {one.path}")
         if self.work:
             lines.append(f"Renewal of certificates that expire within {self.days} days, and what it restarts")
             lines += [f"  {host:<{width}}  {work}" for host, work in sorted(self.work.items())]

@@ -511,6 +511,9 @@ def _changed_settings(run: Run) -> Found:
         if (host, one.setting) not in refused
     ]
     errors, warnings = machine_checks.sort_out(undone, made.undone, run.wanted.needs)
+    for host in changing if len(run.wanted.control_plane) == 1 else ():
+        action = "The API stops for some seconds if its server or etcd restarts. Workloads continue."
+        warnings.append(Problem(host, "other control planes", "none", "two", action, "EtcdVoters"))
     return conflicts.unfinished_ca(changing) + made.refusals + errors, warnings
 
 

@@ -646,7 +646,8 @@ def _report_small_repairs(diagnosis: _Diagnosis) -> None:
         evidence = f"{one.subject}: found {one.found}, expected {one.expected}"
         diagnosis.report(LOST_CONFIG_MAP, CLUSTER, evidence, one.action, repaired=False)
     for host, names in small.hosts.items():
-        diagnosis.report(CHANGED, host, f"{some(names)}, since the last run", "site.yml sets them again.")
+        if host not in small.kubelets or names != ["kubelet.service"]:  # it cannot run without its certificate
+            diagnosis.report(CHANGED, host, f"{some(names)}, since the last run", "site.yml sets them again.")
     for host in sorted({*small.labels} - {case.subject for case in diagnosis.made.cases if case.kind != CHANGED}):
         diagnosis.report(
             LOST_LABEL, host, "its node is not marked as a control plane", "site.yml sets label and taint."

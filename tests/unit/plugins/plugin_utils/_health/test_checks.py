@@ -96,6 +96,7 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         (state(w1={"health": replace(HOST, programs={"etcd": Program("", "", ["v"])})}), "warn w1 ProcessDiffers"),
         (state(w1={"health": replace(HOST, probes={}, unprobed="401")}), "unknown w1 NoAPIServer"),
         (state(w1={"endpoint_answers": False}), "fail w1 EndpointUnreachable"),
+        (state(w1={"health": replace(HOST, probes={"proxy": {"old:6443": "refused"}})}), "fail w1 StaleEndpoint"),
         (state({"missing_config_maps": ["kube-system/coredns"]}), "fail cluster MissingConfigMap"),
         (state(w1={"health": replace(HOST, unmapped_pods=["shop/web"])}), "fail w1 HostPort"),
         (state(w1={"health": replace(HOST, without_hairpin=["cni0"])}), "warn w1 Hairpin"),

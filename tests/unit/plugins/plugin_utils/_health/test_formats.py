@@ -134,3 +134,11 @@ def test_html_folds_passes_and_long_lists_of_hosts_away() -> None:
     for folded in ("all is well", "w299"):
         assert folded in page
         assert folded not in unfolded
+
+
+def test_junit_fails_with_the_job():
+    def failures(**options):
+        return int(ElementTree.fromstring(formats.files(MIXED, **options)["health.xml"]).get("failures"))
+
+    warnings = [one for one in MIXED["findings"] if one["status"] == "warn" and not one["waived"]]
+    assert failures(warnings_fail=True) - failures() == len(warnings) > 0
