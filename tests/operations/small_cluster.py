@@ -8,21 +8,16 @@ release, whose programs are the same and report another version.
 from __future__ import annotations
 
 import contextlib
-import functools
 import hashlib
 import json
-import threading
 from collections.abc import Callable, Iterator
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any
 
 import pytest
 from kubelab.releases import order
-from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
 from lookups import look_up
 from release import RELEASE, has_coredns, variables
-from support import Run, host, lab, playbook, rewritten, succeed
+from support import Run, host, lab, playbook, served, succeed, two_nodes
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
 MOST_PODS = {CONTROL_PLANE: "41", WORKER: "42"} if RELEASE.minor > 25 else dict.fromkeys(MACHINES, "110")
@@ -55,29 +50,13 @@ def serve(tree: Path) -> Iterator[str]:
             program = (RELEASE.programs / name).read_bytes().replace(RELEASE.tag.encode(), f"v{version}".encode())
             (folder / name).write_bytes(program)
             (folder / f"{name}.sha256").write_text(hashlib.sha256(program).hexdigest())
-    handler = functools.partial(SimpleHTTPRequestHandler, directory=tree)
-    with ThreadingHTTPServer((CONTROLLER_ADDRESS, 0), handler) as server:
-        threading.Thread(target=server.serve_forever).start()
-        try:
-            yield f"http://{CONTROLLER_ADDRESS}:{server.server_port}"
-        finally:
-            server.shutdown()
+    with served(tree) as url:
+        yield url
 
 
 def runner(downloads: str, folder: Path) -> Callable[..., Run]:
     """A function that runs a playbook for the small cluster."""
-
-    def reduce(everything: dict[str, Any]) -> None:
-        everything["vars"] |= {
-            "cluster_control_plane_endpoint": f"{HOSTS[CONTROL_PLANE].address}:6443",
-            "cluster_virtual_ip": "",
-            "cluster_release_url": downloads,
-            "cluster_kubeconfig_path": str(folder / "kubeconfig"),
-        }
-        groups = {"control_plane": CONTROL_PLANE, "workers": WORKER}
-        everything["children"] = {group: {"hosts": {name: OWN[name]}} for group, name in groups.items()}
-
-    inventory: Path = rewritten(folder, reduce)
+    inventory = two_nodes(folder, CONTROL_PLANE, WORKER, own=OWN, cluster_release_url=downloads)
     ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
     if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
         ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]

@@ -11,15 +11,18 @@ import os
 import re
 import subprocess
 import tempfile
+import threading
 import time
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
 import testinfra
 import yaml
 from canary import Canary
+from kubelab import settings
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -218,6 +221,34 @@ def extended(folder: Path, inventory: Path = INVENTORY, **more: list[str]) -> Pa
             everything["children"][group]["hosts"].update(dict.fromkeys(names))
 
     return rewritten(folder, extend, inventory)
+
+
+def two_nodes(folder, control_plane, worker, *, own=None, inventory=INVENTORY, **more):
+    """Write an inventory without load balancers. ``own`` has variables by host, and ``more`` those of all hosts."""
+
+    def reduce(everything):
+        everything.setdefault("vars", {}).update(
+            cluster_control_plane_endpoint=f"{settings.HOSTS[control_plane].address}:6443",
+            cluster_virtual_ip="",
+            cluster_kubeconfig_path=str(folder / "kubeconfig"),
+            **more,
+        )
+        groups = {"control_plane": control_plane, "workers": worker}
+        everything["children"] = {group: {"hosts": {name: (own or {}).get(name)}} for group, name in groups.items()}
+
+    return rewritten(folder, reduce, inventory)
+
+
+@contextlib.contextmanager
+def served(folder):
+    """The URL at which the lab's hosts can download the files of a folder."""
+    handler = functools.partial(SimpleHTTPRequestHandler, directory=folder)
+    with ThreadingHTTPServer((settings.CONTROLLER_ADDRESS, 0), handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield f"http://{settings.CONTROLLER_ADDRESS}:{server.server_port}"
+        finally:
+            server.shutdown()
 
 
 def rewritten(folder: Path, change: Callable[[dict[str, Any]], object], inventory: Path = INVENTORY) -> Path:

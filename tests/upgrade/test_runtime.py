@@ -6,23 +6,18 @@ The programs are those of Debian testing, which run on Debian 12. The test serve
 
 from __future__ import annotations
 
-import functools
 import hashlib
 import json
 import re
 import subprocess
 import tarfile
-import threading
 from collections.abc import Callable, Iterator
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any
 
 import pytest
 from kubelab import chroot
-from kubelab.settings import CONTROLLER_ADDRESS, HOSTS
 from release import RELEASE, has_coredns
-from support import Run, findings, host, lab, playbook, rewritten, succeed
+from support import Run, findings, host, lab, playbook, served, succeed, two_nodes
 
 pytestmark = [
     pytest.mark.on_demand,
@@ -56,13 +51,8 @@ def server(boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactory) 
     release = pack(folder)
     boot(*MACHINES)
     lab("reinstall", *MACHINES)  # with --keep-lab, they can have an earlier cluster
-    handler = functools.partial(SimpleHTTPRequestHandler, directory=folder / "server")
-    with ThreadingHTTPServer((CONTROLLER_ADDRESS, 0), handler) as served:
-        threading.Thread(target=served.serve_forever).start()
-        try:
-            yield f"http://{CONTROLLER_ADDRESS}:{served.server_port}", release
-        finally:
-            served.shutdown()
+    with served(folder / "server") as url:
+        yield url, release
 
 
 def nodes() -> dict[str, tuple[str, bool]]:
@@ -76,18 +66,7 @@ def nodes() -> dict[str, tuple[str, bool]]:
 
 def test_moves_a_cluster_to_containerd_2(server: tuple[str, str], tmp_path: Path) -> None:
     url, release = server
-
-    def reduce(everything: dict[str, Any]) -> None:
-        everything["vars"] |= {
-            "cluster_control_plane_endpoint": f"{HOSTS[CONTROL_PLANE].address}:6443",
-            "cluster_virtual_ip": "",
-            "cluster_containerd_url": url,
-            "cluster_kubeconfig_path": str(tmp_path / "kubeconfig"),
-        }
-        groups = {"control_plane": CONTROL_PLANE, "workers": WORKER}
-        everything["children"] = {group: {"hosts": {name: None}} for group, name in groups.items()}
-
-    inventory = rewritten(tmp_path, reduce)
+    inventory = two_nodes(tmp_path, CONTROL_PLANE, WORKER, cluster_containerd_url=url)
 
     def run(book: str, version: str = release) -> Run:
         return playbook("-e", f"cluster_container_runtime_version={version}", inventory=inventory, book=book)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A small cluster with ``cluster_firewall: open``: stock firewalld on its control plane, and ufw on its worker.
 
+The module ``host_firewall`` opens and closes the ports.
 The tests run in order, and each continues with the hosts as the last one left them.
 """
 
@@ -11,12 +12,11 @@ import re
 import socket
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
 
 import pytest
 from kubelab.settings import HOSTS
 from release import has_coredns
-from support import ROOT, Run, eventually, host, lab, playbook, rewritten, succeed
+from support import ROOT, Run, eventually, host, lab, playbook, succeed, two_nodes
 from traffic import pod, service
 
 pytestmark = pytest.mark.on_demand  # it installs both firewalls
@@ -56,16 +56,7 @@ def stock(boot: Callable[..., None]) -> Iterator[dict[str, str]]:
 @pytest.fixture(scope="module")
 def play(stock: dict[str, str], tmp_path_factory: pytest.TempPathFactory) -> Play:
     folder = tmp_path_factory.mktemp("firewall")
-
-    def reduce(everything: dict[str, Any]) -> None:
-        everything["children"] = {"control_plane": {"hosts": {CONTROL_PLANE: {}}}, "workers": {"hosts": {WORKER: {}}}}
-        everything.setdefault("vars", {}).update(
-            cluster_control_plane_endpoint=f"{HOSTS[CONTROL_PLANE].address}:6443",
-            cluster_virtual_ip="",
-            cluster_kubeconfig_path=str(folder / "kubeconfig"),
-        )
-
-    inventory = rewritten(folder, reduce, ROOT / "inventories" / "lab")
+    inventory = two_nodes(folder, CONTROL_PLANE, WORKER, inventory=ROOT / "inventories" / "lab")
     return lambda *argv, book="site.yml": playbook(*argv, inventory=inventory, book=book)
 
 
