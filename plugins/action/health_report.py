@@ -53,10 +53,9 @@ class ActionModule(action.PlanAction):
         Display().display(formats.text(made))
         for problem in codes.unknown_waivers(options["waivers"]):
             Display().warning(str(problem))
-        writes = options["directory"] and not self._task.check_mode
-        files = formats.files(made, warnings_fail=options["fail_on"] == "warn") if writes else {}
-        paths = _write(options["directory"], files) if writes else []
-        if paths:
+        paths = []
+        if options["directory"] and not self._task.check_mode:
+            paths = _write(options["directory"], formats.files(made, warnings_fail=options["fail_on"] == "warn"))
             Display().display(f"The report is in {os.path.dirname(paths[0])}.")
         return {"report": made, "paths": paths, "fails": made["status"] in report.FAILS_ON[options["fail_on"]]}
 

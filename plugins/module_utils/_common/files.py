@@ -191,3 +191,8 @@ def secret_file(content: str) -> Iterator[tuple[str, int]]:
         yield f"/proc/self/fd/{descriptor}", descriptor
     finally:
         os.close(descriptor)
+
+
+def find_program(name: str) -> str | None:
+    """The path of a program. It can be in a folder that only root has in its search path."""
+    return shutil.which(name, path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin")

@@ -15,7 +15,8 @@ import itertools
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from .request import Edit, Request, Runner, find, output
+from .._common.files import find_program
+from .request import Edit, Request, Runner, output
 
 RUNTIME, PERMANENT = "runtime", "permanent"
 _TRUSTED = "trusted"
@@ -46,7 +47,7 @@ def look(run: Runner, request: Request, owned: Collection[str], *, closes: bool)
         owned: the rules that this collection has added, as in ``Edit.after``.
         closes: see above.
     """
-    program = find(_ONLINE)
+    program = find_program(_ONLINE)
     if program is None:
         return Edit()
     if run([program, "--state"])[0] not in _NOT_RUNNING:

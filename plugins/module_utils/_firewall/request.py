@@ -5,13 +5,12 @@
 
 from __future__ import annotations
 
-import os
-import shutil
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from .._common.changes import ChangeFailed
+from .._common.files import find_program
 
 Runner = Callable[[list[str]], tuple[int, str, str]]
 
@@ -48,10 +47,6 @@ class Edit(NamedTuple):
     commands: Sequence[Sequence[str]] = ()
 
 
-def find(program: str) -> str | None:
-    return shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin")
-
-
 def output(run: Runner, command: Iterable[str]) -> str:
     """The output of a command.
 
@@ -59,7 +54,7 @@ def output(run: Runner, command: Iterable[str]) -> str:
         ChangeFailed: it fails.
     """
     program, *arguments = command
-    code, printed, error = run([find(program) or program, *arguments])
+    code, printed, error = run([find_program(program) or program, *arguments])
     if code != 0:
         raise ChangeFailed(
             f"{' '.join([program, *arguments])}: found exit code {code} ({error.strip() or printed.strip()}), "

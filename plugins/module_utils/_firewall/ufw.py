@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 
-from .._common.files import read_text
-from .request import Edit, Request, Runner, find, output
+from .._common.files import find_program, read_text
+from .request import Edit, Request, Runner, output
 
 COMMENT = "kubeadm.ha"
 # A line of ``ufw show added``. ufw replaces a rule by one that differs only in its action, logging or comment.
@@ -18,13 +18,13 @@ _FIRST_WITH_VRRP = [0, 36, 2]
 
 def is_enabled() -> bool:
     """The state of ufw.service is no evidence: ufw can be enabled without it until the next boot, and the reverse."""
-    return bool(re.search(r"^ENABLED=yes", read_text("/etc/ufw/ufw.conf") or "", re.M) and find("ufw"))
+    return bool(re.search(r"^ENABLED=yes", read_text("/etc/ufw/ufw.conf") or "", re.M) and find_program("ufw"))
 
 
 def look(run: Runner, request: Request, *, closes: bool) -> Edit:
     """The changes of ufw. While it is disabled, it only loses rules, and only if the caller ``closes``."""
     enabled = is_enabled()
-    if not enabled and not (closes and find("ufw")):
+    if not enabled and not (closes and find_program("ufw")):
         return Edit()
     version = output(run, ["ufw", "version"]) if request.vrrp_peers else ""
     knows_vrrp = [int(part) for part in re.findall(r"\d+", version.partition("\n")[0])] >= _FIRST_WITH_VRRP

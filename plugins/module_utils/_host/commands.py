@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-import os
-import shutil
 import subprocess
+
+from .._common.files import find_program
 
 
 def output(program: str, *arguments: str) -> str:
@@ -17,6 +17,6 @@ def output(program: str, *arguments: str) -> str:
         OSError: the program is missing.
         SubprocessError: it fails, or does not end within 10 s.
     """
-    path = shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin") or program
+    path = find_program(program) or program
     # pylint: disable-next=ansible-bad-function  # run_command has no timeout
     return subprocess.run([path, *arguments], capture_output=True, text=True, check=True, timeout=10).stdout

@@ -11,7 +11,8 @@ from collections.abc import Iterator, Mapping
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import RESOLVER
 
-from .machine_checks import OWN_ADDRESS, Candidate, check_firewall
+from . import open_firewalls
+from .machine_checks import OWN_ADDRESS, check_firewall
 from .node_registration import KEEP_ADDRESS, has_own_name, lost_address, restore_name
 from .state import Observation, Wanted
 
@@ -25,7 +26,7 @@ def check(wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[Proble
         wanted: the state that the user wants.
         seen: all hosts.
     """
-    looks = {host: look for host, look in seen.items() if look and (look.has_run or look.etcd.flags)}
+    looks = {host: look for host, look in seen.items() if look and look.is_member}
     return [
         problem
         for host, look in sorted(looks.items())
@@ -55,7 +56,7 @@ def since_last_run(wanted: Wanted, seen: Mapping[str, Observation | None]) -> li
                 "An upgrade of the system can be the reason. See `journalctl -u kubelet` and the runtime's journal."
             )
             problems.append(Problem(host, "changes since the last run", some(names), "none", action, "ChangedHost"))
-        if look and (look.has_run or look.etcd.flags):
+        if look and look.is_member:
             problems += _firewall(wanted, host, look)
     return problems
 
@@ -67,9 +68,7 @@ def since_preparation(look: Observation) -> list[str]:
 
 
 def _firewall(wanted: Wanted, host: str, look: Observation) -> list[Problem]:
-    etcd = wanted.etcd_of(host) if host in wanted.etcd else None
-    is_only = wanted.control_plane == {host}
-    candidate = Candidate(host, look.node_name, look.address, look.machine, not etcd, is_only=is_only, etcd=etcd)
+    candidate = open_firewalls.candidate(wanted, host, look)
     return [finding.problem for finding in check_firewall(candidate, wanted.needs, is_new=False)]
 
 

@@ -42,11 +42,9 @@ def vrrp_peers(wanted: Wanted, seen: Seen, host: str) -> list[str]:
     return [address for look in looks if look and (address := look.virtual_ip.get("address"))]
 
 
-def _of_kubelet(wanted: Wanted, host: str, look: Observation) -> dict[str, int]:
-    """What a host needs as a node or an etcd host."""
-    if host not in wanted.control_plane | wanted.workers | wanted.etcd:
-        return {}
-    candidate = machine_checks.Candidate(
+def candidate(wanted: Wanted, host: str, look: Observation) -> machine_checks.Candidate:
+    """A node or an etcd host, as the check and the opening of its firewall see it."""
+    return machine_checks.Candidate(
         host,
         look.node_name,
         look.address,
@@ -55,9 +53,16 @@ def _of_kubelet(wanted: Wanted, host: str, look: Observation) -> dict[str, int]:
         is_only=wanted.control_plane == {host},
         etcd=wanted.etcd_of(host) if host in wanted.etcd else None,
     )
+
+
+def _of_kubelet(wanted: Wanted, host: str, look: Observation) -> dict[str, int]:
+    """What a host needs as a node or an etcd host."""
+    if host not in wanted.control_plane | wanted.workers | wanted.etcd:
+        return {}
+    duties = machine_checks.duties(candidate(wanted, host, look), wanted.needs)
     # With --limit, the hosts of the run may not have the configuration of the control planes.
     node_ports = machine_checks.Needs.of(wanted.details.applied, external_etcd=wanted.external_etcd).node_ports
-    return firewalls.needed(machine_checks.duties(candidate, wanted.needs)._replace(node_ports=node_ports))
+    return firewalls.needed(duties._replace(node_ports=node_ports))
 
 
 def _of_balancer(wanted: Wanted, seen: Seen, host: str) -> dict[str, int]:
