@@ -136,7 +136,9 @@ def test_half_broken_cluster_is_not_called_healthy_and_not_upgraded(undo, tmp_pa
     patch = "-n kube-system patch configmap kube-proxy --type merge --patch-file /dev/stdin"
     kubectl(patch, json.dumps({"data": {"kubeconfig.conf": proxy.replace(":6443", ":16443")}}))
     undo(kubectl, patch, json.dumps({"data": {"kubeconfig.conf": proxy}}))
-    refusing = {("cluster", "AdmissionWebhook"), ("cluster", "PodDisruptionBudget")}
+    key = "/etc/kubernetes/pki/apiserver-kubelet-client.key"
+    run_on(undo, "cp3", f"mv {key} /root/key", f"mv /root/key {key}")
+    refusing = {("cluster", "AdmissionWebhook"), ("cluster", "PodDisruptionBudget"), ("cp3", "MissingFiles")}
     refusing |= {("cp2", "StrayManifest"), ("cp3", "RoleLabel")}
     upgrade = playbook(*NEXT, book="playbooks/upgrade.yml")
     assert refusing <= errors(upgrade)
@@ -302,6 +304,31 @@ def test_symptoms_of_kubeadms_troubleshooting_page_are_found(undo, tmp_path):
     assert {("cp1", "ChangedByHand"), ("cluster", "MissingConfigMap")} <= errors(
         playbook(*NEXT, book="playbooks/upgrade.yml")
     )
+
+
+@pytest.mark.on_demand
+def test_faults_that_hurt_only_later_are_found(undo, tmp_path):
+    undo(eventually, lambda: is_healthy(tmp_path), "the cluster is healthy")
+    standby = "lb1" if "10.210.0.10/" in host("lb2").check_output("ip address") else "lb2"
+    run_on(undo, standby, "systemctl stop keepalived", "systemctl start keepalived")
+    run_on(undo, "cp2", "mv /etc/kubernetes/pki/sa.key /root", "mv /root/sa.key /etc/kubernetes/pki")
+    run_on(undo, "w1", "iptables -I FORWARD -j DROP", "iptables -D FORWARD -j DROP")
+    select = """-n kube-system patch ds kube-proxy -p '{"spec": {"template": {"spec": {"nodeSelector": {"a": %s}}}}}'"""
+    kubectl(select % '"typo"')
+    undo(kubectl, select % "null")
+    binding = kubectl("get clusterrolebinding system:coredns -o yaml")
+    kubectl("delete -f -", binding)
+    undo(kubectl, "create -f -", binding)
+    # Its backend is Ready, and does not speak TLS.
+    backend = "{namespace: kube-system, name: kube-dns, port: 9153}}\n    namespaceSelector: {matchLabels: {a: b}}"
+    create(undo, WEBHOOK.replace("{namespace: default, name: uninstalled}}", backend))
+    create(undo, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {a: b}}}")
+    eventually(lambda: not kubectl("-n kube-system get pods -l k8s-app=kube-proxy"), "the pods have ended")
+    refusing = {("cp2", "MissingFiles"), ("cluster", "AddonPermissions"), ("cluster", "PodCreation")}
+    _run, found = report(tmp_path)
+    failed = {key for key, one in found.items() if one["status"] == "fail"}
+    assert {*refusing, (standby, "ComponentDown"), ("w1", "Firewalld"), ("w2", "MissingKubeProxy")} <= failed
+    assert errors(playbook("--check", "-e", "reboot_force=true", book="playbooks/reboot.yml")) == refusing
 
 
 @pytest.mark.on_demand

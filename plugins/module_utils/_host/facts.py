@@ -530,7 +530,7 @@ def control_plane() -> dict[str, Any]:
     Returns:
         ``arguments`` and ``mounts`` by pod, see ``static_pods``. ``names``: those in the API server's certificate.
         ``patched``: by pod, the flags and mounts in this host's patches for kubeadm. ``server``: its own API server.
-        ``image``: that of the API server.
+        ``image``: that of the API server. ``missing``: by pod, see ``static_pods.missing_files``.
     """
     found = {pod: read_text(path) for pod, path in zip(constants.CONTROL_PLANE_PODS, constants.POD_MANIFESTS)}
     manifests = {pod: text for pod, text in found.items() if text is not None}
@@ -538,6 +538,10 @@ def control_plane() -> dict[str, Any]:
     return {
         "arguments": {pod: static_pods.arguments_of(text) for pod, text in manifests.items()},
         "mounts": mounts,
+        "missing": {
+            pod: static_pods.missing_files(read_text(f"{constants.MANIFESTS}/{pod}.yaml") or "")
+            for pod in static_pods.NAMES
+        },
         "names": api_server_names(),
         "image": static_pods.image_of(manifests.get("kube-apiserver", "")),
         "server": f"https://{static_pods.api_endpoint_of(manifests.get('kube-apiserver', ''))}",

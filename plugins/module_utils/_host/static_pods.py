@@ -24,6 +24,7 @@ _FLAG = re.compile(r"""^\s*- ['"]?--([a-z0-9-]+)=(.*?)['"]?$""", re.MULTILINE)
 # kubeadm continues a text on the next line at the first space after 80 characters.
 _ARGUMENT = re.compile(r"^( *)- (['\"]?--.*(?:\n\1 +\S.*)*)$", re.MULTILINE)
 _CONTINUED = re.compile(r"\n *")
+_READS = re.compile(r"(?<!log-)(file|config|certificate|key)$")
 _IMAGE = re.compile(r"^(\s*image: )['\"]?([^\s'\"]+)['\"]?$", re.MULTILINE)
 _MOUNT = re.compile(r"""^ *(?:- )?mountPath: ['"]?(\S+?)['"]?(?: +#.*| *)$""", re.MULTILINE)
 _API_ENDPOINT = re.compile(
@@ -66,6 +67,17 @@ def host_path_of(manifest: str, path: str) -> str:
     mounts = {mount: folders[name] for name, mount in values("mountPath").items() if name in folders}
     mount = max((one for one in mounts if f"{path}/".startswith(f"{one}/")), key=len, default=None)
     return path if mount is None else mounts[mount] + path[len(mount) :]
+
+
+def missing_files(manifest: str) -> list[str]:
+    """The files of this host that flags in a manifest name for reading, and that do not exist."""
+    mounts = [f"{mount.rstrip('/')}/" for mount in mounts_of(manifest)]
+    named = {
+        host_path_of(manifest, path)
+        for flag, path in flags_of(manifest).items()
+        if _READS.search(flag) and f"{path}/".startswith(tuple(mounts))  # other files are in the image
+    }
+    return sorted(path for path in named if not os.path.exists(path))
 
 
 def strays(folder: str = constants.MANIFESTS) -> dict[str, str]:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import urllib.parse
 from collections.abc import Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
@@ -20,9 +21,12 @@ from . import components
 ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
 
+_NAMESPACES = 8
 _WEBHOOK_SECONDS = 12.0  # by default, an API server waits 10 s for a webhook
 _REQUEST_SECONDS = 300  # until then, a certificate request is only waiting for its approver
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
+_ACCOUNTS = {"coredns": "system:coredns", "kube-proxy": "kubeadm:node-proxier"}
+"""By the ServiceAccount of each addon, its ClusterRoleBinding."""
 # It meets the restricted Pod Security Standard, so that it gets as far as the webhooks.
 _POD: Document = {
     "metadata": {"generateName": "kubeadm-ha-health-"},
@@ -57,6 +61,7 @@ class Cluster:
         requests: names of certificate requests that nobody has decided on.
         budgets: PodDisruptionBudgets that allow no eviction now, each with ``name``, the ``nodes`` of its Ready pods,
             why the ``others`` are not Ready, and whether one of these is ``stuck``.
+        forbidden: by the name of an addon that may not watch Services, the ClusterRoleBinding that it has from kubeadm.
     """
 
     conditions: dict[str, dict[str, str]]
@@ -70,6 +75,7 @@ class Cluster:
     requests: list[str]
     budgets: list[dict[str, Any]]
     missing_config_maps: list[str]
+    forbidden: dict[str, str]
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
@@ -86,8 +92,10 @@ def look(api: KubeApi) -> dict[str, Any]:
     nodes = {node["metadata"]["name"]: node for node in api.get("/api/v1/nodes")["items"]}
     up = sorted(name for name, node in nodes.items() if kube_api.is_ready(node))
     sample = up[:: -(-len(up) // ASKED_KUBELETS) or 1]
-    with ThreadPoolExecutor(ASKED_KUBELETS + 2) as pool:
-        admitted, leaders = pool.submit(_admit, api), pool.submit(components.without_leader, api)
+    hooks = [*_webhooks(api)]
+    with ThreadPoolExecutor(ASKED_KUBELETS + _NAMESPACES + 1) as pool:
+        admitted = [pool.submit(_admit, api, name) for name in _namespaces(api, hooks)]
+        leaders = pool.submit(components.without_leader, api)
         kubelets = {name: pool.submit(_ask_kubelet, api, name) for name in sample}
         critical = components.pods(api, {*up})
         needed = sorted({name for pod in critical for name in pod.config_maps})
@@ -99,12 +107,13 @@ def look(api: KubeApi) -> dict[str, Any]:
                 name for name in needed if not api.find(f"/api/v1/namespaces/{name.replace('/', '/configmaps/')}")
             ],
             aggregated=dict(_aggregated(api)),
-            webhooks=[*_webhooks(api)],
+            webhooks=[*_without_backend(api, hooks)],
+            forbidden=dict(_forbidden(api)),
             requests=_requests(api),
             budgets=[*_budgets(api, {*up})],
             kubelets={name: one.result() for name, one in kubelets.items()},
             without_leader=leaders.result(),
-            pod_error=admitted.result(),
+            pod_error=max(one.result() for one in admitted),
         )
     return asdict(found)
 
@@ -126,9 +135,24 @@ def _ask_kubelet(api: KubeApi, node: str) -> str:
     return ""
 
 
-def _admit(api: KubeApi) -> str:
+def _namespaces(api: KubeApi, hooks: Collection[tuple[str, Document]]) -> list[str]:
+    """Namespaces in which a new pod meets each webhook that can reject it."""
+    selectors = {
+        disruptions.selector_of(hook.get("namespaceSelector") or {})
+        for _configuration, hook in hooks
+        if hook["failurePolicy"] == "Fail" and any(map(_is_for_pods, hook.get("rules") or ()))
+    }
+    names = ["default"]
+    for selector in sorted(filter(None, selectors)):
+        query = urllib.parse.urlencode({"labelSelector": selector, "fieldSelector": "status.phase=Active"})
+        matching = [one["metadata"]["name"] for one in api.get(f"/api/v1/namespaces?{query}")["items"]]
+        names += [] if {*names} & {*matching} else matching[:1]
+    return names[:_NAMESPACES]
+
+
+def _admit(api: KubeApi, namespace: str) -> str:
     try:
-        api.request("POST", "/api/v1/namespaces/default/pods?dryRun=All", _POD, timeout=_WEBHOOK_SECONDS)
+        api.request("POST", f"/api/v1/namespaces/{namespace}/pods?dryRun=All", _POD, timeout=_WEBHOOK_SECONDS)
     except RequestFailed as error:
         denied = 400 <= error.status < 500 or "denied the request" in str(error)
         return "" if denied else str(error).partition("dryRun=All: ")[2]
@@ -142,19 +166,38 @@ def _aggregated(api: KubeApi) -> Iterator[tuple[str, str]]:
                 yield service["metadata"]["name"], one.get("message") or one.get("reason", "")
 
 
-def _webhooks(api: KubeApi) -> Iterator[dict[str, Any]]:
+def _forbidden(api: KubeApi) -> Iterator[tuple[str, str]]:
+    """An addon keeps its open watches, so that it fails only when it starts again."""
+    for name, binding in _ACCOUNTS.items():
+        if api.find(f"/api/v1/namespaces/kube-system/serviceaccounts/{name}"):
+            spec = {
+                "user": f"system:serviceaccount:kube-system:{name}",
+                "groups": ["system:serviceaccounts", "system:serviceaccounts:kube-system", "system:authenticated"],
+                "resourceAttributes": {"verb": "watch", "resource": "services"},
+            }
+            review = api.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": spec})
+            if not review["status"]["allowed"]:
+                yield name, binding
+
+
+def _webhooks(api: KubeApi) -> Iterator[tuple[str, Document]]:
     for kind in ("mutatingwebhookconfiguration", "validatingwebhookconfiguration"):
         for configuration in api.get(f"{_ADMISSION}/{kind}s")["items"]:
             for hook in configuration.get("webhooks") or ():
-                service = hook["clientConfig"].get("service")
-                if service and not _has_backend(api, service["namespace"], service["name"]):
-                    yield {
-                        "name": hook["name"],
-                        "configuration": f"{kind} {configuration['metadata']['name']}",
-                        "service": f"{service['namespace']}/{service['name']}",
-                        "rejects": hook["failurePolicy"] == "Fail",
-                        "pods": any(map(_is_for_pods, hook.get("rules") or ())),
-                    }
+                yield f"{kind} {configuration['metadata']['name']}", hook
+
+
+def _without_backend(api: KubeApi, hooks: Collection[tuple[str, Document]]) -> Iterator[dict[str, Any]]:
+    for configuration, hook in hooks:
+        service = hook["clientConfig"].get("service")
+        if service and not _has_backend(api, service["namespace"], service["name"]):
+            yield {
+                "name": hook["name"],
+                "configuration": configuration,
+                "service": f"{service['namespace']}/{service['name']}",
+                "rejects": hook["failurePolicy"] == "Fail",
+                "pods": any(map(_is_for_pods, hook.get("rules") or ())),
+            }
 
 
 def _has_backend(api: KubeApi, namespace: str, name: str) -> bool:

@@ -106,6 +106,10 @@ def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
     )
 
 
+def is_kube_proxy(pod: Pod) -> bool:
+    return pod.name.startswith("kube-system/kube-proxy-")
+
+
 def with_log(found: str, log: str) -> str:
     return f"{found} (its log: {log})" if log else found
 

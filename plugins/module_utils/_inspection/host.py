@@ -54,7 +54,7 @@ class Host:
     """The state of a host.
 
     Attributes:
-        programs: by name, the kubelet, its runtime, the static pods and HAProxy, if this host has their files.
+        programs: by name, the kubelet, its runtime, the static pods, HAProxy and keepalived, if it has their files.
         servers: by path, the server in the kubeconfigs of the kubelet and the administrator.
         served: the certificates that its servers present; see ``Expiry.as_dict``.
         reboot: why it needs a reboot.
@@ -103,8 +103,9 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
         served = pool.submit(certificates.served, timeout)
         probed, unprobed = probes.send(timeout)
         found = {name: one.result() for name, one in programs.items()}
-    if os.path.exists(constants.HAPROXY):
-        found["haproxy"] = _service("haproxy", "" if any(static_pods.processes("haproxy")) else "no process")
+    for name, path in (("haproxy", constants.HAPROXY), ("keepalived", constants.KEEPALIVED)):
+        if os.path.exists(path):
+            found[name] = _service(name, "" if any(static_pods.processes(name)) else "no process")
     for name, service in _RUNTIMES.items():
         if runtime.endswith(f"/{name}.sock"):
             found[service] = _service(service, _listens(runtime, timeout))

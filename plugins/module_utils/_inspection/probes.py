@@ -70,7 +70,7 @@ def _server_of_kube_proxy(api: kube_api.KubeApi) -> list[str]:
         text = api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["kubeconfig.conf"]
     except (RequestFailed, KeyError):
         return []
-    return re.findall(r"(?m)^ +server: https://([\w.:\[\]-]+:\d+)$", text)[:1]
+    return re.findall(r"(?m)^ +server: https://((?:[\w.-]+|\[[\w:.]+]):\d{1,5})$", text)[:1]
 
 
 def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Problem]:

@@ -30,15 +30,12 @@ def check(
     """
     pods = [pod for pod in components.pods(api, {*own} & nodes.keys()) if pod.daemon]
     # A new static pod works long before its first probe. Of the pods that users can add, none stops a run.
-    needed = [pod for pod in pods if (pod.crashed_seconds is not None if pod.static else _is_kube_proxy(pod))]
-    others = [pod for pod in pods if not pod.static and not _is_kube_proxy(pod) and pod.crashed_seconds is not None]
+    crashed = [pod for pod in pods if pod.crashed_seconds is not None]
+    needed = [*filter(components.is_kube_proxy, pods), *(pod for pod in crashed if pod.static)]
+    others = [pod for pod in crashed if pod not in needed]
     errors = [*leaders.missing(components.without_leader(api)), *components.not_ready(needed)]
     sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
     for kind, results in sent.items():
         ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}
         errors += probes.problems(facts.identity() or CLUSTER, kind, ours)
     return errors, [*components.not_ready(others)]
-
-
-def _is_kube_proxy(pod: components.Pod) -> bool:
-    return pod.name.startswith("kube-system/kube-proxy-")

@@ -28,6 +28,7 @@ ALL: Sequence[Check] = (
     working.webhooks,
     working.budgets,
     working.endpoint,
+    working.open_ports,
     working.services,
     working.routes,
     working.pod_network,
@@ -42,12 +43,14 @@ ALL: Sequence[Check] = (
     reserves.machines,
     reserves.skew,
     drift.stray_manifests,
+    drift.missing_files,
     drift.processes,
     drift.changed_by_hand,
     drift.kubelets_by_hand,
     drift.missing_settings,
     drift.config_maps,
     drift.mounted_config_maps,
+    drift.permissions,
     drift.role_labels,
     drift.endpoints,
     drift.kubeconfigs,
@@ -72,7 +75,7 @@ def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.F
     """Why pods cannot leave these nodes, or cannot start again."""
     try:
         found = [*working.new_pods.function(state), *working.waiting_budgets(state, nodes)] if nodes else []
-        found += drift.mounted_config_maps.function(state) if nodes else ()
+        found += [*drift.mounted_config_maps.function(state), *drift.permissions.function(state)] if nodes else []
     except NotObserved:  # the run finds out itself, when it waits for the evicted pods
         return []
     # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
@@ -87,9 +90,11 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
         system_pods: the run also replaces the pods of kube-system.
     """
     found = [*run(state, [running.programs, drift.stray_manifests, drift.processes, reserves.etcd])]
+    found += run(state, [drift.missing_files])
     ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
     # A member on a host that does not answer also keeps the others from restarting.
     ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]
     if system_pods:
-        ours += [one for one in run(state, [working.new_pods, drift.mounted_config_maps]) if one.status == FAIL]
+        needed = [working.new_pods, drift.mounted_config_maps, drift.permissions]
+        ours += [one for one in run(state, needed) if one.status == FAIL]
     return [machine_checks.Finding(one.problem, fatal=one.status == FAIL) for one in ours]

@@ -46,9 +46,11 @@ def api_servers(state: State) -> Iterator[Finding]:
 
 @check("ComponentDown", "programs of the hosts", "all running")
 def programs(state: State) -> Iterator[Finding]:
+    balancers = state.wanted.load_balancers
+    only_on = {"haproxy": balancers, "keepalived": balancers & state.wanted.virtual_ip_hosts}
     for host, found in state.hosts.items():
         for name, program in found.programs.items():
-            if program.error and (name != "haproxy" or host in state.wanted.load_balancers):
+            if program.error and host in only_on.get(name, state.hosts):
                 log = f"`journalctl --unit {name}`" if name not in static_pods.NAMES else "its log in /var/log/pods"
                 error, action = components.with_log(program.error, program.log), f"See {log} on this host."
                 if name in static_pods.NAMES and not program.log:
@@ -111,21 +113,24 @@ def pods(state: State) -> Iterator[Finding]:
             yield Finding(WARN, Problem(host, f"pod {pod.name}", found, "no crash", action, "ComponentRestarts"))
 
 
-@check("MissingKubeProxy", "DaemonSet of kube-proxy", "present, or left out by the inventory")
+@check("MissingKubeProxy", "kube-proxy", "on each node, or left out by the inventory")
 def kube_proxy(state: State) -> Iterator[Finding]:
     """The rules of a deleted kube-proxy stay, so that old Services still answer."""
     present = state.api.init_phases
-    if (
-        present
-        and "addon/kube-proxy" not in {*present, *state.wanted.skip_phases}
-        and "addon" not in state.wanted.skip_phases
-    ):
-        action = (
-            "Create it again with `kubeadm init phase addon kube-proxy --config FILE`. If your network replaces it, "
-            "add addon/kube-proxy to cluster_kubeadm_skip_phases."
-        )
-        status = FAIL if state.wanted.network == "bridge" else WARN
+    if not present or {"addon", "addon/kube-proxy"} & state.wanted.skip_phases:
+        return
+    status = FAIL if state.wanted.network == "bridge" else WARN
+    replaced = "If your network replaces it, add addon/kube-proxy to cluster_kubeadm_skip_phases."
+    if "addon/kube-proxy" not in present:
+        action = f"Create it again with `kubeadm init phase addon kube-proxy --config FILE`. {replaced}"
         yield Finding(status, Problem(CLUSTER, "DaemonSet kube-proxy", "none", "one", action, "MissingKubeProxy"))
+        return
+    served = {pod.node for pod in state.cluster.pods if components.is_kube_proxy(pod)}
+    for name in sorted(state.api.nodes.keys() - served):
+        if state.host_of(name) in state.looks and "Ready" not in state.cluster.conditions.get(name, ()):
+            action = f"See `kubectl --namespace kube-system describe daemonset kube-proxy`. {replaced}"
+            problem = Problem(state.host_of(name), "kube-proxy", "no pod", "one", action, "MissingKubeProxy")
+            yield Finding(status, problem)
 
 
 @check("ClusterDNSNotReady", "pods of cluster DNS", "as configured")

@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 
+from .._plan import firewalls, machine_checks, open_firewalls
 from .finding import FAIL, UNKNOWN, WARN, Finding, NotObserved, State, check, each
 
 
@@ -71,6 +72,19 @@ def endpoint(state: State) -> Iterator[Finding]:
             subject, found = f"endpoint {state.wanted.endpoint}", state.looks[host].endpoint_error or "no API server"
             action = "Check the load balancers, and the network to them."
             yield Finding(FAIL, Problem(host, subject, found, "an API server", action, "EndpointUnreachable"))
+
+
+@check(firewalls.CODE, "firewalls of nodes and etcd hosts", "nothing blocked that the cluster needs")
+def open_ports(state: State) -> Iterator[Finding]:
+    """Open connections survive a new rule, and the requests of this report do not pass through each node."""
+    for host, look in state.looks.items():
+        if look.is_member:
+            candidate = open_firewalls.candidate(state.wanted, host, look)
+            is_sure = firewalls.stops_build(
+                machine_checks.duties(candidate, state.wanted.needs), look.machine, look.address
+            )
+            found = machine_checks.check_firewall(candidate, state.wanted.needs, is_new=False)
+            yield from each(FAIL if is_sure else WARN, (one.problem for one in found))
 
 
 def _probed(state: State, kind: str) -> Iterator[Finding]:

@@ -522,7 +522,8 @@ def _drift(run: Run) -> Found:
     if not run.source.api_answers or run.doing(phases.RESUME):
         return [], []
     state, named = State(run.wanted, run.seen), run.wanted.details.applied["cluster_configuration"]
-    found = health.problems(state, [drift.stray_manifests, drift.config_maps, drift.endpoints], run.wanted.scope)
+    checks = [drift.stray_manifests, drift.missing_files, drift.config_maps, drift.endpoints]
+    found = health.problems(state, checks, run.wanted.scope)
     changes = any(
         control_plane.differences(named, look.control_plane)
         or control_plane.etcd_differences(named, look.etcd.flags, look.etcd.folder, look.etcd.patched)
@@ -533,7 +534,9 @@ def _drift(run: Run) -> Found:
     def is_fatal(problem: Problem) -> bool:
         if problem.code == "MissingConfigMap":
             return bool(build.joining(run.plan) or (changes and problem.subject.endswith(settings.KUBEADM_CONFIG)))
-        return problem.code == "StrayManifest" and bool(run.plan.settings.parts(problem.host))
+        # A changed flag can be the way to do without a missing file of the user.
+        breaks_restarts = problem.code == "StrayManifest" or problem.subject in pki.paths(pki.ALL)
+        return breaks_restarts and bool(run.plan.settings.parts(problem.host))
 
     findings = [machine_checks.Finding(problem, fatal=is_fatal(problem)) for problem in found]
     return machine_checks.sort_out(findings, {problem.host for problem in found}, run.wanted.needs)

@@ -85,8 +85,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     made.refusals += errors + (conflicts.etcd_alarms(members) if made.hosts else [])
     made.warnings += warnings
     state = State(wanted, seen)
-    strays = map(Finding, health.problems(state, [drift.stray_manifests], made.hosts))
-    rolling.look_first(made, state, strays, drained & cluster.nodes.keys())
+    found = map(Finding, health.problems(state, [drift.stray_manifests, drift.missing_files], made.hosts))
+    rolling.look_first(made, state, found, drained & cluster.nodes.keys())
     if made.hosts.keys() - wanted.workers:
         made.refusals += rolling.unhealthy_members(one for one in members if one.name not in starting)
         missing = sorted({*made.control_planes} - {*made.nodes})

@@ -287,7 +287,8 @@ def _look_first(made: Upgrade, state: State) -> None:
     if any(problem.subject.endswith(settings.KUBEADM_CONFIG) for problem in misleading):
         made.refusals = [problem for problem in made.refusals if problem.code != "UnknownVersion"]
     findings = [machine_checks.Finding(problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
-    for problem in health.problems(state, [drift.stray_manifests], {*rewritten, *made.kubelets, *made.etcd}):
+    restarted = {*rewritten, *made.kubelets, *made.etcd}
+    for problem in health.problems(state, [drift.stray_manifests, drift.missing_files], restarted):
         findings.append(machine_checks.Finding(problem))
     for problem in health.problems(state, [drift.changed_by_hand], rewritten):
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])

@@ -27,8 +27,11 @@ PROBES = {"service": {"10.96.0.1": ""}, "dns": {"10.96.0.10": ""}, "pod": {"10.2
 HOST = Host(
     {"kubelet": Program("", "", [])}, {"kubelet.conf": f"https://{ENDPOINT}"}, [], [], PROBES, "", {}, [], [], []
 )
-CLUSTER = Cluster({}, [], [], [], dict.fromkeys(NODES, ""), {}, [], "", [], [], [])
 PROXY = Pod("kube-system/kube-proxy-a", "w1", False, True, "", "", 0, None, [])
+OTHERS = [replace(PROXY, node=name) for name in PLANES]
+CLUSTER = Cluster({}, [], [PROXY, *OTHERS], [], dict.fromkeys(NODES, ""), {}, [], "", [], [], [], {})
+PODS = {"arguments": {}, "mounts": {}, "patched": {}, "names": [], "missing": {}}
+NO_KEY = {"control_plane": {**PODS, "missing": {"kube-apiserver": ["/etc/kubernetes/pki/sa.key"]}}}
 HOOK = {"name": "a.example.com", "configuration": "c", "service": "a/b", "rejects": True, "pods": True}
 BUDGET = {"name": "shop/db", "nodes": ["w1"], "others": {"db-1": "CrashLoopBackOff"}, "stuck": True}
 KUBELET = "kind: KubeletConfiguration\ncgroupDriver: systemd\n"
@@ -45,7 +48,7 @@ def state(cluster=None, planes=None, **hosts):
         "dns": {"pods": 2, "ready": ["cp1", "w1"], "starting": {}},
         "versions": {"control_planes": dict.fromkeys(PLANES, "1.34.3")},
         "settings": {"cluster": "kubernetesVersion: v1.34.3", "kubelet": KUBELET},
-        "control_plane": {"arguments": {}, "mounts": {}, "patched": {}, "names": []},
+        "control_plane": PODS,
         "cluster_health": replace(CLUSTER, **cluster or {}),
         **(planes or {}),
     }
@@ -79,9 +82,15 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         (state({"without_leader": ["kube-scheduler"]}), "fail cluster NoLeader"),
         (state({"conditions": {"w1": {"Ready": "stopped posting"}}}), "fail w1 NodeNotReady"),
         (state({"conditions": {"w1": {"DiskPressure": "full"}}}), "fail w1 NodeCondition"),
-        (state({"pods": [replace(PROXY, reason="CrashLoopBackOff")]}), "fail w1 ComponentDown"),
-        (state({"pods": [replace(PROXY, restarts=9, crashed_seconds=30.0)]}), "warn w1 ComponentRestarts"),
-        (state({"pods": [replace(PROXY, restarts=9, crashed_seconds=86400.0)]}), ""),
+        (state({"pods": [*OTHERS, replace(PROXY, reason="CrashLoopBackOff")]}), "fail w1 ComponentDown"),
+        (state({"pods": [*OTHERS, replace(PROXY, restarts=9, crashed_seconds=30.0)]}), "warn w1 ComponentRestarts"),
+        (state({"pods": [*OTHERS, replace(PROXY, restarts=9, crashed_seconds=86400.0)]}), ""),
+        (state({"pods": OTHERS}), "warn w1 MissingKubeProxy"),
+        (state({"pods": OTHERS, "conditions": {"w1": {"Ready": ""}}}), "fail w1 NodeNotReady"),
+        (state({"forbidden": {"coredns": "system:coredns"}}), "fail cluster AddonPermissions"),
+        (state(cp2=NO_KEY), "fail cp2 MissingFiles"),
+        (state(w1={"has_run": True, "machine": {"time": 0.0, "blocked": ["10250/tcp"]}}), "fail w1 Firewalld"),
+        (state(w1={"health": replace(HOST, programs={"keepalived": Program("no process", "", [])})}), ""),
         (state({"pod_error": "500 failed calling webhook"}), "fail cluster PodCreation"),
         (state({"webhooks": [HOOK], "pod_error": 'webhook "a.example.com"'}), "fail cluster AdmissionWebhook"),
         (state({"webhooks": [{**HOOK, "rejects": False, "pods": False}]}), "warn cluster AdmissionWebhook"),
@@ -147,7 +156,7 @@ EXTRA = "apiServer: {extraVolumes: [{name: a, hostPath: /b, mountPath: /srv/a/}]
     ],
 )
 def test_mount_that_kubeadm_would_drop_is_found(pod, path, recorded, patched, by_hand):
-    pods = {"arguments": {}, "mounts": {pod: [path]}, "patched": {pod: patched}, "names": []}
+    pods = {**PODS, "mounts": {pod: [path]}, "patched": {pod: patched}}
     given = state(planes={"settings": {"cluster": f"kind: a\n{recorded}"}}, cp2={"control_plane": pods})
     problems = checks.problems(given, [drift.changed_by_hand], PLANES)
     expected = [("cp2", f"{pod} volume {path}", "ChangedByHand")] if by_hand else []
@@ -170,6 +179,7 @@ def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members
     crashing = state(cp2={"health": replace(HOST, programs={"kube-scheduler": Program("no process", "", [])})})
     assert refused(state(), PLANES, system_pods=True) == refused(crashing, ["cp1"]) == []
     assert refused(crashing, PLANES) == ["ComponentDown"]
+    assert refused(state(cp2=NO_KEY), PLANES) == ["MissingFiles"]
     dead = state(planes={"members": (*MEMBERS[:2], replace(MEMBERS[2], healthy=False))}, cp3=None)
     assert refused(dead, ["cp1"]) == ["EtcdMemberUnhealthy"]
     assert refused(state({"webhooks": [HOOK]}), PLANES) == []
