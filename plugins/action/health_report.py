@@ -39,11 +39,12 @@ class ActionModule(action.PlanAction):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         # Ansible's own message would name the option, and not the user's variable.
         action.refuse(report.wrong_threshold(self._task.args.get("fail_on", "fail")))
+        action.refuse(report.wrong_waivers(self._task.args.get("waivers") or {}))
         return super().run(tmp, task_vars)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
-        action.refuse(action.input_problems(inventory, first=False) + report.wrong_waivers(options["waivers"]))
+        action.refuse(action.input_problems(inventory, first=False))
         seconds = time.time() - (options["looked_since"] or time.time())
         state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
         failed = action.module_errors(action.registered(options, task_vars))

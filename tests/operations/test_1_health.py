@@ -324,11 +324,46 @@ def test_faults_that_hurt_only_later_are_found(undo, tmp_path):
     create(undo, WEBHOOK.replace("{namespace: default, name: uninstalled}}", backend))
     create(undo, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {a: b}}}")
     eventually(lambda: not kubectl("-n kube-system get pods -l k8s-app=kube-proxy"), "the pods have ended")
-    refusing = {("cp2", "MissingFiles"), ("cluster", "AddonPermissions"), ("cluster", "PodCreation")}
+    refusing = {("cp2", "MissingFiles"), ("cluster", "MissingPermissions"), ("cluster", "PodCreation")}
     _run, found = report(tmp_path)
     failed = {key for key, one in found.items() if one["status"] == "fail"}
     assert {*refusing, (standby, "ComponentDown"), ("w1", "Firewalld"), ("w2", "MissingKubeProxy")} <= failed
     assert errors(playbook("--check", "-e", "reboot_force=true", book="playbooks/reboot.yml")) == refusing
+
+
+@pytest.mark.on_demand
+def test_what_would_not_start_again_is_found_and_not_restarted(undo, tmp_path):
+    undo(eventually, lambda: is_healthy(tmp_path), "the cluster is healthy")
+    expected = set()
+    for name, command, path in (
+        ("w1", "rm", "/etc/kubernetes/kubelet.conf"),
+        ("w1", "rm", "/opt/cni/bin/bridge"),
+        ("w2", "rm", KUBELET),
+        ("cp1", "echo 'maxPods: [oops' >>", KUBELET),
+        ("cp1", "echo '[broken' >>", "/etc/containerd/config.toml"),
+        ("cp2", "truncate -s 1500", "/etc/kubernetes/scheduler.conf"),
+        ("cp3", "truncate -s 0", "/etc/kubernetes/pki/sa.key"),
+        ("lb1", "echo '  bogus' >>", "/etc/haproxy/haproxy.cfg"),
+    ):
+        run_on(undo, name, f"cp -p --parents {path} /root && {command} {path}", f"mv /root{path} {path}")
+        expected.add(f"{name}: {path}: found")
+    for name, service in (("w2", "kubelet"), ("lb2", "keepalived")):
+        run_on(undo, name, f"systemctl disable {service}", f"systemctl enable {service}")
+        expected.add(f"{name}: {service}.service: found disabled")
+    binding = kubectl("get clusterrolebinding kubeadm:node-autoapprove-certificate-rotation -o yaml")
+    kubectl("delete -f -", binding)
+    undo(kubectl, "create -f -", binding)
+    select = """-n kube-system patch service kube-dns -p '{"spec": {"selector": {"k8s-app": "%s"}}}'"""
+    kubectl(select % "typo")
+    undo(kubectl, select % "kube-dns")
+    run, found = report(tmp_path)
+    assert {one for one in expected if f"Error: {one}" not in run.output} == set()
+    assert found["cluster", "MissingPermissions"]["status"] == "warn"
+    assert "Error: cluster: Service kube-system/kube-dns: found one that selects no Ready pod" in run.output
+    reboot = playbook("--check", "-e", "reboot_force=true", book="playbooks/reboot.yml").output
+    assert {one for one in expected if f"Error: {one}" not in reboot} == {one for one in expected if one[:2] == "lb"}
+    upgrade = errors(playbook(*NEXT, book="playbooks/upgrade.yml"))
+    assert {("w2", "MissingFiles"), ("cp1", "DamagedFile"), ("cp3", "DamagedFile")} <= upgrade
 
 
 @pytest.mark.on_demand

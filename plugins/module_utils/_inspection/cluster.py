@@ -12,11 +12,12 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from .._common.https_json import Document, RequestFailed
+from .._common.problems import CLUSTER, Problem
 from .._kubernetes import client as kube_api
-from .._kubernetes import disruptions
+from .._kubernetes import disruptions, dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
-from . import components
+from . import components, permissions
 
 ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
@@ -25,8 +26,6 @@ _NAMESPACES = 8
 _WEBHOOK_SECONDS = 12.0  # by default, an API server waits 10 s for a webhook
 _REQUEST_SECONDS = 300  # until then, a certificate request is only waiting for its approver
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
-_ACCOUNTS = {"coredns": "system:coredns", "kube-proxy": "kubeadm:node-proxier"}
-"""By the ServiceAccount of each addon, its ClusterRoleBinding."""
 # It meets the restricted Pod Security Standard, so that it gets as far as the webhooks.
 _POD: Document = {
     "metadata": {"generateName": "kubeadm-ha-health-"},
@@ -61,7 +60,8 @@ class Cluster:
         requests: names of certificate requests that nobody has decided on.
         budgets: PodDisruptionBudgets that allow no eviction now, each with ``name``, the ``nodes`` of its Ready pods,
             why the ``others`` are not Ready, and whether one of these is ``stuck``.
-        forbidden: by the name of an addon that may not watch Services, the ClusterRoleBinding that it has from kubeadm.
+        forbidden: see ``permissions.forbidden``.
+        dns_service: what is wrong with the Service of cluster DNS, or empty.
     """
 
     conditions: dict[str, dict[str, str]]
@@ -75,7 +75,8 @@ class Cluster:
     requests: list[str]
     budgets: list[dict[str, Any]]
     missing_config_maps: list[str]
-    forbidden: dict[str, str]
+    forbidden: list[str]
+    dns_service: str
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
@@ -108,7 +109,8 @@ def look(api: KubeApi) -> dict[str, Any]:
             ],
             aggregated=dict(_aggregated(api)),
             webhooks=[*_without_backend(api, hooks)],
-            forbidden=dict(_forbidden(api)),
+            forbidden=[*permissions.forbidden(api)],
+            dns_service=dns_service(api),
             requests=_requests(api),
             budgets=[*_budgets(api, {*up})],
             kubelets={name: one.result() for name, one in kubelets.items()},
@@ -116,6 +118,25 @@ def look(api: KubeApi) -> dict[str, Any]:
             pod_error=max(one.result() for one in admitted),
         )
     return asdict(found)
+
+
+def dns_service(api: KubeApi) -> str:
+    """What keeps the Ready pods of cluster DNS from getting requests, or empty. Other tools use other names for it."""
+    if not any(map(kube_api.is_ready, api.get(dns.PODS)["items"])):
+        return ""
+    services = api.get("/api/v1/namespaces/kube-system/services")["items"]
+    names = [
+        one["metadata"]["name"] for one in services if any(port["port"] == 53 for port in one["spec"].get("ports", ()))
+    ]
+    if not names:
+        return "none"
+    return "" if any(_has_backend(api, "kube-system", name) for name in names) else "one that selects no Ready pod"
+
+
+def without_dns_service(found: str) -> list[Problem]:
+    action = f"Restore it, or run `kubeadm init phase addon coredns --config FILE`. {permissions.SEE}"
+    expected = "one for the pods of cluster DNS"
+    return [Problem(CLUSTER, "Service kube-system/kube-dns", found, expected, action, "ClusterDNS")] if found else []
 
 
 def _conditions(node: Document) -> Iterator[tuple[str, str]]:
@@ -164,20 +185,6 @@ def _aggregated(api: KubeApi) -> Iterator[tuple[str, str]]:
         for one in service.get("status", {}).get("conditions") or ():
             if one["type"] == "Available" and one["status"] != "True":
                 yield service["metadata"]["name"], one.get("message") or one.get("reason", "")
-
-
-def _forbidden(api: KubeApi) -> Iterator[tuple[str, str]]:
-    """An addon keeps its open watches, so that it fails only when it starts again."""
-    for name, binding in _ACCOUNTS.items():
-        if api.find(f"/api/v1/namespaces/kube-system/serviceaccounts/{name}"):
-            spec = {
-                "user": f"system:serviceaccount:kube-system:{name}",
-                "groups": ["system:serviceaccounts", "system:serviceaccounts:kube-system", "system:authenticated"],
-                "resourceAttributes": {"verb": "watch", "resource": "services"},
-            }
-            review = api.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": spec})
-            if not review["status"]["allowed"]:
-                yield name, binding
 
 
 def _webhooks(api: KubeApi) -> Iterator[tuple[str, Document]]:

@@ -26,7 +26,7 @@ from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import x509
-from . import logs, network, probes
+from . import logs, network, probes, startup
 
 _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
 _RUNTIMES = {**{name: name for name in RUNTIMES if name != DOCKER}, "cri-dockerd": "cri-docker"}
@@ -62,6 +62,7 @@ class Host:
         kubeconfigs: by path, what is wrong with the copies of admin.conf in the home folders of users.
         cgroup_drivers: those of containerd; none if it tells the kubelet its driver itself.
         unmapped_pods, without_hairpin: see ``network``.
+        obstacles: subject, found, expected, action and code of each problem of ``startup``.
     """
 
     programs: dict[str, Program]
@@ -74,6 +75,7 @@ class Host:
     cgroup_drivers: list[str]
     unmapped_pods: list[str]
     without_hairpin: list[str]
+    obstacles: list[list[str]]
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Host:
@@ -95,10 +97,11 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
             servers[path] = kubeconfig.parse(read_text(path) or "").server
     with ThreadPoolExecutor(8) as pool:
         programs = {name: pool.submit(_static_pod, name, timeout) for name in static_pods.NAMES if _manifest(name)}
-        if constants.KUBELET_CONF in servers or os.path.exists(constants.SERVICE_MANAGER):
+        of_kubelet = (constants.KUBELET_CERTIFICATE, constants.SERVICE_MANAGER)
+        if constants.KUBELET_CONF in servers or any(map(os.path.exists, of_kubelet)):
             programs["kubelet"] = pool.submit(_kubelet, timeout)
         runtime = (facts.cri_socket(version) or "").removeprefix("unix://") if "kubelet" in programs else ""
-        drivers = pool.submit(_cgroup_drivers, runtime)
+        containerd = pool.submit(_configuration_of_containerd, runtime)
         unmapped = pool.submit(network.unmapped_pods, timeout)
         served = pool.submit(certificates.served, timeout)
         probed, unprobed = probes.send(timeout)
@@ -109,6 +112,7 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
     for name, service in _RUNTIMES.items():
         if runtime.endswith(f"/{name}.sock"):
             found[service] = _service(service, _listens(runtime, timeout))
+    obstacles = startup.obstacles(found.keys() - {*static_pods.NAMES}, containerd.result())
     return asdict(
         Host(
             programs=found,
@@ -118,9 +122,10 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
             probes=probed,
             unprobed=unprobed,
             kubeconfigs=stale_kubeconfigs(),
-            cgroup_drivers=drivers.result(),
+            cgroup_drivers=_cgroup_drivers(containerd.result()),
             unmapped_pods=unmapped.result(),
             without_hairpin=network.without_hairpin(),
+            obstacles=[[one.subject, one.found, one.expected, one.action, one.code] for one in obstacles],
         )
     )
 
@@ -135,13 +140,16 @@ def _listens(path: str, timeout: float) -> str:
     return ""
 
 
-def _cgroup_drivers(runtime: str) -> list[str]:
-    """From version 3 of its configuration on, which is containerd 2, a current kubelet asks containerd."""
+def _configuration_of_containerd(runtime: str) -> str:
     with contextlib.suppress(OSError, subprocess.SubprocessError):
-        text = commands.output("containerd", "config", "dump") if runtime.endswith("/containerd.sock") else ""
-        values = re.findall(r"(?im)^ *SystemdCgroup = (\w+)", text) if re.search(r"(?m)^version = 2$", text) else []
-        return sorted({"systemd" if value == "true" else "cgroupfs" for value in values})
-    return []
+        return commands.output("containerd", "config", "dump") if runtime.endswith("/containerd.sock") else ""
+    return ""
+
+
+def _cgroup_drivers(text: str) -> list[str]:
+    """From version 3 of its configuration on, which is containerd 2, a current kubelet asks containerd."""
+    values = re.findall(r"(?im)^ *SystemdCgroup = (\w+)", text) if re.search(r"(?m)^version = 2$", text) else []
+    return sorted({"systemd" if value == "true" else "cgroupfs" for value in values})
 
 
 def stale_kubeconfigs() -> dict[str, str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import glob
 import json
+from typing import Any
 
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
@@ -20,14 +21,21 @@ _WITHOUT_HOST_PORTS = {"bridge", "ptp", "flannel", "calico", "weave-net", "bandw
 _PROMISCUOUS = 0x100  # IFF_PROMISC, which has the same effect as hairpin mode
 
 
-def maps_ports(folder: str = "/etc/cni/net.d") -> bool:
-    """Whether the pod network may implement ``hostPort``. Runtimes use the first configuration."""
+def plugins(folder: str = "/etc/cni/net.d") -> list[dict[str, Any]]:
+    """The plugins of the pod network; none if they are not known. Runtimes use the first configuration."""
     paths = sorted(path for path in glob.glob(f"{folder}/*") if path.endswith((".conf", ".conflist", ".json")))
     with contextlib.suppress(ValueError, LookupError, AttributeError, TypeError):
         configuration = json.loads(read_text(paths[0]) or "")
-        plugins = configuration.get("plugins", [configuration])
-        if {plugin["type"] for plugin in plugins} <= _WITHOUT_HOST_PORTS:
-            return any(plugin.get("capabilities", {}).get("portMappings") for plugin in plugins)
+        return [plugin for plugin in configuration.get("plugins", [configuration]) if plugin["type"]]
+    return []
+
+
+def maps_ports(folder: str = "/etc/cni/net.d") -> bool:
+    """Whether the pod network may implement ``hostPort``."""
+    found = plugins(folder)
+    with contextlib.suppress(AttributeError, TypeError):
+        if found and {plugin["type"] for plugin in found} <= _WITHOUT_HOST_PORTS:
+            return any(plugin.get("capabilities", {}).get("portMappings") for plugin in found)
     return True
 
 

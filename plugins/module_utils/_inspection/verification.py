@@ -12,7 +12,7 @@ from .._common.problems import CLUSTER, Problem
 from .._host import facts
 from .._kubernetes import leaders
 from .._kubernetes.client import KubeApi
-from . import components, probes
+from . import cluster, components, probes
 
 _PROBE_SECONDS = 3.0
 
@@ -34,6 +34,7 @@ def check(
     needed = [*filter(components.is_kube_proxy, pods), *(pod for pod in crashed if pod.static)]
     others = [pod for pod in crashed if pod not in needed]
     errors = [*leaders.missing(components.without_leader(api)), *components.not_ready(needed)]
+    errors += cluster.without_dns_service(cluster.dns_service(api))
     sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
     for kind, results in sent.items():
         ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}

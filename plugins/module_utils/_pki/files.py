@@ -214,8 +214,8 @@ def judge(pairs: Sequence[Pair], contents: Mapping[str, str | OSError], now: dat
         private = _look_at_private(pair.private, contents.get(pair.private), found) if pair.private else None
         if public and private and public != private:
             expected, action = f"the key of {pair.public}", _RESTORE
-            if pair in SIGNED_BY_CLUSTER_CA:  # each host has its own
-                name = os.path.basename(pair.public)[: -len(".crt")]
+            if pair in LEAVES:  # each host has its own
+                name = os.path.relpath(pair.public, FOLDER)[: -len(".crt")].replace("/", "-")
                 action = f"Run `kubeadm certs renew {name}` on this host. It replaces both."
             found.problems.append(Problem("", str(pair.private), "another key", expected, action, "KeyMismatch"))
     return found

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._plan import machine_checks
-from . import drift, reserves, running, working
+from . import drift, reserves, restarts, running, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
@@ -43,18 +43,18 @@ ALL: Sequence[Check] = (
     reserves.machines,
     reserves.skew,
     drift.stray_manifests,
-    drift.missing_files,
     drift.processes,
     drift.changed_by_hand,
     drift.kubelets_by_hand,
     drift.missing_settings,
     drift.config_maps,
     drift.mounted_config_maps,
-    drift.permissions,
     drift.role_labels,
     drift.endpoints,
     drift.kubeconfigs,
     drift.cgroup_drivers,
+    *restarts.OF_HOSTS,
+    restarts.permissions,
 )
 
 
@@ -75,7 +75,7 @@ def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.F
     """Why pods cannot leave these nodes, or cannot start again."""
     try:
         found = [*working.new_pods.function(state), *working.waiting_budgets(state, nodes)] if nodes else []
-        found += [*drift.mounted_config_maps.function(state), *drift.permissions.function(state)] if nodes else []
+        found += [*drift.mounted_config_maps.function(state), *restarts.permissions.function(state)] if nodes else []
     except NotObserved:  # the run finds out itself, when it waits for the evicted pods
         return []
     # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
@@ -90,11 +90,11 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
         system_pods: the run also replaces the pods of kube-system.
     """
     found = [*run(state, [running.programs, drift.stray_manifests, drift.processes, reserves.etcd])]
-    found += run(state, [drift.missing_files])
+    found += run(state, [restarts.missing_files])
     ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
     # A member on a host that does not answer also keeps the others from restarting.
     ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]
     if system_pods:
-        needed = [working.new_pods, drift.mounted_config_maps, drift.permissions]
+        needed = [working.new_pods, drift.mounted_config_maps, restarts.permissions]
         ours += [one for one in run(state, needed) if one.status == FAIL]
     return [machine_checks.Finding(one.problem, fatal=one.status == FAIL) for one in ours]

@@ -12,7 +12,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
-from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._plan import settings
 from .._plan.state import Observation
@@ -29,22 +28,6 @@ def stray_manifests(state: State) -> Iterator[Finding]:
         for path, pod in look.stray_manifests.items():
             action = f"The kubelet reads both files, and may run this one. Move it out of {constants.MANIFESTS}."
             yield Finding(FAIL, Problem(host, path, f"a second manifest of {pod}", "only one", action, "StrayManifest"))
-
-
-@check("MissingFiles", "files that the control plane reads", "all present")
-def missing_files(state: State) -> Iterator[Finding]:
-    """A program reads most of them only once, so that it fails only when it starts again."""
-    for host, look in state.looks.items():
-        readers: dict[str, list[str]] = {}
-        for pod, paths in look.control_plane["missing"].items() if look.control_plane else ():
-            for path in paths:
-                readers.setdefault(path, []).append(pod)
-        for path, pods in readers.items():
-            action = "Restore it from a backup. Or remove the host with remove_node.yml, and add it with site.yml."
-            if path in pki.SHARED:
-                action = "Copy it from another control plane, or from a snapshot."
-            expected = f"one, without which {some(pods)} cannot start again"
-            yield Finding(FAIL, Problem(host, path, "no file", expected, action, "MissingFiles"))
 
 
 @check("ProcessDiffers", "flags of running processes", "those of their manifests")
@@ -154,17 +137,6 @@ def mounted_config_maps(state: State) -> Iterator[Finding]:
         command = f", or run `kubeadm init phase addon {addon} --config FILE`" if addon in _ADDONS else ""
         action = f"Its pods cannot start again. Restore a copy{command}. See docs/operations/health.md."
         yield Finding(FAIL, Problem(CLUSTER, f"ConfigMap {name}", "none", "one", action, "MissingConfigMap"))
-
-
-@check("AddonPermissions", "permissions of CoreDNS and kube-proxy", "those that they need")
-def permissions(state: State) -> Iterator[Finding]:
-    for addon, binding in state.cluster.forbidden.items():
-        action = (
-            f"Its pods cannot start again. Restore the ClusterRoleBinding {binding} and its role, or run "
-            f"`kubeadm init phase addon {addon} --config FILE`. See docs/operations/health.md."
-        )
-        subject, found = f"ServiceAccount kube-system/{addon}", "no permission to watch Services"
-        yield Finding(FAIL, Problem(CLUSTER, subject, found, "this permission", action, "AddonPermissions"))
 
 
 @check("RoleLabel", "labels of control planes", "the role on each one")

@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass
 from functools import cached_property
 
+import yaml
+
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host
@@ -116,9 +118,10 @@ class Check:
             found = [*self.function(state)]
             if not found and not state.looks:
                 raise NotObserved("no host that answers")
-        except NotObserved as error:
+        except (NotObserved, yaml.YAMLError) as error:
+            why = str(error) if isinstance(error, NotObserved) else "a damaged configuration"
             action = "Correct the errors, and run again."
-            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, str(error), self.good, action, self.code))]
+            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, why, self.good, action, self.code))]
         good = self.good if len(state.looks) == len(state.seen) else f"{self.good}, as far as hosts answer"
         return found or [Finding(PASS, Problem(CLUSTER, self.subject, good, "", "", self.code))]
 

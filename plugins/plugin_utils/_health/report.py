@@ -41,7 +41,10 @@ def wrong_threshold(value: Any) -> list[Problem]:
     return [] if isinstance(value, str) and value in FAILS_ON else [problem]
 
 
-def wrong_waivers(waivers: Mapping[str, Any]) -> list[Problem]:
+def wrong_waivers(waivers: object) -> list[Problem]:
+    if not isinstance(waivers, Mapping):
+        expected, action = "a mapping of codes to reasons", "Write it as {RebootDue: your reason}."
+        return [Problem(CLUSTER, "health_waivers", str(waivers), expected, action, "InvalidVariable")]
     expected, action = "a reason as text", "Write why this finding is accepted."
     return [
         Problem(CLUSTER, f"health_waivers.{code}", repr(reason), expected, action, "InvalidVariable")

@@ -11,7 +11,7 @@ from dataclasses import replace
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
@@ -66,7 +66,6 @@ def programs(state: State) -> Iterator[Finding]:
 
 @check("ChangedHost", "settings of the hosts", "no harmful change")
 def settings(state: State) -> Iterator[Finding]:
-    yield from each(FAIL, (Problem(host, *one) for host, look in state.looks.items() for one in look.unusable))
     yield from each(WARN, host_changes.check(state.wanted, state.seen))
     for host, look in state.looks.items():
         if names := [name for name in host_changes.since_preparation(look) if name.startswith("sysctl ")]:
@@ -138,6 +137,7 @@ def cluster_dns(state: State) -> Iterator[Finding]:
     found = state.api.dns
     yield from each(FAIL, dns.unavailable(found))
     yield from each(WARN, dns.crowding(found))
+    yield from each(FAIL, cluster.without_dns_service(state.cluster.dns_service))
     if not found["pods"] and not {"addon", "addon/coredns"} & state.wanted.skip_phases:
         action = "See `kubectl --namespace kube-system describe deployment coredns`."
         yield Finding(FAIL, Problem(CLUSTER, "cluster DNS", "no pods", "at least 1", action, "ClusterDNSNotReady"))

@@ -24,7 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import netw
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift
+from .._health import drift, restarts
 from .._health.finding import State
 from . import (
     build,
@@ -522,7 +522,13 @@ def _drift(run: Run) -> Found:
     if not run.source.api_answers or run.doing(phases.RESUME):
         return [], []
     state, named = State(run.wanted, run.seen), run.wanted.details.applied["cluster_configuration"]
-    checks = [drift.stray_manifests, drift.missing_files, drift.config_maps, drift.endpoints]
+    checks = [
+        drift.stray_manifests,
+        restarts.missing_files,
+        restarts.configurations,
+        drift.config_maps,
+        drift.endpoints,
+    ]
     found = health.problems(state, checks, run.wanted.scope)
     changes = any(
         control_plane.differences(named, look.control_plane)

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift
+from .._health import drift, restarts
 from .._health.finding import State
 from . import conflicts, rolling
 from .machine_checks import Finding
@@ -85,7 +85,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     made.refusals += errors + (conflicts.etcd_alarms(members) if made.hosts else [])
     made.warnings += warnings
     state = State(wanted, seen)
-    found = map(Finding, health.problems(state, [drift.stray_manifests, drift.missing_files], made.hosts))
+    found = map(Finding, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     rolling.look_first(made, state, found, drained & cluster.nodes.keys())
     if made.hosts.keys() - wanted.workers:
         made.refusals += rolling.unhealthy_members(one for one in members if one.name not in starting)

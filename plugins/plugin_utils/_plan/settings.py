@@ -346,7 +346,7 @@ def _kubelets(
         made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": dump(shared)}))
     for host, look in sorted(nodes.items()):
         text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")
-        if not text or not (named or own or kept):
+        if not text or not (named or own or kept) or damage(text):
             continue
         present, former = load(text), json.loads(kept or "{}")
         # A field that the node no longer has for itself gets the value of all nodes again.
@@ -511,7 +511,20 @@ def _brief(value: Any) -> str:
 @lru_cache(maxsize=64)  # most nodes have the same configuration
 def load(text: str) -> Document:
     """A configuration in YAML; empty if the text is."""
-    return yaml.load(text, Loader=ManifestLoader) or {}
+    found = yaml.load(text, Loader=ManifestLoader) or {}
+    if not isinstance(found, dict):
+        raise yaml.YAMLError("no mapping")
+    return found
+
+
+def damage(text: str) -> str:
+    """Why ``load`` fails; empty if it does not."""
+    try:
+        load(text)
+    except yaml.YAMLError as error:
+        mark = getattr(error, "problem_mark", None)
+        return f"an error near line {mark.line + 1}" if mark else "another text"
+    return ""
 
 
 class _Dumper(yaml.SafeDumper):

@@ -29,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift
+from .._health import drift, restarts
 from .._health.finding import State
 from . import (
     conflicts,
@@ -288,8 +288,8 @@ def _look_first(made: Upgrade, state: State) -> None:
         made.refusals = [problem for problem in made.refusals if problem.code != "UnknownVersion"]
     findings = [machine_checks.Finding(problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
     restarted = {*rewritten, *made.kubelets, *made.etcd}
-    for problem in health.problems(state, [drift.stray_manifests, drift.missing_files], restarted):
-        findings.append(machine_checks.Finding(problem))
+    for problem in health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], restarted):
+        findings.append(machine_checks.Finding(problem, fatal=problem.code != "ChangedHost"))
     for problem in health.problems(state, [drift.changed_by_hand], rewritten):
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])
         findings.append(machine_checks.Finding(problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))

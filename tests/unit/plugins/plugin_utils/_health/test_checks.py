@@ -25,11 +25,11 @@ NODES = {name: {"ready": True, "control_plane": name in PLANES, "kubelet": "v1.3
 MEMBERS = tuple(Member(name, name, (name,), (name,), learner=False, healthy=True) for name in PLANES)
 PROBES = {"service": {"10.96.0.1": ""}, "dns": {"10.96.0.10": ""}, "pod": {"10.244.0.2 on cp1": ""}}
 HOST = Host(
-    {"kubelet": Program("", "", [])}, {"kubelet.conf": f"https://{ENDPOINT}"}, [], [], PROBES, "", {}, [], [], []
+    {"kubelet": Program("", "", [])}, {"kubelet.conf": f"https://{ENDPOINT}"}, [], [], PROBES, "", {}, [], [], [], []
 )
 PROXY = Pod("kube-system/kube-proxy-a", "w1", False, True, "", "", 0, None, [])
 OTHERS = [replace(PROXY, node=name) for name in PLANES]
-CLUSTER = Cluster({}, [], [PROXY, *OTHERS], [], dict.fromkeys(NODES, ""), {}, [], "", [], [], [], {})
+CLUSTER = Cluster({}, [], [PROXY, *OTHERS], [], dict.fromkeys(NODES, ""), {}, [], "", [], [], [], [], "")
 PODS = {"arguments": {}, "mounts": {}, "patched": {}, "names": [], "missing": {}}
 NO_KEY = {"control_plane": {**PODS, "missing": {"kube-apiserver": ["/etc/kubernetes/pki/sa.key"]}}}
 HOOK = {"name": "a.example.com", "configuration": "c", "service": "a/b", "rejects": True, "pods": True}
@@ -87,7 +87,14 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         (state({"pods": [*OTHERS, replace(PROXY, restarts=9, crashed_seconds=86400.0)]}), ""),
         (state({"pods": OTHERS}), "warn w1 MissingKubeProxy"),
         (state({"pods": OTHERS, "conditions": {"w1": {"Ready": ""}}}), "fail w1 NodeNotReady"),
-        (state({"forbidden": {"coredns": "system:coredns"}}), "fail cluster AddonPermissions"),
+        (state({"forbidden": ["coredns"]}), "fail cluster MissingPermissions"),
+        (state({"forbidden": ["rotation"]}), "warn cluster MissingPermissions"),
+        (state({"dns_service": "none"}), "fail cluster ClusterDNS"),
+        (
+            state(w1={"has_run": True, "health": replace(HOST, obstacles=[[*"abcd", "ChangedHost"]])}),
+            "fail w1 ChangedHost",
+        ),
+        (state(w1={"health": replace(HOST, obstacles=[["haproxy.service", *"bcde"]])}), ""),
         (state(cp2=NO_KEY), "fail cp2 MissingFiles"),
         (state(w1={"has_run": True, "machine": {"time": 0.0, "blocked": ["10250/tcp"]}}), "fail w1 Firewalld"),
         (state(w1={"health": replace(HOST, programs={"keepalived": Program("no process", "", [])})}), ""),
@@ -135,6 +142,15 @@ def test_without_any_answer_nothing_that_needs_one_passes():
 )
 def test_each_fault_has_one_finding(given, expected):
     assert found(given) == ({tuple(expected.split())} if expected else set())
+
+
+@pytest.mark.parametrize("text", ["maxPods: [oops", "- a list"])
+def test_damaged_configuration_is_named_and_the_report_goes_on(text):
+    given = state({"requests": ["csr-a"]}, w1={"has_run": True, "kubelet": {"configuration": text}})
+    assert {one for one in found(given) if one[0] != "unknown"} == {
+        ("fail", "w1", "DamagedFile"),
+        ("warn", "cluster", "CertificateRequests"),
+    }
 
 
 EXTRA = "apiServer: {extraVolumes: [{name: a, hostPath: /b, mountPath: /srv/a/}]}"
@@ -193,6 +209,7 @@ def test_waived_finding_stays_in_the_report_and_changes_no_status():
     waived = report.make(given, checks.run(given), "a", {"NodeNotReady": "in repair"}, NOW)
     assert {waived["status"], *(host["status"] for host in waived["hosts"])} == {"pass"}
     assert (waived["findings"][0]["status"], waived["findings"][0]["waived"]) == ("fail", "in repair")
+    assert [one.subject for one in report.wrong_waivers(["A"])] == ["health_waivers"]
     assert [one.subject for one in report.wrong_waivers({"A": " ", "B": True, "C": "why"})] == [
         "health_waivers.A",
         "health_waivers.B",

@@ -47,7 +47,12 @@ def test_lost_certificate_of_a_kubelet_is_renewed_unless_others_have_expired_too
 def test_missing_config_map_is_created_only_from_an_inventory_that_describes_the_cluster(arguments, image, obstacle):
     cluster = Damaged().converge()
     cluster.finished_phases.remove("upload-config/kubeadm")
-    pods = {"arguments": {"kube-apiserver": arguments}, "image": f"{image}/kube-apiserver:v1", "patched": {}}
+    pods = {
+        "arguments": {"kube-apiserver": arguments},
+        "image": f"{image}/kube-apiserver:v1",
+        "patched": {},
+        "missing": {},
+    }
     made = diagnose({"cp2": {"control_plane": {**pods, "mounts": {}, "names": []}}}, cluster=cluster)
     assert [one.subject for one in made.small.obstacles] == ([obstacle] if obstacle else [])
     assert made.subjects(recover.UPLOAD) == ([] if obstacle else ["upload-config/kubeadm"])

@@ -50,6 +50,7 @@ def control_plane(*arguments: str, patched: tuple[str, ...] = ()) -> Observation
         "mounts": {},
         "names": ("cp1", "192.0.2.10"),
         "patched": {"kube-apiserver": patched},
+        "missing": {},
     }
     return Observation("cp", "192.0.2.11", control_plane=has, kubelet={"configuration": KUBELET})
 

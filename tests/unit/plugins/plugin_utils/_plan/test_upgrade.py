@@ -418,6 +418,7 @@ def test_flags_that_kubeadm_would_remove_are_refused(flag: str, ignored: bool, r
             "arguments": {"kube-apiserver": [f"{flag}=x", "secure-port=6443"]},
             "mounts": {},
             "patched": {},
+            "missing": {},
         },
         "settings": {"cluster": "kubernetesVersion: v1.35.1"},
     }
@@ -434,7 +435,12 @@ def test_flags_that_kubeadm_would_remove_are_refused(flag: str, ignored: bool, r
 def test_mounts_that_kubeadm_would_remove_are_refused(ignored: tuple[str, ...], refused: set[str]) -> None:
     cluster = Cluster.of("1.35.1")
     cluster.more = {
-        "control_plane": {"arguments": {}, "mounts": {"kube-apiserver": ["/etc/ssl/certs", "/a"]}, "patched": {}},
+        "control_plane": {
+            "arguments": {},
+            "mounts": {"kube-apiserver": ["/etc/ssl/certs", "/a"]},
+            "patched": {},
+            "missing": {},
+        },
         "settings": {"cluster": "kubernetesVersion: v1.35.1"},
     }
     wanted = cluster.wanted(NEWEST[36], needs=Needs(ignored=frozenset(ignored)))

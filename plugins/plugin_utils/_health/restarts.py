@@ -1,0 +1,73 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of what would fail at the next start of a program, a pod or a host. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import permissions as subjects
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+
+from .._plan import settings
+from .finding import FAIL, WARN, Finding, State, check, each
+
+_BALANCERS = (constants.HAPROXY, "haproxy.service", "keepalived.service")
+
+
+@check("MissingFiles", "files that the control plane reads", "all present")
+def missing_files(state: State) -> Iterator[Finding]:
+    for host, look in state.looks.items():
+        readers: dict[str, list[str]] = {}
+        for pod, paths in look.control_plane["missing"].items() if look.control_plane else ():
+            for path in paths:
+                readers.setdefault(path, []).append(pod)
+        for path, pods in readers.items():
+            action = "Restore it from a backup. Or remove the host with remove_node.yml, and add it with site.yml."
+            if path in pki.SHARED:
+                action = "Copy it from another control plane, or from a snapshot."
+            expected = f"one, without which {some(pods)} cannot start again"
+            yield Finding(FAIL, Problem(host, path, "no file", expected, action, "MissingFiles"))
+
+
+@check("DamagedFile", "certificates and keys", "complete pairs")
+def keys(state: State) -> Iterator[Finding]:
+    return each(FAIL, (Problem(host, *one) for host, look in state.looks.items() for one in look.unusable))
+
+
+@check("DamagedFile", "configurations of kubelets and of kubeadm", "valid YAML")
+def configurations(state: State) -> Iterator[Finding]:
+    texts = {
+        (host, constants.KUBELET_CONFIGURATION): one.kubelet.get("configuration") for host, one in state.looks.items()
+    }
+    for look in state.control_planes.values():
+        texts[CLUSTER, f"ConfigMap {settings.KUBEADM_CONFIG}"] = look.settings.get("cluster")
+        texts[CLUSTER, f"ConfigMap {settings.KUBELET_CONFIG}"] = look.settings.get("kubelet")
+    for (host, subject), text in texts.items():
+        if error := settings.damage(text or ""):
+            yield Finding(FAIL, Problem(host, subject, error, "a mapping in YAML", "Correct it.", "DamagedFile"))
+
+
+@check("ChangedHost", "services of the hosts", "able to start again")
+def services(state: State) -> Iterator[Finding]:
+    for host, found in state.hosts.items():
+        ours = host in state.wanted.load_balancers
+        yield from each(FAIL, (Problem(host, *one) for one in found.obstacles if ours or one[0] not in _BALANCERS))
+
+
+@check("MissingPermissions", "permissions that kubeadm gives", "all present")
+def permissions(state: State) -> Iterator[Finding]:
+    for need in (subjects.NEEDS[name] for name in state.cluster.forbidden):
+        if not {need.phase, need.phase.partition("/")[0]} & state.wanted.skip_phases:
+            command = f"kubeadm init phase {need.phase.replace('/', ' ')} --config FILE"
+            action = f"{need.effect} Restore {need.binding} and its role, or run `{command}`. {subjects.SEE}"
+            problem = Problem(
+                CLUSTER, need.subject, f"no permission to {need.what}", "one", action, "MissingPermissions"
+            )
+            yield Finding(FAIL if need.phase.startswith("addon") else WARN, problem)
+
+
+OF_HOSTS = (missing_files, keys, configurations, services)
