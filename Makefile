@@ -118,6 +118,10 @@ virtual-ip: $(VENV)/installed ## test the virtual IP of two load balancers
 variants: $(VENV)/installed ## test a second cluster with other settings
 	pytest tests/variants
 
+.PHONY: systems
+systems: $(VENV)/installed age ## test the first run on hosts and networks like those of users, also with IPv6
+	pytest tests/systems
+
 .PHONY: networks
 networks: $(VENV)/installed ## test common pod networks; needs their images in NETWORK_IMAGES=DIR
 	pytest tests/networks

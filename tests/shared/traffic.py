@@ -48,19 +48,23 @@ def service(name: str) -> dict[str, Any]:
     }
 
 
-def expect_service_across_nodes(server_node: str, client_node: str) -> str:
+def expect_service_across_nodes(server_node: str, client_node: str, family: int = 4) -> str:
     """Let a pod read from a pod on another node through a Service. Return the server's address."""
-    server, client, kube = f"server-{server_node}", f"client-{client_node}", api()
+    server, client, kube = f"server-{server_node}-v{family}", f"client-{client_node}-v{family}", api()
     try:
         kube.create(PODS, pod(server, server_node, ["httpd", "-f", "-p", "8080", "-h", "/bin"], restart="Always"))
-        address = kube.create(SERVICES, service(server))["spec"]["clusterIP"]
+        wanted = service(server)
+        wanted["spec"].update({"ipFamilies": [f"IPv{family}"]} if RELEASE.minor > 20 else {})
+        address = kube.create(SERVICES, wanted)["spec"]["clusterIP"]
+        address = f"[{address}]" if family == 6 else address
         fetch = f"until wget -T 5 -q -O /dev/null http://{address}/busybox; do sleep 1; done"
         kube.create(PODS, pod(client, client_node, ["sh", "-c", fetch]))
         eventually(
             lambda: kube.get(f"{PODS}/{client}")["status"]["phase"] == "Succeeded",
             f"{client} on {client_node} reads from {server} on {server_node} through its Service",
         )
-        return str(kube.get(f"{PODS}/{server}")["status"]["podIP"])
+        addresses = (one["ip"] for one in kube.get(f"{PODS}/{server}")["status"]["podIPs"])
+        return next(one for one in addresses if (":" in one) == (family == 6))
     finally:
         kube.delete(f"{SERVICES}/{server}")
         kube.delete(f"{PODS}/{server}")

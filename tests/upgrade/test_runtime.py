@@ -1,21 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small cluster is built with containerd 1, and upgrade.yml moves it to containerd 2. Kubernetes stays.
-
-The programs are those of Debian testing, which run on Debian 12. The test serves them with upstream's paths.
-"""
+"""A small cluster is built with containerd 1, and upgrade.yml moves it to containerd 2. Kubernetes stays."""
 
 from __future__ import annotations
 
-import hashlib
 import json
 import re
-import subprocess
-import tarfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from kubelab import chroot
+from containerd2 import pack
 from release import RELEASE, has_coredns
 from support import Run, findings, host, lab, playbook, served, succeed, two_nodes
 
@@ -27,21 +21,6 @@ pytestmark = [
 CONTROL_PLANE, WORKER = MACHINES = ("w8", "w9")
 UPGRADE = "playbooks/upgrade.yml"
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
-
-
-def pack(folder: Path) -> str:
-    """Write the archive and its checksum into the folder ``server``, and return the release."""
-    chroot.make(folder / "root", folder / "debian.log", "extract", ["containerd"], suite="forky")
-    programs = folder / "root/usr/bin"
-    printed = subprocess.run([programs / "containerd", "--version"], capture_output=True, text=True, check=True).stdout
-    release = re.findall(r" v?(2\.\d+\.\d+)", printed)[0]
-    archive = folder / "server" / f"v{release}" / f"containerd-static-{release}-linux-amd64.tar.gz"
-    archive.parent.mkdir(parents=True)
-    with tarfile.open(archive, "w:gz", compresslevel=1) as tar:
-        for name in ("containerd", "containerd-shim-runc-v2", "ctr"):
-            tar.add(programs / name, f"bin/{name}")
-    Path(f"{archive}.sha256sum").write_text(f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.name}\n")
-    return release
 
 
 @pytest.fixture(scope="module")

@@ -30,8 +30,7 @@ NEEDED = {CONTROL_PLANE: {6443, 2379, 2380, 10250, 32767}, WORKER: {10250, 32767
 # The lab's package lists contain only the packages that clusters need.
 INSTALL = "rm -r /var/lib/apt/lists/* && apt-get -qq update && apt-get -qq install --no-install-recommends"
 SETUP = {
-    CONTROL_PLANE: f"{INSTALL} firewalld && systemctl enable --now firewalld"
-    f" && firewall-cmd --permanent --add-port={USERS_PORT}/tcp && firewall-cmd --add-port={USERS_PORT}/tcp"
+    CONTROL_PLANE: f"firewall-cmd --permanent --add-port={USERS_PORT}/tcp && firewall-cmd --add-port={USERS_PORT}/tcp"
     " && firewall-cmd --add-port=8080/tcp",
     WORKER: f"{INSTALL} ufw && ufw allow 22/tcp && ufw allow {USERS_PORT}/tcp && ufw --force enable",
 }
@@ -46,6 +45,7 @@ def stock(boot: Callable[..., None]) -> Iterator[dict[str, str]]:
     """The permanent rules of the hosts before the first run."""
     boot(*MACHINES)
     try:
+        lab("imitate", "firewalld", CONTROL_PLANE)
         with ThreadPoolExecutor(2) as pool:
             list(pool.map(lambda name: host(name).check_output(SETUP[name]), MACHINES))
         yield rules()

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-from . import network, progress
+from . import imitations, network, progress
 from .build import Build, build, build_disk, build_vagrant_box, choose
 from .cache import Cache
 from .errors import LabError, UsageError
@@ -103,6 +103,10 @@ def parser() -> argparse.ArgumentParser:
     add = command("reinstall", _reinstall, "Kill hosts, and boot them with empty disks", "Names and addresses stay.")
     add.add_argument("hosts", nargs="+", metavar="HOST")
     _add_version(add)
+
+    add = command("imitate", _imitate, "Make hosts more like those of users", "tests/lab/README.md has the kinds.")
+    add.add_argument("kind", choices=imitations.KINDS)
+    add.add_argument("hosts", nargs="+", metavar="HOST")
 
     add = command("freeze", _freeze, "Stop all processes of hosts", "The kernel still answers pings.")
     add.add_argument("hosts", nargs="+", metavar="HOST")
@@ -266,6 +270,11 @@ def _reinstall(options: argparse.Namespace) -> None:
     built = _built(options, lab, options.hosts)
     with progress.step(f"reinstall {' '.join(options.hosts)}"):
         lab.reinstall(hosts, built)
+
+
+def _imitate(options: argparse.Namespace) -> None:
+    with progress.step(f"{options.kind} on {' '.join(options.hosts)}"):
+        imitations.imitate(Lab.active(), options.kind, _hosts(options))
 
 
 def _freeze(options: argparse.Namespace) -> None:

@@ -15,7 +15,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from . import packages, shell
-from .settings import BRIDGE, SUBNET
+from .settings import BRIDGE, PREFIX6, SUBNET
 
 CHAIN = "KUBELAB-OUTSIDE"
 DEFAULT_MIRRORS = "http://deb.debian.org http://security.debian.org"
@@ -34,6 +34,14 @@ _RULES = (
     ("filter", "INPUT", ("-i", BRIDGE, "!", "-s", SUBNET, *_TAG, "-j", "DROP")),
 )
 """Table, chain, rule."""
+
+_IP6TABLES = ("ip6tables", "--wait")
+_RULES6 = (
+    ("FORWARD", "-o", BRIDGE, *_TAG, "-j", "ACCEPT"),
+    ("FORWARD", "-i", BRIDGE, "!", "-o", BRIDGE, *_TAG, "-j", "DROP"),
+    # This machine would answer pods and Services over its own default route.
+    ("OUTPUT", "-s", f"{PREFIX6}/64", "!", "-d", f"{PREFIX6}/64", "!", "-o", BRIDGE, *_TAG, "-j", "DROP"),
+)
 
 _REFUSALS: tuple[tuple[str, ...], ...] = (
     ("!", "-s", SUBNET, "-j", "DROP"),  # a rejection is an answer, too
@@ -85,7 +93,16 @@ def up() -> None:
         _ensure(table, chain, rule)
 
 
+def up6() -> None:
+    """The same for IPv6, for which there are no exceptions."""
+    for rule in _RULES6:
+        if not shell.succeeds([*_IP6TABLES, "-C", *rule]):
+            shell.output([*_IP6TABLES, "-I", *rule])
+
+
 def down() -> None:
+    for rule6 in _RULES6:
+        shell.succeeds([*_IP6TABLES, "-D", *rule6])
     for table, chain, rule in _RULES:
         while _has(table, chain, rule):
             shell.output([*_IPTABLES, "-t", table, "-D", chain, *rule])

@@ -9,7 +9,7 @@ import shutil
 from pathlib import Path
 
 from . import firewall, shell
-from .settings import BRIDGE, CONTROLLER, CONTROLLER_ADDRESS, PREFIX_LENGTH, Host
+from .settings import BRIDGE, CONTROLLER, CONTROLLER_ADDRESS, CONTROLLER_ADDRESS6, PREFIX_LENGTH, Host
 
 FILTER = ("ebtables-nft", "--concurrent")
 """Filters frames on the bridge, outside of the hosts."""
@@ -34,6 +34,18 @@ def up() -> None:
         shell.output(["ip", "link", "add", BRIDGE, "type", "bridge"])
     shell.output(["ip", "address", "replace", f"{CONTROLLER_ADDRESS}/{PREFIX_LENGTH}", "dev", BRIDGE])
     shell.output(["ip", "link", "set", BRIDGE, "up"])
+
+
+def add_ipv6() -> None:
+    """Give the bridge an IPv6 address. No packet of IPv6 leaves the lab."""
+    firewall.up6()
+    shell.output(["ip", "address", "replace", f"{CONTROLLER_ADDRESS6}/64", "dev", BRIDGE, "nodad"])
+
+
+def filter_addresses(host: Host) -> None:
+    """Drop the IPv4 packets at a host's port that have a foreign address, as clouds do. ``heal_all`` ends it."""
+    for side, field in (("-i", "--ip-src"), ("-o", "--ip-dst")):
+        shell.output([*FILTER, "-A", "FORWARD", "-p", "IPv4", side, host.port, field, "!", host.address, "-j", "DROP"])
 
 
 def down() -> None:
@@ -104,6 +116,8 @@ def cut_from() -> dict[str, list[str]]:
     """By host name, the names of the hosts from which it is cut."""
     found: dict[str, set[str]] = {}
     for _number, rule in _cuts():
+        if "!" in rule:  # see filter_addresses
+            continue
         ends = [port.removeprefix("vb-") for port in rule if port.startswith("vb-")]
         first, second = ends if len(ends) == 2 else (ends[0], CONTROLLER)
         found.setdefault(first, set()).add(second)

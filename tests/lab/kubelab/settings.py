@@ -23,6 +23,9 @@ PREFIX_LENGTH = 24
 CONTROLLER = "controller"
 """The name of this machine on the command line."""
 CONTROLLER_ADDRESS = "10.210.0.1"
+PREFIX6 = "fd00:210::"
+"""Of the network of `lab imitate ipv6`, which is a /64."""
+CONTROLLER_ADDRESS6 = f"{PREFIX6}1"
 MIRROR_PORT = 8080
 
 VIRTUAL_MACHINE = "vm1"
@@ -56,6 +59,11 @@ class Host:
     def runs_containers(self) -> bool:
         """Whether the host can be a node, and has container images."""
         return not self.name.startswith("lb")
+
+    @property
+    def address6(self) -> str:
+        """Its address after `lab imitate ipv6`."""
+        return PREFIX6 + self.address.rpartition(".")[2]
 
     @property
     def port(self) -> str:
