@@ -342,10 +342,11 @@ class Reset:
 
     def _removal(self, tool: str) -> str:
         _owned, others = self._cni_configurations()
+        subnets = leftovers.pod_subnets([read_text(BRIDGE_UNIT) or ""])
         return iptables.removal(
             self._output(f"{tool}-save"),
             foreign_networks=leftovers.cni_networks(others.values()),
-            masquerade=next(iter(leftovers.pod_subnets([read_text(BRIDGE_UNIT) or ""])), ""),
+            masquerade=next((one for one in subnets if (":" in one) == tool.startswith("ip6")), ""),
         )
 
     def _remove_rules(self, tool: str, attempts: int = 5) -> None:

@@ -24,7 +24,7 @@ NETWORKS = (BRIDGE, CALICO, CILIUM, FLANNEL, MANIFEST, NONE)
 FROM_MANIFESTS = (CALICO, CILIUM, FLANNEL, MANIFEST)
 _SUBNET_IS_SET = (CALICO, FLANNEL)
 # Networks that the collection configures for IPv4 only. A user's own manifest can do more.
-_IPV4_ONLY = (BRIDGE, CALICO, FLANNEL)
+_IPV4_ONLY = (CALICO, FLANNEL)
 # Networks that read a node's part of the pod subnet from its Node object.
 _NODE_NETWORKS = (BRIDGE, FLANNEL)
 
@@ -128,7 +128,7 @@ def check_choice(variables: Mapping[str, Any]) -> list[Problem]:
                 subject=constants.POD_SUBNET,
                 found=", ".join(map(str, pods)),
                 expected=f"one IPv4 network, because cluster_network {network} supports no other",
-                action="Choose one, or set cluster_network to manifest and use a manifest for these networks.",
+                action="Choose one, or set cluster_network to bridge, or to manifest with your own manifest.",
                 code="ConflictingVariables",
             )
         )

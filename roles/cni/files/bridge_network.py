@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on each node: creates a bridge for its pods, and routes to the pods of all other nodes in the same IPv4 subnet.
+"""Runs on each node: creates a bridge for its pods, and routes to the pods of all other nodes in the same subnet.
 
 It watches the Node objects with the kubelet's certificate, and changes the routes when nodes join, leave or change.
 """
@@ -36,14 +36,15 @@ KEEPALIVE = {socket.TCP_KEEPIDLE: 5, socket.TCP_KEEPINTVL: 2, socket.TCP_KEEPCNT
 # Nodes without a route, one a line, each with the reason. systemd removes the file when the service stops.
 MISSING = "/run/bridge-network/missing"
 
-Nodes = dict[str, tuple[str, str]]
+Nodes = dict[str, dict[str, str]]
+"""By node, its pod network of each IP family, with the node's address of this family or an empty text."""
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--node", required=True, help="name of this node")
     parser.add_argument("--endpoint", required=True, help="host:port of the API")
-    parser.add_argument("--pod-subnet", required=True, help="network of all pods")
+    parser.add_argument("--pod-subnet", required=True, help="network of all pods, or one of each family with a comma")
     options = parser.parse_args()
     news: queue.SimpleQueue[Nodes] = queue.SimpleQueue()
     threading.Thread(target=keep_masquerading, args=(options.pod_subnet,), daemon=True).start()
@@ -82,7 +83,7 @@ def watch(endpoint: str, news: queue.SimpleQueue[Nodes]) -> None:
 
 
 def node_networks(endpoint: str) -> Iterator[Nodes]:
-    """Pod network and address by node name: the current state, and the new state after each event of the watch."""
+    """The nodes: the current state, and the new state after each event of the watch."""
     listed = json.loads(request(endpoint, "/api/v1/nodes").read())
     nodes = {node["metadata"]["name"]: network for node in listed["items"] if (network := describe(node))}
     yield dict(nodes)
@@ -93,7 +94,7 @@ def node_networks(endpoint: str) -> Iterator[Nodes]:
         if event["type"] == "ERROR":
             return
         name, network = event["object"]["metadata"]["name"], describe(event["object"])
-        if event["type"] == "DELETED" or network is None:
+        if event["type"] == "DELETED" or not network:
             nodes.pop(name, None)
         else:
             nodes[name] = network
@@ -119,11 +120,13 @@ def request(endpoint: str, path: str) -> http.client.HTTPResponse:
     return response
 
 
-def describe(node: dict) -> tuple[str, str] | None:
-    """Pod network and address of a node; None until it has both."""
+def describe(node: dict) -> dict[str, str]:
+    """A value of ``Nodes``; empty until the node has a pod network and an address."""
     addresses = [entry["address"] for entry in node["status"].get("addresses", []) if entry["type"] == "InternalIP"]
-    network = node["spec"].get("podCIDR")
-    return (network, addresses[0]) if network and addresses else None
+    return {
+        network: next((address for address in addresses if (":" in address) == (":" in network)), "")
+        for network in (node["spec"].get("podCIDRs", []) if addresses else [])
+    }
 
 
 def follow(own_name: str, nodes: Nodes) -> list[str]:
@@ -132,20 +135,25 @@ def follow(own_name: str, nodes: Nodes) -> list[str]:
     Returns:
         The nodes without a route, each with the reason.
     """
-    wanted = {network: (address, name) for name, (network, address) in nodes.items() if name != own_name}
-    shown = json.loads(run("ip", "-json", "-4", "route", "show", "proto", PROTOCOL) or "[]")
+    others = {name: networks for name, networks in nodes.items() if name != own_name}
+    wanted = {network: (address, name) for name, networks in others.items() for network, address in networks.items()}
+    shown = []
+    for family in {"-6" if ":" in network else "-4" for networks in nodes.values() for network in networks}:
+        shown += json.loads(run("ip", "-json", family, "route", "show", "proto", PROTOCOL) or "[]")
     laid = {route["dst"]: route.get("gateway") for route in shown}
     for network in laid.keys() - wanted.keys():
         run("ip", "route", "del", network, "proto", PROTOCOL)
     missing = []
     for network, (address, name) in wanted.items():
-        if laid.get(network) != address:
+        if not address:
+            missing.append(f"{name}: {network}: the node has no address of this IP family")
+        elif laid.get(network) != address:
             try:
                 run("ip", "route", "replace", network, "via", address, "proto", PROTOCOL)
             except subprocess.CalledProcessError as error:
                 missing.append(f"{name}: {network} via {address}: {error.stderr.strip()}")
     if own_name in nodes:
-        write_conflist(nodes[own_name][0])
+        write_conflist([*nodes[own_name]])
     return missing
 
 
@@ -156,14 +164,18 @@ def report(missing: list[str]) -> None:
         stream.writelines(f"{line}\n" for line in missing)
 
 
-def write_conflist(network: str) -> None:
+def write_conflist(networks: list[str]) -> None:
     """Write the CNI configuration for the pods of this node. The container runtime reloads it."""
     bridge = {
         "type": "bridge",
         "bridge": "cni0",
         "isGateway": True,
         "hairpinMode": True,
-        "ipam": {"type": "host-local", "ranges": [[{"subnet": network}]], "routes": [{"dst": "0.0.0.0/0"}]},
+        "ipam": {
+            "type": "host-local",
+            "ranges": [[{"subnet": network}] for network in networks],
+            "routes": [{"dst": "::/0" if ":" in network else "0.0.0.0/0"} for network in networks],
+        },
     }
     portmap = {"type": "portmap", "capabilities": {"portMappings": True}}
     content = json.dumps({"cniVersion": "0.4.0", "name": "bridge", "plugins": [bridge, portmap]}, indent=2) + "\n"
@@ -183,7 +195,8 @@ def keep_masquerading(pod_subnet: str) -> None:
     """A reload of firewalld can empty iptables."""
     while True:
         try:
-            masquerade(pod_subnet)
+            for one in pod_subnet.split(","):
+                masquerade(one)
         except (OSError, subprocess.CalledProcessError) as error:
             print(f"masquerading: {error}", file=sys.stderr, flush=True)
         time.sleep(MASQUERADE_SECONDS)
@@ -192,8 +205,9 @@ def keep_masquerading(pod_subnet: str) -> None:
 def masquerade(pod_subnet: str) -> None:
     """Let pods use the node's address for connections out of the pod subnet."""
     rule = ["POSTROUTING", "-s", pod_subnet, "!", "-d", pod_subnet, "-j", "MASQUERADE"]
-    if subprocess.run(["iptables", "-w", "-t", "nat", "-C", *rule], capture_output=True, check=False).returncode != 0:
-        run("iptables", "-w", "-t", "nat", "-A", *rule)
+    tool = "ip6tables" if ":" in pod_subnet else "iptables"
+    if subprocess.run([tool, "-w", "-t", "nat", "-C", *rule], capture_output=True, check=False).returncode != 0:
+        run(tool, "-w", "-t", "nat", "-A", *rule)
 
 
 def run(*argv: str) -> str:

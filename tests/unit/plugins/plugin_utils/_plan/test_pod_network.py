@@ -103,12 +103,12 @@ def test_check_choice_refuses_a_malformed_checksum(checksum: str) -> None:
     assert (problem.subject, problem.found, problem.code) == ("checksum of a.yml", checksum, "InvalidVariable")
 
 
-@pytest.mark.parametrize("network", ["bridge", "calico", "flannel"])
+@pytest.mark.parametrize("network", ["calico", "flannel"])
 @pytest.mark.parametrize("pods", ["fd00:1::/48", "10.244.0.0/16,fd00:1::/48"])
 def test_check_choice_with_ipv6_needs_a_network_that_supports_it(network: str, pods: str) -> None:
     (problem,) = choice(network, pods=pods)
     assert (problem.subject, problem.code) == ("cluster_pod_subnet", "ConflictingVariables")
-    assert choice("manifest", ["a.yml"], pods=pods) == []
+    assert choice("manifest", ["a.yml"], pods=pods) == choice("bridge", pods=pods) == []
 
 
 @pytest.mark.parametrize(("network", "refused"), [("bridge", True), ("flannel", True), ("calico", False)])
