@@ -70,11 +70,12 @@ def test_builds_a_cluster_that_a_second_run_does_not_change(cluster):
     cluster.expect_to_work("cp2")
 
 
-def test_takes_a_snapshot_that_can_be_restored(cluster, tmp_path):
+def test_takes_a_snapshot(cluster, tmp_path):
     owner = create_owner(tmp_path, cluster.play.keywords["inventory"])
     succeed(owner.take())
     assert len(owner.snapshots) == 1
-    succeed(owner.rehearse())
+    if len(cluster.planes) == len(STACKED["control_plane"]):  # a rehearsal needs stacked etcd
+        succeed(owner.rehearse())
 
 
 def test_survives_the_loss_of_the_virtual_ips_host_and_replaces_it(cluster):

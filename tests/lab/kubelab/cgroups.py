@@ -120,8 +120,11 @@ class ControlGroup:
     def set_frozen(self, frozen: bool) -> None:
         """Freeze or thaw all processes of the group."""
         switch, stopped, going = self._freezer()
-        if switch.exists():
+        try:
             switch.write_text(stopped[0] if frozen else going)
+        except OSError:
+            if switch.exists():  # systemd removes a group as soon as it is empty
+                raise
 
     def _freezer(self) -> tuple[Path, tuple[str, ...], str]:
         """The file that freezes the group, its values for "frozen" (the first is for writing), and for "thawed"."""

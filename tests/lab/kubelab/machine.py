@@ -38,14 +38,27 @@ DefaultEnvironment={" ".join(GO_ENVIRONMENT)}
 """
 
 _POWER = """
+# In version 2, a control group with processes gives no controllers to its children. So this shell leaves the host's.
+if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+  own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
+  mkdir "$own/power" && echo $$ > "$own/power/cgroup.procs"
+  for name in $(cat "$own/cgroup.controllers"); do echo "+$name" > "$own/cgroup.subtree_control"; done
+  export BELOW="$own/host"
+  FOLDERS=
+fi
 while "$@"; [ $? = 133 ]; do  # the exit code of systemd-nspawn if the host reboots
   for cable in $CABLES; do ip link delete "$cable" 2>/dev/null; done
   # The kubelet waits 3 s for each container whose control group is left.
   for folder in $FOLDERS; do find "$folder" -mindepth 1 -depth -type d -delete; done
+  [ -z "$BELOW" ] || find "$BELOW" -depth -type d -delete
 done
 """
 
 _START = """
+if [ -n "$BELOW" ]; then
+  mkdir -p "$BELOW"
+  echo $$ > "$BELOW/cgroup.procs"
+fi
 # systemd-nspawn leaves locks and folders in /run. This one disappears with the host.
 mount -t tmpfs -o mode=755 tmpfs /run
 mount -t overlay overlay -o "lowerdir=$LOWER,upperdir=$UPPER,workdir=$WORK" "$ROOT"

@@ -34,6 +34,7 @@ PACKAGES = (
     "socat",
     "kmod",
     "procps",
+    "systemd-container",  # for the lab inside of it
 )
 """The list includes the packages that preflight would install, because the machine cannot reach a package mirror."""
 
