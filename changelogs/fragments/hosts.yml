@@ -7,7 +7,11 @@ minor_changes:
   - site - asks the servers for the files that new hosts need, and asks repositories with dnf, too.
   - upgrade - warns if CRI-O has another minor version than Kubernetes.
   - The module ``host_packages`` installs packages also if the lists of apt are empty, and waits ten minutes for its locks.
+  - cni - the network ``bridge`` supports IPv6 and dual stack.
 bugfixes:
+  - site - refuses new hosts that send from a temporary IPv6 address, and accepts addresses from DHCPv6 beside a virtual IP.
+  - virtual_ip - an IPv6 address with a prefix is not the source of connections, which etcd would refuse.
+  - load_balancer - listens on IPv6 in an IPv6 cluster whose endpoint has a name.
   - site - accepts the kernel of the Red Hat family 9. It refuses new hosts with version 8, whose Python is too old.
   - site - check mode works with empty lists of apt, and with new repositories of dnf.
   - site - refuses a password for an IPv6 virtual IP, and a manifest of Cilium without a family of the pod subnet.

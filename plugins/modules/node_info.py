@@ -401,10 +401,11 @@ def main() -> None:
         present = {**found["control_plane"]["arguments"], "etcd": of_etcd}
         found["control_plane"]["rejected"] = flag_check.rejected(options["flags"], present)
     links = virtual_ip_probe.interfaces()
+    temporary = node_address.temporary(links, found["address"])
     address = node_address.choose(options["address"], found["kubelet"].get("node_ip", ""), found["address"], links)
     found["address"] = address
     kind = machine.collect(name_owners=not found["kubeadm_files"], data_folders=[options["etcd_data_dir"]])
-    kind["time"] = started
+    kind["time"], kind["temporary_source"] = started, temporary
     kind["mac"] = node_address.mac(links, address) or kind["mac"]
     kind["second_address"] = node_address.second(links, address, options["virtual_ip"])
     # On a node, the plan does not need them, and the number of routes grows with the cluster.

@@ -52,7 +52,7 @@ def cluster(request, new_lab):
     virtual = VIRTUAL[families[0]]
     play = new_lab(
         {**groups, "load_balancers": groups["control_plane"]},
-        cluster_virtual_ip=virtual,
+        cluster_virtual_ip=f"{virtual}/64" if request.param == "ipv6-external" else virtual,
         cluster_control_plane_endpoint=f"[{virtual}]:8443" if ":" in virtual else f"{virtual}:8443",
         cluster_pod_subnet=",".join(PODS[family] for family in families),
         cluster_service_subnet=",".join(SERVICES[family] for family in families),
@@ -81,6 +81,7 @@ def test_takes_a_snapshot(cluster, tmp_path):
 def test_survives_the_loss_of_the_virtual_ips_host_and_replaces_it(cluster):
     virtual = VIRTUAL[cluster.families[0]]
     (holder,) = (name for name in cluster.planes if f" {virtual}/" in host(name).check_output("ip address"))
+    assert f"src {virtual} " not in host(holder).check_output(f"ip route get {PREFIX6}31")
     with Writer("ipv6", per_second=2) as writer:
         lab("power-off", holder)
         writer.goes_on()

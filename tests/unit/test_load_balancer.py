@@ -53,6 +53,19 @@ def test_configuration_matches_its_fixture_and_is_probed_where_haproxy_listens(n
     assert value("{{ load_balancer_probe }}") == probe
 
 
+@pytest.mark.parametrize(
+    ("variables", "address"),
+    [
+        ({"cluster_virtual_ip": "2001:db8::10"}, "::"),
+        ({"cluster_service_subnet": "fd00:96::/108,10.96.0.0/12"}, "::"),
+        ({"cluster_service_subnet": "10.96.0.0/12,fd00:96::/108"}, "*"),
+    ],
+)
+def test_endpoint_with_a_name_is_served_in_the_family_of_the_cluster(variables, address) -> None:
+    value = evaluator("load_balancer", cluster_control_plane_endpoint="k8s.example.com:6443", **variables)
+    assert value("{{ load_balancer_bind_address }}") == address
+
+
 def test_socket_is_in_a_folder_that_the_package_of_red_hat_has() -> None:
     value = evaluator("load_balancer", __load_balancer_installed={"package_manager": "dnf"})
     assert value("{{ __load_balancer_socket }}") == "/var/lib/haproxy/admin.sock"

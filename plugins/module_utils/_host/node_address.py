@@ -40,6 +40,12 @@ def mac(interfaces: Interfaces, address: str | None) -> str | None:
     return None if interface.get("link_type") == "loopback" else interface.get("address")
 
 
+def temporary(interfaces: Interfaces, address: str | None) -> str:
+    """The address if it is a temporary one (RFC 8981), which changes each day. Otherwise empty."""
+    entries = (entry for interface in interfaces for entry in interface.get("addr_info", ()))
+    return next((entry["local"] for entry in entries if entry["local"] == address and entry.get("temporary")), "")
+
+
 def second(interfaces: Interfaces, address: str | None, virtual_ip: str | None = None) -> str | None:
     """The address of the other IP family on the interface that has this one, for nodes with both.
 

@@ -48,6 +48,11 @@ def selected() -> str:
     return found[1] if found else ""
 
 
+def containerd() -> str:
+    """The program of the service. Red Hat's sudo has no /usr/local/bin in its PATH."""
+    return os.path.join(selected(), CONTAINERD)
+
+
 def link(folder: str, *, check_mode: bool) -> list[str]:
     """Point ``LINKS`` to the programs in a folder, and return those that change."""
     targets = {path: os.path.join(folder, os.path.basename(path)) for path in LINKS}

@@ -116,8 +116,12 @@ def _networks(links: Sequence[Mapping[str, Any]]) -> list[tuple[str, str, str, s
     found = []
     for link in links:
         for entry in link.get("addr_info", ()):
-            own = ipaddress.ip_interface(f"{entry['local']}/{entry['prefixlen']}")
-            if own.network.num_addresses > 1 and not (own.ip.is_loopback or own.ip.is_link_local):
+            # DHCPv6 gives an address without its subnet.
+            prefix = 64 if entry["prefixlen"] == 128 and entry.get("dynamic") else entry["prefixlen"]
+            own = ipaddress.ip_interface(f"{entry['local']}/{prefix}")
+            if own.network.num_addresses > 1 and not (
+                own.ip.is_loopback or own.ip.is_link_local or entry.get("temporary")
+            ):
                 found.append((link["ifname"], str(own.network), str(own.ip), link.get("address", "")))
     return found
 

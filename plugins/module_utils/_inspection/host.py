@@ -21,7 +21,7 @@ from typing import Any
 from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
-from .._host import certificates, commands, facts, reboot, static_pods
+from .._host import certificates, commands, facts, reboot, runtime_releases, static_pods
 from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
@@ -142,7 +142,8 @@ def _listens(path: str, timeout: float) -> str:
 
 def _configuration_of_containerd(runtime: str) -> str:
     with contextlib.suppress(OSError, subprocess.SubprocessError):
-        return commands.output("containerd", "config", "dump") if runtime.endswith("/containerd.sock") else ""
+        if runtime.endswith("/containerd.sock"):
+            return commands.output(runtime_releases.containerd(), "config", "dump")
     return ""
 
 

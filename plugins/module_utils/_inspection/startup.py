@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, static_pods
+from .._host import commands, runtime_releases, static_pods
 from .._kubernetes import kubeconfig
 from . import network
 
@@ -34,7 +34,7 @@ def obstacles(services: Collection[str], containerd: str) -> list[Problem]:
     if "haproxy" in services:
         found += _refused(constants.HAPROXY, "haproxy", "-c", "-f", constants.HAPROXY)
     if "containerd" in services and not containerd:
-        found += _refused("/etc/containerd/config.toml", "containerd", "config", "dump")
+        found += _refused("/etc/containerd/config.toml", runtime_releases.containerd(), "config", "dump")
     return found
 
 

@@ -330,6 +330,12 @@ def _address(candidate: Candidate) -> Iterator[Finding]:
             code=OWN_ADDRESS,
         )
         yield Finding(problem)
+    # etcd refuses a peer whose source address is not in its certificate.
+    source = candidate.machine.get("temporary_source")
+    if source and (source == address or candidate.control_plane or candidate.etcd):
+        found, expected = f"the temporary address {source}", "one that does not change"
+        action = "Turn off the privacy extensions of its interface (the sysctl use_tempaddr), and reboot."
+        yield Finding(Problem(candidate.host, "source of connections", found, expected, action, OWN_ADDRESS))
 
 
 def _default_route(candidate: Candidate) -> Iterator[Finding]:

@@ -175,3 +175,11 @@ def test_same_packet_is_listed_once() -> None:
     for _time in range(3):
         probe._note_vrrp(heard, VERSION_3, "fe80::7%eth0", 6)
     assert [packet["source"] for packet in heard.packets] == ["fe80::7"]
+
+
+def test_choose_takes_an_address_from_dhcpv6_and_no_temporary_one() -> None:
+    entries = [
+        {"local": "2001:db8::a", "prefixlen": 64, "dynamic": True, "temporary": True},
+        {"local": "2001:db8::11", "prefixlen": 128, "dynamic": True},
+    ]
+    assert probe.choose([{"ifname": "eth0", "addr_info": entries}], "2001:db8::10")["address"] == "2001:db8::11"

@@ -241,6 +241,18 @@ def test_unusable_address_is_refused(address: str, control_plane: bool) -> None:
     assert refused(address=address, control_plane=control_plane) == ["AdvertiseAddress"]
 
 
+@pytest.mark.parametrize(
+    ("source", "control_plane", "codes"),
+    [
+        ("2001:db8::11", False, ["AdvertiseAddress"]),
+        ("2001:db8::a", True, ["AdvertiseAddress"]),
+        ("2001:db8::a", False, []),
+    ],
+)
+def test_temporary_address_is_refused(source: str, control_plane: bool, codes: list[str]) -> None:
+    assert refused(address="2001:db8::11", control_plane=control_plane, temporary_source=source) == codes
+
+
 def test_ipv6_address_is_accepted() -> None:
     assert refused(address="2001:db8::11") == []
 
