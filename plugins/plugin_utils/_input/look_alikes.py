@@ -20,11 +20,13 @@ _OF_KUBESPRAY = {
     "cluster_bin_dir": "bin_dir",
     "cluster_configuration": "supplementary_addresses_in_ssl_keys kube_kubeadm_apiserver_extra_args kube_feature_gates "
     "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix kubernetes_audit "
-    "kube_encrypt_secret_data kube_oidc_auth kube_apiserver_node_port_range",
+    "kube_encrypt_secret_data kube_oidc_auth kube_apiserver_node_port_range kube_apiserver_bind_address "
+    "kube_network_node_prefix_ipv6",
     "cluster_container_runtime": "container_manager",
     "cluster_container_runtime_version": "containerd_version crio_version",
     "cluster_control_plane_endpoint": "loadbalancer_apiserver apiserver_loadbalancer_domain_name kube_apiserver_port",
     "cluster_etcd_topology": "etcd_deployment_type etcd_kubeadm_enabled",
+    "cluster_firewall": "disable_host_firewall",
     "cluster_kube_proxy_configuration": "kube_proxy_mode kube_proxy_strict_arp",
     "cluster_kubeadm_skip_phases": "kube_proxy_remove kubeadm_init_phases_skip",
     "cluster_kubelet_configuration": "kubelet_max_pods kubelet_config_extra_args kube_reserved system_reserved",
@@ -33,7 +35,8 @@ _OF_KUBESPRAY = {
     "cluster_node_address": "ip ip6 access_ip access_ip6 node_ip",
     "cluster_node_name": "kube_override_hostname",
     "cluster_image_repository": "kube_image_repo",
-    "cluster_pod_subnet": "kube_pods_subnet kube_pods_subnet_ipv6 pod_cidr pod_network_cidr",
+    "cluster_pod_subnet": "kube_pods_subnet kube_pods_subnet_ipv6 pod_cidr pod_network_cidr ipv4_stack ipv6_stack "
+    "enable_dual_stack_networks",
     "cluster_proxy": "http_proxy https_proxy no_proxy additional_no_proxy",
     "cluster_registry_credentials": "containerd_registry_auth crio_registry_auth",
     "cluster_registry_mirrors": "containerd_registries_mirrors containerd_registries docker_registry_mirrors "

@@ -383,7 +383,11 @@ class Inventory:
         given = (self.values(host, names) for host in self.groups["load_balancers"])
         passwords = [next(iter(of_host.values()), None) for of_host in given]
         wrong = virtual_ip.check_passwords(passwords, address)
+        bound = {
+            host: self.values(host, [virtual_ip.BIND]).get(virtual_ip.BIND) for host in self.groups["load_balancers"]
+        }
         return [
+            *virtual_ip.check_listeners(str(self.cluster.get("cluster_virtual_ip", "")), bound),
             *virtual_ip.check_places(address, {host: self.values(host, virtual_ip.PLACES) for host in everyone}),
             *(() if any(problem.subject == names[0] for problem in self.problems) else wrong),
         ]

@@ -44,13 +44,18 @@ def parse(text: Any) -> tuple[Network, ...]:
     """
     networks = []
     for part in str(text).split(","):
+        if not part or part != part.strip():
+            raise ValueError("it has a space, or a comma too many")
         if "/" not in part:
             raise ValueError(f"{part!r} has no prefix length")
         if not part.rpartition("/")[2].isdecimal():
             raise ValueError(f"{part!r} has no number after the slash")
         if "%" in part:
             raise ValueError(f"{part!r} has a zone")
-        networks.append(ipaddress.ip_network(part))
+        network = ipaddress.ip_network(part, strict=False)
+        if ipaddress.ip_interface(part).ip != network.network_address:
+            raise ValueError(f"{part!r} is an address in the network {network}")
+        networks.append(network)
     return tuple(networks)
 
 
@@ -72,6 +77,7 @@ def check(variables: Mapping[str, Any], nodes: int) -> list[Problem]:
     for name, networks in parsed.items():
         problems += _form(name, networks, variables)
         problems += _least(name, networks)
+        problems += _special(name, networks)
     problems += [problem for network in parsed.get(constants.SERVICE_SUBNET, ()) for problem in _too_large(network)]
     if not problems:
         problems += _room_for_nodes(parsed[constants.POD_SUBNET], variables, nodes)
@@ -115,6 +121,20 @@ def _least(name: str, networks: Iterable[Network]) -> list[Problem]:
     ]
 
 
+def _special(name: str, networks: Iterable[Network]) -> list[Problem]:
+    """Kubernetes reads an IPv4 address in the form of IPv6 as IPv4."""
+    expected, action = (
+        "a network of ordinary addresses",
+        "Choose a private one, such as 10.244.0.0/16 or fd00:244::/56.",
+    )
+    return [
+        Problem(CLUSTER, name, str(network), expected, action, "InvalidVariable")
+        for network in networks
+        if network.is_multicast
+        or (isinstance(network, ipaddress.IPv6Network) and (network.is_link_local or network[0].ipv4_mapped))
+    ]
+
+
 def _too_large(network: Network) -> list[Problem]:
     shortest = network.max_prefixlen - SERVICE_SUBNET_BITS
     if network.prefixlen >= shortest:
@@ -130,6 +150,11 @@ def _room_for_nodes(pods: Sequence[Network], variables: Mapping[str, Any], nodes
         return []
     given = _controller_manager_arguments(variables)
     problems = []
+    if len(pods) > 1 and given.get("node-cidr-mask-size"):
+        subject, found = "node-cidr-mask-size in cluster_configuration", given["node-cidr-mask-size"]
+        expected = "none, because the controller manager refuses it with dual stack"
+        action = "Use node-cidr-mask-size-ipv4 and node-cidr-mask-size-ipv6."
+        problems.append(Problem(CLUSTER, subject, found, expected, action, "ConflictingVariables"))
     for network in pods:
         flags = [f"node-cidr-mask-size-ipv{network.version}"] + (["node-cidr-mask-size"] if len(pods) == 1 else [])
         text = next((given[flag] for flag in flags if given.get(flag)), str(NODE_MASKS[network.version]))

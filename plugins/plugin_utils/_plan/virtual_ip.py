@@ -27,6 +27,7 @@ KUBE_VIP = "kube-vip"
 PROVIDERS = (KEEPALIVED, KUBE_VIP)
 
 # The variables with the address of a host.
+BIND = "cluster_load_balancer_bind_address"
 PLACES = ("ansible_host", "cluster_node_address")
 # RFC 2338, 5.3.10: authentication data has eight bytes. keepalived ignores the rest without a message.
 PASSWORD_LENGTH = 8
@@ -105,7 +106,7 @@ def check(variables: Mapping[str, Any], groups: Mapping[str, Collection[str]]) -
                 subject="cluster_virtual_ip",
                 found=repr(value),
                 expected="an address such as 192.0.2.10, or with its prefix 192.0.2.10/24",
-                action="Set a free address of the hosts' subnet.",
+                action="Set a free address of the hosts' subnet, without brackets.",
                 code="InvalidVariable",
             )
         ]
@@ -179,6 +180,21 @@ def _in_pods(variables: Mapping[str, Any], groups: Mapping[str, Collection[str]]
             )
         )
     return problems
+
+
+def check_listeners(virtual_ip: str, bound: Mapping[str, Any]) -> list[Problem]:
+    """Load balancers whose ``BIND`` does not fit an IPv6 virtual IP. The role compares the two as texts."""
+    written = virtual_ip.partition("/")[0]
+    return [
+        Problem(
+            host, BIND, str(value), f":: or {written}, as in cluster_virtual_ip", "Correct it.", "ConflictingVariables"
+        )
+        for host, value in sorted(bound.items())
+        if ":" in written
+        and value
+        and value != written
+        and (":" not in str(value) or find_address(str(value).strip("[]")) == find_address(written))
+    ]
 
 
 def check_passwords(passwords: Collection[Any], address: str = "") -> list[Problem]:

@@ -281,3 +281,23 @@ def test_check_fixed_names_the_subnet_of_the_running_cluster() -> None:
     )
     assert (problem.subject, problem.found, problem.code) == ("cluster_pod_subnet", "10.244.0.0/16", "FixedSetting")
     assert problem.expected.startswith("10.200.0.0/16")
+
+
+@pytest.mark.parametrize(
+    ("pods", "advice"),
+    [
+        ("fd00:244::/56, 10.244.0.0/16", "a space"),
+        ("fd00:244::1/56", "the network fd00:244::/56"),
+        ("fe80::/56", "a private one"),
+        ("ff02::/56", "a private one"),
+        ("::ffff:10.244.0.0/112", "a private one"),
+    ],
+)
+def test_unusable_subnet_is_refused_with_the_right_form(pods: str, advice: str) -> None:
+    (problem,) = check(pods, "fd00:96::/108")
+    assert (problem.code, advice in problem.action) == ("InvalidVariable", True)
+
+
+def test_dual_stack_needs_a_mask_for_each_family() -> None:
+    (problem,) = check("10.244.0.0/16,fd00:244::/56", controllerManager={"extraArgs": {"node-cidr-mask-size": "24"}})
+    assert "node-cidr-mask-size-ipv4" in problem.action

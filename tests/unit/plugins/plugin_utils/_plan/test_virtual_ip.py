@@ -347,3 +347,10 @@ def test_ipv6_address_has_no_password() -> None:
     assert problem.code == "ConflictingVariables"
     assert "s3cret" not in str(problem)
     assert virtual_ip.check_passwords([None], "2001:db8::10") == []
+
+
+def test_haproxy_must_listen_on_an_ipv6_virtual_ip() -> None:
+    bound = {one: one for one in ("*", "0.0.0.0", "2001:DB8::10", "[2001:db8::10]", "2001:db8::10", "::", "[::]", "")}
+    refused = {problem.host for problem in virtual_ip.check_listeners("2001:db8::10/64", bound)}
+    assert refused == {"*", "0.0.0.0", "2001:DB8::10", "[2001:db8::10]"}
+    assert virtual_ip.check_listeners("192.0.2.10", bound) == []
