@@ -42,6 +42,9 @@ class Cluster:
         for family in self.families:
             address = expect_service_across_nodes(server, "w1", family)
             assert ipaddress.ip_address(address) in ipaddress.ip_network(PODS[family])
+        # A pod that starts before kube-proxy waits 30 s for its first connection to the API.
+        dns = "/apis/apps/v1/namespaces/kube-system/deployments/coredns"
+        eventually(lambda: not api().get(dns)["status"].get("unavailableReplicas"), "the pods of DNS are Ready")
         health = self.play(*argv, book="playbooks/health.yml")
         assert (findings(health), health.code) == (set(), 0), health.output
 
