@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import DOCKER, RUNTIMES
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import POD_TRAFFIC, VRRP
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import FIREWALLS
 
 from . import pod_network
@@ -167,6 +167,8 @@ def _commands(
         options = [" ".join(f"--add-port={port}" for port in ports)] if ports else []
         if POD_TRAFFIC in blocked:  # firewalld forwards packets within a zone
             options += [f"--add-interface={interface}", " ".join(f"--add-source={subnet}" for subnet in pods)]
+            if ":" in "".join(pods):  # neighbour discovery between the pods of a node has other addresses
+                options.append(f"--add-interface={POD_INTERFACE}")
         if VRRP in blocked:
             options.append("--add-protocol=vrrp")
         return [*(f"firewall-cmd --permanent {option}" for option in options), "firewall-cmd --reload"]

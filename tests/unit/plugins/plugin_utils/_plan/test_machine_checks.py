@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import machine_checks
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import firewalls, machine_checks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.machine_checks import Candidate, Finding, Needs
 
 FIT = {
@@ -416,3 +416,9 @@ def test_clocks_can_differ_by_the_duration_of_the_check() -> None:
     machines = {"cp1": FIT, "cp2": FIT, "w300": {**FIT, "time": FIT["time"] + 200}}
     assert machine_checks.check_clocks(machines, 180.0) == []
     assert machine_checks.check_clocks(machines, 60.0) != []
+
+
+def test_commands_for_firewalld_let_pods_with_ipv6_find_their_neighbours() -> None:
+    machine = {"services": ["firewalld"], "blocked": [firewalls.POD_TRAFFIC], "interface": "eth0"}
+    (problem,) = firewalls.check("w1", machine, [firewalls.POD_TRAFFIC], "nodes", "10.244.0.0/16,fd00:244::/56")
+    assert "--add-interface=cni0" in problem.action
