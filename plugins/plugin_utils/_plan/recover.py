@@ -25,7 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import formats, reserves, running
+from .._health import formats, reserves, restarts, running
 from .._health.finding import FAIL, PASS, UNKNOWN, Finding, State, as_record
 from . import build, conflicts, etcd_hosts, host_changes, repairs, settings, site
 from .state import EtcdLook, Observation, Wanted
@@ -629,7 +629,7 @@ def _alive(title: str) -> Problem:
 def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Sequence[Problem] = ()) -> None:
     """Faulty clocks, disks and certificates, and other problems of hosts."""
     state = State(diagnosis.wanted, diagnosis.seen, looked_for_seconds)
-    found = health.run(state, [running.settings, reserves.machines])
+    found = health.run(state, [running.settings, restarts.keys, reserves.machines])
     for problem in sorted({*others, *(one.problem for one in found if one.status == FAIL)}):
         evidence = f"{problem.subject}: found {problem.found}, expected {problem.expected}"
         diagnosis.report(UNHEALTHY, problem.host, evidence, problem.action, repaired=False)

@@ -31,8 +31,8 @@ argument_specs:
       load_balancer_bind_address:
         description:
           - The address to listen on. V(*) means all IPv4 addresses, V(::) all IPv4 and IPv6 addresses.
-          - Defaults to C(cluster_load_balancer_bind_address), or else to V(*). If the endpoint, the virtual IP or the
-            first service subnet has IPv6, to V(::).
+          - Defaults to C(cluster_load_balancer_bind_address), or else to V(*). If C(cluster_control_plane_endpoint),
+            C(cluster_virtual_ip) or the first C(cluster_service_subnet) has IPv6, to V(::).
         type: str
       load_balancer_port:
         description:
