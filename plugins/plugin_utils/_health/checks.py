@@ -89,8 +89,9 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
     Args:
         system_pods: the run also replaces the pods of kube-system.
     """
-    found = [*run(state, [running.programs, drift.stray_manifests, drift.processes, reserves.etcd])]
-    found += run(state, [restarts.missing_files])
+    found = run(
+        state, [running.programs, drift.stray_manifests, drift.processes, reserves.etcd, restarts.missing_files]
+    )
     ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
     # A member on a host that does not answer also keeps the others from restarting.
     ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]

@@ -115,7 +115,7 @@ def missing_config_maps(state: State) -> dict[str, str]:
     return {
         phase: name
         for phase, name in (needed.items() if present else ())  # a cluster without any has lost its data
-        if phase not in present and not {phase, phase.partition("/")[0]} & state.wanted.skip_phases
+        if phase not in present and not state.wanted.skips(phase)
     }
 
 

@@ -61,7 +61,7 @@ def services(state: State) -> Iterator[Finding]:
 @check("MissingPermissions", "permissions that kubeadm gives", "all present")
 def permissions(state: State) -> Iterator[Finding]:
     for need in (subjects.NEEDS[name] for name in state.cluster.forbidden):
-        if not {need.phase, need.phase.partition("/")[0]} & state.wanted.skip_phases:
+        if not state.wanted.skips(need.phase):
             command = f"kubeadm init phase {need.phase.replace('/', ' ')} --config FILE"
             action = f"{need.effect} Restore {need.binding} and its role, or run `{command}`. {subjects.SEE}"
             problem = Problem(

@@ -116,7 +116,7 @@ def pods(state: State) -> Iterator[Finding]:
 def kube_proxy(state: State) -> Iterator[Finding]:
     """The rules of a deleted kube-proxy stay, so that old Services still answer."""
     present = state.api.init_phases
-    if not present or {"addon", "addon/kube-proxy"} & state.wanted.skip_phases:
+    if not present or state.wanted.skips("addon/kube-proxy"):
         return
     status = FAIL if state.wanted.network == "bridge" else WARN
     replaced = "If your network replaces it, add addon/kube-proxy to cluster_kubeadm_skip_phases."
@@ -138,7 +138,7 @@ def cluster_dns(state: State) -> Iterator[Finding]:
     yield from each(FAIL, dns.unavailable(found))
     yield from each(WARN, dns.crowding(found))
     yield from each(FAIL, cluster.without_dns_service(state.cluster.dns_service))
-    if not found["pods"] and not {"addon", "addon/coredns"} & state.wanted.skip_phases:
+    if not found["pods"] and not state.wanted.skips("addon/coredns"):
         action = "See `kubectl --namespace kube-system describe deployment coredns`."
         yield Finding(FAIL, Problem(CLUSTER, "cluster DNS", "no pods", "at least 1", action, "ClusterDNSNotReady"))
 

@@ -117,7 +117,7 @@ def services(state: State) -> Iterator[Finding]:
 
 
 def _has_dns(state: State) -> bool:
-    return bool(not {"addon", "addon/coredns"} & state.wanted.skip_phases or state.api.dns["pods"])
+    return bool(not state.wanted.skips("addon/coredns") or state.api.dns["pods"])
 
 
 @check("PodRoutes", "routes of the network bridge", "none missing")

@@ -517,6 +517,7 @@ def load(text: str) -> Document:
     return found
 
 
+@lru_cache  # most nodes have the same text
 def damage(text: str) -> str:
     """Why ``load`` fails; empty if it does not."""
     try:

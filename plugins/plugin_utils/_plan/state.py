@@ -382,6 +382,10 @@ class Wanted:
         """Files that control planes get from external etcd before the cluster exists."""
         return frozenset(pki.ETCD_CLIENT_FILES) if self.external_etcd else frozenset()
 
+    def skips(self, phase: str) -> bool:
+        """Whether the user skips this phase of kubeadm init, or the one that contains it."""
+        return bool({phase, phase.partition("/")[0]} & self.skip_phases)
+
     @property
     def virtual_ip_hosts(self) -> frozenset[str]:
         """The hosts that can have the virtual IP."""
