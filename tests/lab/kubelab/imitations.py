@@ -17,7 +17,7 @@ KINDS = (*sorted(script.name for script in SCRIPTS.iterdir()), CLOUD_NETWORK)
 
 
 def imitate(lab: Lab, kind: str, hosts: Sequence[Host]) -> None:
-    """Change these hosts. Only a reinstallation undoes it."""
+    """Change these hosts. tests/lab/README.md says how long each change lasts."""
     for host in hosts:
         lab.require(host, running=True)
     if kind == IPV6:
