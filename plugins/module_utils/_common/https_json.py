@@ -21,6 +21,8 @@ Document = dict[str, Any]
 
 _LONGEST_LINE = 4 << 20
 _LONGEST_REASON = 1 << 16
+# A load balancer ends all connections to a server that fails its health checks.
+_CUT = (ConnectionError, ssl.SSLEOFError, http.client.IncompleteRead)
 
 
 class RequestFailed(Failure):
@@ -36,7 +38,7 @@ class RequestFailed(Failure):
 
 
 class NoAnswer(RequestFailed):
-    """The server accepted the connection, but did not answer in time."""
+    """The server accepted the connection, but did not answer in time, or ended it before the answer."""
 
 
 def url(host: str, port: int) -> str:
@@ -77,7 +79,7 @@ class JsonClient:
             timeout: seconds, instead of the client's timeout.
 
         Raises:
-            NoAnswer: the server accepted the connection, but did not answer in time.
+            NoAnswer: see there.
             RequestFailed: there is no connection, or the status is not 2xx.
         """
         connection, connected = self._connection(timeout), False
@@ -95,7 +97,8 @@ class JsonClient:
             text = response.read().decode("utf-8", "replace")
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             accepted = connected or connection.sock is not None  # also before the end of the TLS handshake
-            failure = NoAnswer if accepted and isinstance(error, socket.timeout) else RequestFailed
+            is_silent = (accepted and isinstance(error, socket.timeout)) or (connected and isinstance(error, _CUT))
+            failure = NoAnswer if is_silent else RequestFailed
             raise failure(f"{method} {self.server}{path}: {error}") from error
         finally:
             connection.close()

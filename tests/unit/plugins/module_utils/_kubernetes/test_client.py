@@ -160,6 +160,23 @@ def test_read_with_an_internal_error_is_repeated(ca: Identity, tmp_path: Path) -
         assert api.get("/known") == {"answered": True}
 
 
+def test_read_is_repeated_if_the_load_balancer_ends_the_connection_and_a_write_is_not(ca, tmp_path):
+    taken = itertools.count()
+
+    def answer(_request):
+        if next(taken) % 2 == 0:
+            raise ConnectionAbortedError
+        return 200, {"answered": True}
+
+    admin = ca.issue("kubernetes-admin")
+    with https_server.serve(answer, ca, tmp_path) as server:
+        api = kube_api.KubeApi(kubeconfig.Kubeconfig(server.url, ca.pem, admin.pem, admin.key_pem), 5)
+        assert api.get("/known") == {"answered": True}
+        with pytest.raises(RequestFailed):
+            api.create("/known", {})
+    assert [one.method for one in server.requests] == ["GET", "GET", "POST"]
+
+
 def test_write_without_an_answer_is_not_repeated(hanging_api: ApiAndServer) -> None:
     api, server = hanging_api
     with pytest.raises(NoAnswer):
