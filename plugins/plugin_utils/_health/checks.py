@@ -23,6 +23,7 @@ ALL: Sequence[Check] = (
     running.pods,
     running.kube_proxy,
     running.cluster_dns,
+    running.dns_service,
     running.aggregated_apis,
     working.new_pods,
     working.webhooks,

@@ -137,10 +137,14 @@ def cluster_dns(state: State) -> Iterator[Finding]:
     found = state.api.dns
     yield from each(FAIL, dns.unavailable(found))
     yield from each(WARN, dns.crowding(found))
-    yield from each(FAIL, cluster.without_dns_service(state.cluster.dns_service))
     if not found["pods"] and not state.wanted.skips("addon/coredns"):
         action = "See `kubectl --namespace kube-system describe deployment coredns`."
         yield Finding(FAIL, Problem(CLUSTER, "cluster DNS", "no pods", "at least 1", action, "ClusterDNSNotReady"))
+
+
+@check("ClusterDNS", "Service of cluster DNS", "present")
+def dns_service(state: State) -> Iterator[Finding]:
+    return each(FAIL, cluster.without_dns_service(state.cluster.dns_service))
 
 
 @check("AggregatedAPI", "aggregated APIs", "all available")

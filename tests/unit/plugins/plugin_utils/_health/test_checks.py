@@ -70,6 +70,11 @@ def test_healthy_cluster_passes_every_check():
     assert len(checks.run(state())) >= len(checks.ALL)
 
 
+def test_dns_without_a_ready_pod_fails_also_if_the_rest_of_the_cluster_is_unknown():
+    dns = {"pods": 2, "ready": [], "starting": {"coredns-a": "CrashLoopBackOff"}, "schedulable": True}
+    assert ("fail", "cluster", "ClusterDNSNotReady") in found(state(planes={"cluster_health": None, "dns": dns}))
+
+
 def test_without_any_answer_nothing_that_needs_one_passes():
     given = State(WANTED, dict.fromkeys(NODES))
     assert {one.problem.code for one in checks.run(given) if one.status == "pass"} == set()
