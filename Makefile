@@ -24,7 +24,7 @@ help: ## list all commands
 	@sed -nE 's/^([a-z0-9-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
 $(VENV)/installed: tests/requirements.txt
-	$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { apt-get update -qq; apt-get install -qq -y python3-venv; }
+	$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { apt-get update -qq; apt-get -o DPkg::Lock::Timeout=300 install -qq -y python3-venv; }
 	$(PYTHON) -m venv $(VENV)
 	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt $(if $(ANSIBLE_CORE),'ansible-core==$(ANSIBLE_CORE).*')
 	# ansible-core imports a deprecated part of cryptography, before it reads ansible.cfg.
@@ -43,6 +43,10 @@ age:
 	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; }
 
 etcd operations external test-chaos molecule test-release: age
+
+.PHONY: lab-build
+lab-build:
+	$(PYTHON) $(LAB).py build
 
 .PHONY: lab-up
 lab-up: ## boot the lab's hosts
@@ -147,7 +151,8 @@ test-chaos: $(VENV)/installed ## interrupt runs at every point; continues after 
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/chaos/run.py
 
 .PHONY: test
-test: $(VENV)/installed age ## run the tests of CI
+test: age ## run the tests of CI
+	$(MAKE) --no-print-directory --jobs=2 $(VENV)/installed lab-build
 	tests/run
 
 .PHONY: test-all

@@ -90,7 +90,6 @@ class Call:
             "diff": True,
             "ignore_errors": True,  # a failure is a result, too
             "register": self.register(when),
-            "when": f"inventory_hostname == '{self.on}'",
         }
 
 
@@ -533,9 +532,13 @@ def results(cluster: None, tmp_path_factory: pytest.TempPathFactory) -> Results:
     """The result of every call, by the name of its task."""
     lab("up", BARE)
     folder = extended(tmp_path_factory.mktemp("modules"), workers=[BARE])
-    tasks = [call.task(when) for call in CALLS for when in ((RUN,) if call.refused else (CHECK, RUN, AGAIN))]
-    tasks += [call.task(CHECK) for call in CHECK_ONLY]
+    turns = [(call, when) for call in CALLS for when in ((RUN,) if call.refused else (CHECK, RUN, AGAIN))]
+    turns += [(call, CHECK) for call in CHECK_ONLY]
+    for name in HOSTS:
+        own = [call.task(when) for call, when in turns if call.on == name]
+        (folder / f"calls-{name}.yml").write_text(yaml.safe_dump(own, sort_keys=False))
     # Hosts run their calls in order, and do not wait for each other.
+    tasks = [{"ansible.builtin.include_tasks": "calls-{{ inventory_hostname }}.yml"}]
     play = {"hosts": ":".join(HOSTS), "gather_facts": False, "strategy": "ansible.builtin.free", "tasks": tasks}
     book = folder / "modules.yml"
     book.write_text(yaml.safe_dump([play], sort_keys=False))

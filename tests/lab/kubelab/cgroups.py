@@ -45,6 +45,8 @@ class ControlGroup:
 
     def __init__(self, name: str) -> None:
         self.name = name
+        # If workers take the processors from etcd, the API fails its health checks.
+        self._weight = 4 if name.startswith(("cp", "etcd")) else 1
         self.path = f"{NAME}.slice/{NAME}-{name}.scope" if under_systemd() else f"{NAME}/{name}"
 
     @property
@@ -53,6 +55,7 @@ class ControlGroup:
         if not under_systemd():
             return []
         scope = [f"--unit={NAME}-{self.name}", f"--slice={NAME}", "--property=Delegate=yes"]
+        scope.append(f"--property=CPUWeight={100 * self._weight}")
         return ["systemd-run", "--scope", "--quiet", "--collect", *scope]
 
     def create(self) -> list[Path]:
@@ -67,6 +70,9 @@ class ControlGroup:
                 folder = folder / part
                 folder.mkdir(exist_ok=True)
                 _inherit_cpuset(folder)
+            for name, usual in (("cpu.shares", 1024), ("cpu.weight", 100)):
+                if (folder / name).exists():
+                    (folder / name).write_text(str(usual * self._weight))
             folders.append(folder)
         return folders
 
