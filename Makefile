@@ -126,6 +126,10 @@ variants: $(VENV)/installed ## test a second cluster with other settings
 systems: $(VENV)/installed age ## test the first run on hosts and networks like those of users, also with IPv6
 	pytest tests/systems
 
+.PHONY: security
+security: $(VENV)/installed age ## test the hardened profile, files of the control plane, and encryption at rest
+	pytest tests/security
+
 .PHONY: networks
 networks: $(VENV)/installed ## test common pod networks; needs their images in NETWORK_IMAGES=DIR
 	pytest tests/networks

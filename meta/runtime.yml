@@ -19,8 +19,11 @@ action_groups:
     - cluster_snapshot_info
     - cluster_snapshot_open
     - container_runtime
+    - control_plane_files
     - control_plane_pods
     - control_plane_settings
+    - encryption_keys
+    - encryption_plan
     - etcd_authority
     - etcd_image
     - etcd_maintenance
@@ -53,6 +56,7 @@ action_groups:
     - node_info
     - node_labels
     - node_ready
+    - node_security
     - node_settings
     - open_snapshot
     - pki_export

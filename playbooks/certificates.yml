@@ -165,6 +165,16 @@
         __kubelet_days: "{{ certificates_days | default(30) }}"
         __kubelet_other_ca: "{{ certificates_made.hosts[inventory_hostname].kubelet_other_ca }}"
 
+- name: Renew the serving certificates of kubelets, when all control planes sign with the same CA
+  hosts: certificates_ca_control_planes:certificates_ca_workers
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Renew those that another CA has signed
+      kubeadm.ha.kubelet_certificate:
+        days: 0
+      when: not ansible_check_mode
+
 - name: Renew kubeconfigs on the controller
   hosts: control_plane:!cluster_dead
   gather_facts: false

@@ -194,6 +194,7 @@
       control_plane_init_external_etcd: "{{ recover_made.config_maps.external_etcd }}"
       vars:
         __control_plane_init_phases: "{{ recover_made.config_maps.phases }}"
+        __control_plane_init_additions: "{{ recover_made.config_maps.additions }}"
 
 # Without recover_apply or with --check, all hosts are in the group cluster_dead, so that this playbook contacts none. The
 # condition also skips its check of the groups, which would find no control plane.

@@ -8,6 +8,11 @@
 #   plan_etcd_endpoints                            control planes whose API server uses old endpoints of etcd
 #   plan_node_address                              nodes with a wrong address
 #   plan_control_plane_settings, plan_kubelet_settings, plan_cluster_settings   where settings change
+#   plan_cryptography, plan_files                  control planes that get sealed data, and files of the inventory
+#   plan_security, plan_security_end               hosts whose modes, owners or services change for the profile
+#   plan_kubelet_names, plan_kubelets_first        all nodes, if their kubelets get names or certificates
+#   plan_encryption_keys, plan_encryption          control planes, if they get keys, and if Secrets get another one
+#   plan_copy_files                                joining control planes, if the others have files to copy
 #   plan_initialise                                the first control plane of a new cluster
 #   plan_join, plan_join_control_plane             joining hosts, and the control planes among them
 #   plan_receive                                   joining control planes that get copies of the certificates
@@ -164,6 +169,74 @@
             content: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_flags }}"
         started: true
 
+- name: Install the library for sealed files and certificate requests
+  hosts: plan_cryptography
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Install it
+      kubeadm.ha.host_packages:
+        name: python3-cryptography
+        use: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+
+- name: Prepare the security of hosts
+  hosts: plan_security
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Turn on parts of the profile, and protect etcd's data
+      kubeadm.ha.node_security: &security
+        parts: "{{ cluster_plan_made.security.parts[inventory_hostname].during }}"
+        approver: "{{ lookup('ansible.builtin.file', 'kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
+        etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
+
+- name: Name the kubelets of a running cluster
+  hosts: plan_kubelet_names
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Record the names and addresses that their certificates may have
+      kubeadm.ha.kubernetes_objects: &names
+        objects: "{{ cluster_plan_made.security.objects }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      when: groups.plan_initialise is not defined
+
+- name: Change the settings of kubelets before API servers verify them, one at a time
+  hosts: plan_kubelet_settings:&plan_kubelets_first
+  gather_facts: false
+  order: sorted
+  serial: 1
+  any_errors_fatal: true
+  tasks: &kubelet
+    - name: Restart the kubelet with its new configuration
+      kubeadm.ha.kubelet_settings:
+        configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
+        patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
+        endpoint: "{{ cluster_control_plane_endpoint }}"
+
+- name: Check the certificates of all kubelets
+  hosts: plan_kubelets_first
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Wait until the kubelet presents one from the cluster's CA
+      kubeadm.ha.node_security:
+        <<: *security
+        verify: true
+
+- name: Give the control planes their encryption keys
+  hosts: plan_encryption_keys
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Create a missing key, and copy the keys
+      ansible.builtin.import_role:
+        name: kubeadm.ha.encryption
+      vars:
+        __encryption_action: share
+
 - name: Change the settings of control planes, one at a time
   hosts: plan_control_plane_settings
   gather_facts: false
@@ -171,23 +244,26 @@
   serial: 1
   any_errors_fatal: true
   tasks:
+    - name: Encrypt the secret files of the inventory for this host
+      kubeadm.ha.control_plane_files:
+        state: sealed
+      register: __site_files
+      when: "'plan_files' in group_names"
+
     - name: Apply flags, volumes and certificate names
       kubeadm.ha.control_plane_settings:
+        files: "{{ __site_files.files | default([]) }}"
+        envelope: "{{ __site_files.envelope | default(omit) }}"
         cluster: "{{ cluster_plan_made.settings.cluster }}"
         parts: "{{ cluster_plan_made.hosts[inventory_hostname].settings_parts }}"
 
 - name: Change the settings of kubelets, one at a time
-  hosts: plan_kubelet_settings
+  hosts: plan_kubelet_settings:!plan_kubelets_first
   gather_facts: false
   order: sorted
   serial: 1
   any_errors_fatal: true
-  tasks:
-    - name: Restart the kubelet with its new configuration
-      kubeadm.ha.kubelet_settings:
-        configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
-        patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+  tasks: *kubelet
 
 - name: Change the settings in the cluster, after those of all hosts
   hosts: plan_cluster_settings
@@ -221,6 +297,21 @@
         virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
         virtual_ip_kubeconfig: "{{ cluster_plan_made.virtual_ip.first_kubeconfig }}"
 
+- name: Give the first control plane its files
+  hosts: plan_initialise:&plan_files
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Encrypt the secret files of the inventory for this host
+      kubeadm.ha.control_plane_files:
+        state: sealed
+      register: __site_files
+
+    - name: Write the files
+      kubeadm.ha.control_plane_files:
+        files: "{{ __site_files.files }}"
+        envelope: "{{ __site_files.envelope | default(omit) }}"
+
 - name: Initialise the cluster
   hosts: plan_initialise
   gather_facts: false
@@ -231,6 +322,17 @@
       control_plane_init_address: "{{ cluster_plan_made.hosts[inventory_hostname].address }}"
       control_plane_init_node_ip: "{{ cluster_plan_made.hosts[inventory_hostname].node_ip }}"
       control_plane_init_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+      vars:
+        __control_plane_init_additions: "{{ cluster_plan_made.security.additions }}"
+
+- name: Name the kubelets of a new cluster
+  hosts: plan_initialise:&plan_kubelet_names
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Record the names and addresses that their certificates may have
+      kubeadm.ha.kubernetes_objects: *names
+      when: not ansible_check_mode
 
 - name: Apply the objects of the pod network
   hosts: plan_network
@@ -262,6 +364,20 @@
         control_plane_join_exporter: "{{ cluster_plan_made.api_host }}"
         control_plane_join_ca_hash: "{{ cluster_plan_made.ca or '' }}"
         control_plane_join_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+        control_plane_join_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+
+- name: Copy the files of the control plane to joining control planes, encrypted
+  hosts: plan_copy_files
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Copy the files
+      ansible.builtin.import_role:
+        name: kubeadm.ha.control_plane_join
+        tasks_from: files
+      vars:
+        control_plane_join_exporter: "{{ cluster_plan_made.api_host }}"
         control_plane_join_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
 
 - name: Create credentials for the joining hosts
@@ -382,8 +498,31 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
 
+- name: Encrypt the Secrets of a running cluster
+  hosts: plan_encryption
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Write them again with one key
+      ansible.builtin.import_role:
+        name: kubeadm.ha.encryption
+      vars:
+        __encryption_action: rewrite
+      when: not ansible_check_mode # the API servers do not have the flag yet
+
+- name: Finish the security of hosts
+  hosts: plan_security_end
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Protect new files, turn off former parts, and check the kubelet's certificate
+      kubeadm.ha.node_security:
+        <<: *security
+        parts: "{{ cluster_plan_made.security.parts[inventory_hostname].after }}"
+        verify: true
+
 - name: Record which hosts are prepared
-  hosts: plan_prepare:plan_control_plane_settings:!cluster_dead:!cluster_kept # etcd's manifest is in the record
+  hosts: plan_prepare:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
   gather_facts: false
   tasks:
     - name: Record the settings and the state of each host

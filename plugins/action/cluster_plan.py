@@ -36,6 +36,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile import steps
 
 COLLECTION = Path(__file__).resolve().parents[2]
 
@@ -77,6 +78,7 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
         "collection": collection_digest(),
         "external_etcd": external_etcd.question(inventory.cluster),
         "flags": settings.new_flags(inventory.applied["cluster_configuration"]),
+        "security": steps.question(inventory.profile, inventory.applied["cluster_configuration"]),
         "network_objects": sorted(map(pod_network.name, objects)),
         "virtual_ip_hosts": inventory.virtual_ip_hosts(),
         "outside": inventory.outside(),

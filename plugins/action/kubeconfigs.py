@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 import datetime
 import os
 import sys
@@ -23,6 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.parts import dump
 
 try:
     from cryptography import x509
@@ -85,8 +87,23 @@ class ActionModule(ActionBase):
                 },
                 "user_bindings": {"type": "list", "elements": "dict", "default": []},
                 "renew_days": {"type": "int", "default": 30},
+                "oidc": {"type": "dict", "default": {}},
             },
         )
+        result = self._with_certificates(result, options, task_vars)
+        path, admin = f"{options['path']}-oidc", _read(options["path"])
+        if options["oidc"] and (admin or self._task.check_mode):
+            text = _for_oidc(options, admin.config.ca if admin else "")
+            if read_text(path) != text:
+                result["changed"] = True
+                result["diff"].append(difference(path, "", "a kubeconfig for OpenID Connect"))
+                if not self._task.check_mode:
+                    write_atomic(path, text.encode(), 0o644)
+        return result
+
+    def _with_certificates(
+        self, result: dict[str, Any], options: dict[str, Any], task_vars: dict[str, Any] | None
+    ) -> dict[str, Any]:
         if CRYPTOGRAPHY_MISSING:
             raise AnsibleActionFail(str(_without_cryptography(CRYPTOGRAPHY_MISSING)))
         server = f"https://{options['endpoint']}"
@@ -149,6 +166,35 @@ class ActionModule(ActionBase):
             rendered = kubeconfig.render(cluster=options["cluster"], user=owner.name, config=config)
             write_atomic(owner.path, rendered.encode(), 0o600)
         return result
+
+
+def _for_oidc(options: Mapping[str, Any], ca: str) -> str:
+    """A kubeconfig without a secret, for all users. The plugin kubelogin of kubectl gets their tokens."""
+    oidc, name = options["oidc"], options["cluster"]
+    arguments = [f"--oidc-issuer-url={oidc['issuer']}", f"--oidc-client-id={oidc['client_id']}"]
+    arguments += [f"--oidc-extra-scope={scope}" for scope in oidc.get("scopes", ())]
+    arguments += [f"--certificate-authority-data={_base64(oidc['ca'])}"] if oidc.get("ca") else []
+    login = {
+        "apiVersion": "client.authentication.k8s.io/v1",
+        "command": "kubectl",
+        "args": ["oidc-login", "get-token", *arguments],
+        "interactiveMode": "IfAvailable",
+    }
+    cluster = {"server": f"https://{options['endpoint']}", "certificate-authority-data": _base64(ca)}
+    return dump(
+        {
+            "apiVersion": "v1",
+            "kind": "Config",
+            "clusters": [{"name": name, "cluster": cluster}],
+            "users": [{"name": f"oidc@{name}", "user": {"exec": login}}],
+            "contexts": [{"name": f"oidc@{name}", "context": {"cluster": name, "user": f"oidc@{name}"}}],
+            "current-context": f"oidc@{name}",
+        }
+    )
+
+
+def _base64(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
 
 
 def _without_cryptography(error: ImportError) -> Problem:

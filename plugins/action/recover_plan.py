@@ -27,6 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     registered,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.effective import Effective
 
 DEAD = "cluster_dead"
 KEPT = "cluster_kept"
@@ -141,6 +142,7 @@ def _config_maps(
         return {}
     return {
         "phases": made.subjects(recover.UPLOAD),
+        "additions": Effective(wanted, seen).additions,
         "node_name": look.node_name,
         "address": look.address,
         "external_etcd": wanted.foreign_etcd or made.after.etcd.external(),

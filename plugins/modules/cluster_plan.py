@@ -146,6 +146,12 @@ settings:
       planes, and C(kube_proxy) the new configuration of kube-proxy. C(objects) has the changed parts of ConfigMaps.
   returned: when a plan was made
   type: dict
+security:
+  description:
+    - Without O(observation), the option of M(kubeadm.ha.node_info) with this name. With it, what the plays for the
+      security profile need. Its form may change.
+  returned: success
+  type: dict
 changed_settings:
   description: The settings that this run changes in the running cluster, as in the printed plan.
   returned: when a plan was made

@@ -69,6 +69,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore, restore_steps
 
 PODS = stopped_pods.CONTROL_PLANE
@@ -89,6 +90,7 @@ def start(host: str, patience: float, check_mode: bool) -> list[str]:
     pods = stopped_pods.found_aside(PODS)
     if check_mode or not pods:
         return pods
+    encryption.cover()
     stopped_pods.put_back(PODS[:1])
     if not wait.until(kube_api.local_is_ready, patience):
         found, action = f"not ready after {patience:.0f} s", "See its log and the kubelet's journal, and run again."

@@ -13,7 +13,8 @@ description:
   - Lets kubeadm write the manifests of the API server, the controller manager and the scheduler again, one after the
     other. Applies the patches in C(/etc/kubernetes/patches).
   - Replaces the API server's certificate if it lacks names of C(apiServer.certSANs). Its present names stay.
-  - Waits until each changed pod is healthy. Otherwise, restores its old manifest and fails.
+  - Writes O(files) first. Waits until each changed pod is healthy. Otherwise, restores its old manifest and the old
+    files, and fails.
   - Holds the collection's lock in etcd meanwhile. Restarts a ready API server only while another one is ready. A single
     control plane has no others, so its API stops for some seconds.
   - Does not change the ClusterConfiguration in the cluster. M(kubeadm.ha.kubernetes_objects) does.
@@ -22,6 +23,7 @@ author:
 extends_documentation_fragment:
   - kubeadm.ha._attributes
   - kubeadm.ha._attributes.actor
+  - kubeadm.ha._files
 options:
   cluster:
     description:
@@ -87,7 +89,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     write_together,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     api_servers,
     facts,
@@ -102,6 +104,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import differences, missing_names
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]
 PKI = f"{constants.KUBERNETES}/pki"
@@ -114,6 +117,7 @@ class ControlPlane:
         self._host, self._seconds = api_servers.own_name(), float(module.params["timeout_seconds"])
         self._cluster: dict[str, Any] = module.params["cluster"]
         self._module, self._kubeadm = module, Kubeadm(module, lock)
+        self._files = files.Replacement(module.params["files"])
         self._diffs: list[dict[str, str]] = []
 
     def settle(self) -> dict[str, Any]:
@@ -138,9 +142,17 @@ class ControlPlane:
         with api_servers.locked(self._seconds):
             refuse(api_servers.restart_problems(api_servers.answering_api(), self._seconds))
             self._certify()
-            changed = [pod for pod in constants.CONTROL_PLANE_PODS if self._write(pod)]
-            if API_SERVER in pod_restart.outdated():  # it has not read the new certificate yet
-                pod_restart.restart_locked(API_SERVER, self._host, self._module.run_command, self._seconds)
+            try:
+                self._files.apply(self._module.params["envelope"])
+                changed = [pod for pod in constants.CONTROL_PLANE_PODS if self._write(pod)]
+            except (Failure, OSError):
+                self._files.undo()
+                raise
+            self._diffs += self._files.diffs
+            # They have not read a new certificate yet, or a file that was changed by hand and is now restored.
+            for pod in pod_restart.outdated():
+                if pod == API_SERVER or (self._files.paths and pod in constants.CONTROL_PLANE_PODS):
+                    pod_restart.restart_locked(pod, self._host, self._module.run_command, self._seconds)
             # An interrupted run may have left a manifest with which a pod does not start.
             pod_restart.wait_until_healthy(self._host, self._seconds)
         return changed
@@ -176,6 +188,7 @@ class ControlPlane:
             return False
         if not self._serves(pod, began):
             message = pod_logs.last_message(pod)  # the kubelet soon deletes the log
+            self._files.undo()
             write_atomic(path, before.encode(), 0o600)
             restored = self._serves(pod, time.time())
             raise Refusal([_unhealthy(self._host, pod, message, restored=restored)])
@@ -202,7 +215,7 @@ def _unhealthy(host: str, pod: str, message: str, *, restored: bool) -> Problem:
         subject=pod,
         found=f"not healthy with its changed settings (its log ends with: {message or 'nothing'})",
         expected="healthy",
-        action=f"The run has restored its old manifest, and the pod is {'healthy again' if restored else 'starting'}. "
+        action=f"Its old manifest and files are restored. The pod is {'healthy again' if restored else 'starting'}. "
         "The next hosts keep their old settings. Correct the settings, and run the same command again.",
         code="SettingsRejected",
     )
@@ -214,6 +227,7 @@ def main() -> None:
             "cluster": {"type": "dict", "required": True},
             "parts": {"type": "list", "elements": "str", "choices": ["etcd", "kubernetes"], "default": ["kubernetes"]},
             "timeout_seconds": {"type": "int", "default": 120},
+            **files.ARGUMENT_SPEC,
         },
         supports_check_mode=True,
     )
@@ -223,6 +237,7 @@ def main() -> None:
             found = stacked_etcd.differences(cluster) if "etcd" in parts else []
             found += differences(cluster, facts.control_plane()) if "kubernetes" in parts else []
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
+            diffs += files.Replacement(module.params["files"]).diffs
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)
         with alone(check_mode=False) as lock:
             result = ControlPlane(module, lock).settle()

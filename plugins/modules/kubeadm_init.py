@@ -50,6 +50,12 @@ options:
     description: The Kubernetes version of the new cluster.
     type: str
     required: true
+  additions:
+    description:
+      - More C(extraArgs) and C(extraVolumes) below C(apiServer), C(controllerManager) and C(scheduler), and more fields
+        below C(kubelet). O(cluster) and O(kubelet) have precedence.
+    type: dict
+    default: {}
   skip_phases:
     description: Phases of C(kubeadm init) to skip.
     type: list
@@ -105,7 +111,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.join import data_dir
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches, phases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
     Kubeadm,
     KubeadmFailed,
@@ -188,6 +194,9 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     options = module.params
     version = versions.parse(options["version"])
     refuse(patches.check("patches", options["patches"], version))
+    added = options["additions"]
+    kubelet = {**added.get("kubelet", {}), **options["kubelet"]}
+    options = {**options, "cluster": control_plane.extended(options["cluster"], added), "kubelet": kubelet}
     options = {**options, "node": patches.named_in(options["node"], options["patches"] or options["kubelet_patch"])}
     description = kubeadm_config.Description.from_options(options)
     module.no_log_values.update(kubeadm_config.secrets([description.node]))
@@ -252,6 +261,7 @@ def main() -> None:
             **kubeadm_config.ARGUMENT_SPEC,
             "version": {"type": "str", "required": True},
             "skip_phases": {"type": "list", "elements": "str", "default": []},
+            "additions": {"type": "dict", "default": {}},
             "phases": {"type": "list", "elements": "str", "choices": [*phases.INIT_PHASES[:3]], "default": []},
             **kubeadm_config.NODE_SPEC,
         },

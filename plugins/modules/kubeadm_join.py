@@ -99,6 +99,7 @@ reason:
 """
 
 import copy
+import glob
 import os
 import time
 from collections.abc import Iterable
@@ -241,10 +242,21 @@ def undo(kubeadm: Kubeadm, options: dict[str, Any]) -> None:
     pairs = pki.shared_pairs(pki.etcd_client_of(options["cluster_configuration"]))
     kept = read_each(pki.paths(pairs)) if options["control_plane"] and not options["certificate_key"] else {}
     socket = (options["node"].get("nodeRegistration") or {}).get("criSocket")
+    # kubeadm also deletes the files that users keep beside its own.
+    found = {*glob.glob(f"{pki.FOLDER}/**", recursive=True)} - {*pki.paths((*pki.ALL, pki.NEXT_CA)), pki.SIGNING_CA}
+    others = {path: _stored(path) for path in found if options["control_plane"] and os.path.isfile(path)}
     kubeadm.run(["reset", "--force", *([f"--cri-socket={socket}"] if socket else [])])
     for path, content in kept.items():
         if isinstance(content, str) and not os.path.lexists(path):
             write_atomic(path, content.encode(), pki.mode(pairs, path))
+    for path, (data, mode) in others.items():
+        if not os.path.lexists(path):
+            write_atomic(path, data, mode)
+
+
+def _stored(path: str) -> tuple[bytes, int]:
+    with open(path, "rb") as file:
+        return file.read(), os.fstat(file.fileno()).st_mode & 0o777
 
 
 def speed_up_bootstrap(host: str, module: AnsibleModule, patience: float = 60.0) -> None:

@@ -109,6 +109,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER, APPROVER_UNIT
 
 BOOTSTRAP_CONF = f"{constants.KUBERNETES}/bootstrap-kubelet.conf"
 KUBE_VIP = f"{constants.MANIFESTS}/kube-vip.yaml"
@@ -194,7 +195,7 @@ class Reset:
 
     def _services(self) -> Iterator[Change]:
         """These services would restore what the reset removes, so they stop first."""
-        for name in (BRIDGE_NETWORK, KUBELET_SERVICE):
+        for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):
             yield from self._stopped(name)
 
     def _stopped(self, name: str) -> Iterator[Change]:
@@ -433,10 +434,10 @@ class Reset:
 
     def _own_files(self) -> Iterator[Change]:
         """Units and programs of this collection that only a cluster needs."""
-        texts = {path: read_text(path) or "" for path in (constants.SERVICE_MANAGER, BRIDGE_UNIT)}
+        texts = {path: read_text(path) or "" for path in (constants.SERVICE_MANAGER, BRIDGE_UNIT, APPROVER_UNIT)}
         units = {path: text for path, text in texts.items() if text.startswith(WRITTEN)}
-        if BRIDGE_UNIT in units:
-            yield from self._disabled(BRIDGE_NETWORK)
+        for path in sorted(units.keys() & {BRIDGE_UNIT, APPROVER_UNIT}):
+            yield from self._disabled(os.path.basename(path))
         yield from _tree(OWN_FOLDER)
         for path, text in units.items():
             yield Change(path, text, "", lambda path=path: self._remove_unit(path))

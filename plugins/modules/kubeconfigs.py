@@ -85,6 +85,10 @@ options:
         module renews it after two thirds of its lifetime.
     type: int
     default: 30
+  oidc:
+    description: The value of C(cluster_oidc). With it, the module writes a kubeconfig for all users to C(PATH-oidc).
+    type: dict
+    default: {}
 """
 
 EXAMPLES = r"""

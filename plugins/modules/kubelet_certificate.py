@@ -81,15 +81,20 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
 
 CLIENT = constants.KUBELET_CERTIFICATE
-SERVING = expiry.KUBELET_SERVING.public
+SERVING, REQUESTED = expiry.KUBELET_SERVING.public, expiry.KUBELET_REQUESTED_SERVING
 
 
 def due(days: int, *, replace_client: bool = False) -> list[str]:
     """The kubelet's own certificates that have to be renewed here."""
     found = {one.path for one in certificates.due(days)} | ({CLIENT} if replace_client else set())
-    return [path for path in (CLIENT, SERVING) if path in found]
+    paths = [path for path in (CLIENT, SERVING) if path in found]
+    if node.KUBELET_CERTIFICATES in node.recorded():  # otherwise, nobody might approve the request
+        signer = "".join((read_text(constants.CLUSTER_CA) or "").partition("-----END CERTIFICATE-----")[:2])
+        paths += [REQUESTED] if REQUESTED in found or node.serving_error(signer).startswith("another") else []
+    return paths
 
 
 def bootstrap_kubeconfig(token: str) -> str:
@@ -139,10 +144,9 @@ def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
         elif CLIENT in paths:
             action = "Give the module a bootstrap token."
             raise Refusal([Problem(host, CLIENT, "no CA key on this host", "a token", action, "MissingToken")])
-        if SERVING in paths:
-            for path in reversed(expiry.KUBELET_SERVING.paths):
-                with contextlib.suppress(FileNotFoundError):
-                    os.unlink(path)
+        for path in (*reversed(expiry.KUBELET_SERVING.paths if SERVING in paths else ()), *{REQUESTED} & {*paths}):
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(path)
         stopped_pods.restart_kubelet(host, module.run_command)
         patience = float(options["timeout_seconds"])
         if not wait.until(lambda: not former(), patience):

@@ -76,6 +76,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, sto
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
 
 PATH = constants.KUBELET_CONFIGURATION
 _PORT = re.compile(r"^port: (\d+)$", re.MULTILINE)
@@ -107,12 +108,13 @@ def apply(module: AnsibleModule, name: str, before: str, after: str) -> None:
     def is_healthy() -> bool:
         return serves(after) and bool(kube_api.describe_node(api.get(f"/api/v1/nodes/{name}"))["ready"])
 
-    write_atomic(PATH, after.encode(), 0o644)
+    mode = 0o600 if node.BENCHMARK in node.recorded() else 0o644
+    write_atomic(PATH, after.encode(), mode)
     with contextlib.suppress(Refusal):  # with Type=notify, the restart itself fails
         stopped_pods.restart_kubelet(name, module.run_command)
         if wait.until(is_healthy, seconds):
             return
-    write_atomic(PATH, before.encode(), 0o644)
+    write_atomic(PATH, before.encode(), mode)
     stopped_pods.restart_kubelet(name, module.run_command)
     raise Refusal(
         [

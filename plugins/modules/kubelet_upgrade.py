@@ -77,6 +77,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.retired import KUBELET_FLAGS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import node as security
 
 _FLAG = re.compile(r"--([a-z0-9-]+)(=[^\s\"]*)? *")
 
@@ -135,6 +136,9 @@ class Upgrade:
         return [difference(path, "", f"written for v{self._version}") for path in changed]
 
     def _restart(self) -> None:
+        if security.BENCHMARK in (parts := security.recorded()):  # kubeadm and packages have replaced files
+            for change in security.permissions(parts, self._module.run_command):
+                change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
         stopped_pods.restart_kubelet(self._name, self._module.run_command)
 

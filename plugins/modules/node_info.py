@@ -47,6 +47,11 @@ options:
       - Flags for the control plane pods, as C(name=value), by pod. The running programs check those that are new.
     type: dict
     default: {}
+  security:
+    description:
+      - What to find out on a control plane for the security profile. M(kubeadm.ha.cluster_plan) returns it.
+    type: dict
+    default: {}
   etcd_prefix:
     description:
       - The prefix of the API servers' keys. If it is set, the module counts the keys in this host's etcd member.
@@ -287,6 +292,10 @@ health:
   description: What runs and works, for M(kubeadm.ha.health_report). Its form may change. None without O(health).
   returned: success
   type: dict
+security:
+  description: What the host has of the security profile, and digests of its control plane's files. Its form may change.
+  returned: success
+  type: dict
 kubelet_unit:
   description:
     - The C(path) of the kubelet's unit, the unit files from this collection (C(own)), and whether the unit
@@ -334,6 +343,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
 
 
 def main() -> None:
@@ -345,6 +355,7 @@ def main() -> None:
             "address": {"type": "str"},
             "external_etcd": {"type": "dict", "default": {}},
             "flags": {"type": "dict", "default": {}},
+            "security": {"type": "dict", "default": {}},
             "etcd_prefix": {"type": "str"},
             "virtual_ip": {"type": "str"},
             "virtual_router_id": {"type": "int"},
@@ -383,6 +394,10 @@ def main() -> None:
             etcd_prefix=options["etcd_prefix"],
             external_etcd=options["external_etcd"],
             rolling=options["rolling"],
+        )
+        answers = bool(found["api"] and found["api"]["answers"])
+        found["security"] = security.look(
+            module.run_command, options["security"], options["timeout_seconds"], api_answers=answers
         )
         found["health"] = running and {**_cluster(found["api"], options["timeout_seconds"]), "host": running.result()}
     try:

@@ -92,9 +92,11 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption
 
 
@@ -117,7 +119,12 @@ def main() -> None:
     dest, header = options["dest"], options["header"]
     with reported(module):
         if header:
-            written = decryption.unpack(options["src"], header, dest, options["files_dest"])
+            seen: dict[str, bytes] = {}
+            written = decryption.unpack(options["src"], header, dest, options["files_dest"], seen=seen)
+            offered = keys.parse(seen.get(constants.ENCRYPTION_FILE, b"").decode(errors="replace"))
+            if offered and not options["files_dest"] and os.path.exists(constants.ENCRYPTION_FILE):
+                with alone(check_mode=False):
+                    keys.add([], offered)  # as retired keys, which a restore takes if it needs them
         else:
             written = [] if os.path.exists(dest) else [dest]
     public_key = "" if header or module.check_mode else sealing.request(decryption.KEY)

@@ -79,7 +79,7 @@ manifest:
 objects:
   description:
     - The number of objects in the C(cluster) and in the C(snapshot). C(compared) is the number of objects whose content
-      was compared.
+      was compared. C(secrets) is the number of Secrets that were read with the snapshot's keys.
   returned: success, not in check mode
   type: dict
 differences:

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -80,14 +81,17 @@ class Writer:
     Attributes:
         written: acknowledged ConfigMaps: value by name.
         wrong: names of acknowledged ConfigMaps that were missing or different when read back.
+        undecrypted: the errors of API servers that could not decrypt an object.
         started: the number of writes, with those that failed.
     """
 
-    def __init__(self, label: str, per_second: int = WRITES_PER_SECOND) -> None:
+    def __init__(self, label: str, per_second: int = WRITES_PER_SECOND, kind: str = "configmaps") -> None:
         """Ten writes a second need a quarter of a processor. Long tests that do not measure the gap use fewer."""
         self._per_second = per_second
         self.written: dict[str, str] = {}
         self.wrong: list[str] = []
+        self.undecrypted: list[str] = []
+        self._path = CONFIG_MAPS.replace("configmaps", kind)
         self.started = 0
         self._label = f"{label}-{time.time_ns()}"
         self._api = api(timeout=10)
@@ -114,18 +118,21 @@ class Writer:
                 if self._over.wait(max(0.0, due - time.monotonic())):
                     return
                 self.started += 1
-                pool.submit(self._write, f"{self._label}-{number}", str(time.monotonic_ns()))
+                pool.submit(self._write, f"{self._label}-{number}", f"{time.monotonic_ns():020}")  # also base64
                 due += 1 / self._per_second
 
     def _write(self, name: str, value: str) -> None:
         metadata = {"name": name, "labels": {"writer": self._label}}
-        document = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"value": value}}
+        document = {"metadata": metadata, "data": {"value": value}}
         try:
-            self._api.create(CONFIG_MAPS, document)
+            self._api.create(self._path, document)
             self._acknowledged.append(time.monotonic())
             self.written[name] = value
-            read = self._api.find(f"{CONFIG_MAPS}/{name}")
-        except RequestFailed:
+            read = self._api.find(f"{self._path}/{name}")
+        except RequestFailed as error:
+            self.undecrypted += (
+                [str(error)] if re.search("transform|decrypt|matching (key|prefix)|identity", str(error)) else []
+            )
             return  # without an answer, the ConfigMap may exist or not
         if read is None or read["data"]["value"] != value:
             self.wrong.append(name)
@@ -138,7 +145,7 @@ class Writer:
 
     def lost(self) -> list[str]:
         """Acknowledged ConfigMaps that are now missing or different. Call it after the client has stopped."""
-        found = self._api.get(f"{CONFIG_MAPS}?labelSelector=writer%3D{self._label}")["items"]
+        found = self._api.get(f"{self._path}?labelSelector=writer%3D{self._label}")["items"]
         values = {item["metadata"]["name"]: item["data"]["value"] for item in found}
         return sorted(name for name, value in self.written.items() if values.get(name) != value)
 

@@ -17,6 +17,7 @@ LAYERS = (
     "_input",
     "_snapshot",
     "_inspection",
+    "_security",
     "_host",
     "_firewall",
     "_etcd",
@@ -63,8 +64,8 @@ def needed(names: Iterable[str]) -> set[str]:
 
 
 def package(name):
-    """Plans run the checks of _health, and these read the state of _plan. So both are one layer."""
-    return name.split(".")[1].replace("_health", "_plan")
+    """Plans use _health and _profile, and these read the state of _plan. So all three are one layer."""
+    return name.split(".")[1].replace("_health", "_plan").replace("_profile", "_plan")
 
 
 def test_each_package_imports_only_those_below_it() -> None:

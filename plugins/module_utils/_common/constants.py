@@ -31,6 +31,11 @@ POD_MANIFESTS = tuple(f"{MANIFESTS}/{pod}.yaml" for pod in CONTROL_PLANE_PODS)
 DRAINED = "kubeadm.ha/drain"
 POD_LOGS = "/var/log/pods"
 
+# The files of the security profile, and the beginning of the names of the volumes that this collection adds.
+OWN_FILES, OWN_VOLUME = f"{KUBERNETES}/kubeadm.ha", "kubeadm-ha-"
+ENCRYPTION_FOLDER = f"{OWN_FILES}/encryption"
+ENCRYPTION_FILE = f"{ENCRYPTION_FOLDER}/config.yaml"
+
 ETCD_MANIFEST = f"{MANIFESTS}/etcd.yaml"
 ETCD_DATA_DIR = "/var/lib/etcd"
 ETCD_CLIENT_PORT = 2379
@@ -50,6 +55,8 @@ SNAPSHOTS = "/var/backups/kubeadm.ha"
 
 CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
 KUBEADM_CONFIG = f"{CONFIG_MAPS}/kubeadm-config"
+# playbooks/files/kubelet_approver.py reads it.
+KUBELET_NAMES = f"{CONFIG_MAPS}/kubeadm-ha-kubelets"
 
 POD_SUBNET, SERVICE_SUBNET = "cluster_pod_subnet", "cluster_service_subnet"
 

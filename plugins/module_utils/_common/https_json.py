@@ -71,12 +71,14 @@ class JsonClient:
         *,
         before_sending: Callable[[], object] | None = None,
         timeout: float | None = None,
+        warnings: list[str] | None = None,
     ) -> Document:
         """Send one request, and return the JSON object of the answer, or ``{"text": …}`` for other answers.
 
         Args:
             before_sending: runs after the connection and before the request. If it raises an error, nothing is sent.
             timeout: seconds, instead of the client's timeout.
+            warnings: gets the warnings of the answer.
 
         Raises:
             NoAnswer: see there.
@@ -95,6 +97,8 @@ class JsonClient:
             connection.request(method, path, payload, headers)
             response = connection.getresponse()
             text = response.read().decode("utf-8", "replace")
+            if warnings is not None:
+                warnings += response.headers.get_all("Warning", [])
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             accepted = connected or connection.sock is not None  # also before the end of the TLS handshake
             is_silent = (accepted and isinstance(error, socket.timeout)) or (connected and isinstance(error, _CUT))

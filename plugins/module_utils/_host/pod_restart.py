@@ -11,7 +11,7 @@ import os
 import re
 import signal
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from .._common import constants, wait
 from .._common.files import read_text
@@ -50,14 +50,15 @@ def outdated() -> list[str]:
     return [pod for pod in ordered if _is_outdated(pod) or (pod in _KNOWN and not stopped_pods.runs(pod))]
 
 
-def _is_outdated(pod: str) -> bool:
+def _is_outdated(pod: str, also_reads: Sequence[str] = ()) -> bool:
     """Whether the pod runs, and started before the last change of a file that it reads."""
     manifest = read_text(stopped_pods.manifest(pod)) or ""
-    changed = max((os.stat(path).st_mtime for path in {*_FILES.findall(manifest)} if os.path.exists(path)), default=0.0)
+    paths = {*_FILES.findall(manifest), *static_pods.own_volumes_of(manifest).values(), *also_reads}
+    changed = max((os.stat(path).st_mtime for path in paths if os.path.isfile(path)), default=0.0)
     return static_pods.started_before(pod, changed)
 
 
-def restart(pod: str, host: str, run: systemd.Runner, patience: float) -> None:
+def restart(pod: str, host: str, run: systemd.Runner, patience: float, also_reads: Sequence[str] = ()) -> None:
     """Restart a static pod as soon as the cluster stays available without it, and wait until it is healthy.
 
     Args:
@@ -65,6 +66,7 @@ def restart(pod: str, host: str, run: systemd.Runner, patience: float) -> None:
         host: for messages.
         run: runs a command.
         patience: seconds to wait for other members and servers, and again for this pod.
+        also_reads: more files whose changes the pod has to read.
 
     Raises:
         Refusal: the cluster would not stay available, or the pod does not become healthy.
@@ -74,16 +76,16 @@ def restart(pod: str, host: str, run: systemd.Runner, patience: float) -> None:
         _restart_member(host, run, patience)
     elif kube_api.local_is_ready():
         with api_servers.locked(patience):
-            restart_locked(pod, host, run, patience)
+            restart_locked(pod, host, run, patience, also_reads)
     else:  # etcd may have no quorum
-        _restart(pod, host, run, patience)
+        _restart(pod, host, run, patience, also_reads)
 
 
-def restart_locked(pod: str, host: str, run: systemd.Runner, patience: float) -> None:
+def restart_locked(pod: str, host: str, run: systemd.Runner, patience: float, also_reads: Sequence[str] = ()) -> None:
     """Do the same for a pod other than etcd. The caller holds the lock in etcd."""
     if pod == _API_SERVER and kube_api.local_is_ready():
         refuse(api_servers.restart_problems(kube_api.local_admin(), patience))
-    _restart(pod, host, run, patience)
+    _restart(pod, host, run, patience, also_reads)
 
 
 def change_member(
@@ -218,9 +220,9 @@ def _restart_member(host: str, run: systemd.Runner, patience: float) -> None:
                 raise Refusal([_unhealthy(host, stopped_pods.ETCD, patience)])
 
 
-def _restart(pod: str, host: str, run: systemd.Runner, patience: float) -> None:
+def _restart(pod: str, host: str, run: systemd.Runner, patience: float, also_reads: Sequence[str] = ()) -> None:
     """End the pod's processes if they are outdated, and wait until the kubelet has started it again and it answers."""
-    if _is_outdated(pod):
+    if _is_outdated(pod, also_reads):
         _end(pod, _pids(pod))
     _wait_until_started(pod, host, run, patience)
 

@@ -24,7 +24,7 @@ _FLAG = re.compile(r"""^\s*- ['"]?--([a-z0-9-]+)=(.*?)['"]?$""", re.MULTILINE)
 # kubeadm continues a text on the next line at the first space after 80 characters.
 _ARGUMENT = re.compile(r"^( *)- (['\"]?--.*(?:\n\1 +\S.*)*)$", re.MULTILINE)
 _CONTINUED = re.compile(r"\n *")
-_READS = re.compile(r"(?<!log-)(file|config|certificate|key)$")
+READS = re.compile(r"(?<!log-)(file|config|certificate|key|authority)$")
 _IMAGE = re.compile(r"^(\s*image: )['\"]?([^\s'\"]+)['\"]?$", re.MULTILINE)
 _MOUNT = re.compile(r"""^ *(?:- )?mountPath: ['"]?(\S+?)['"]?(?: +#.*| *)$""", re.MULTILINE)
 _API_ENDPOINT = re.compile(
@@ -54,30 +54,41 @@ def mounts_of(manifest: str) -> list[str]:
     return _MOUNT.findall(manifest)
 
 
+def volumes_of(manifest: str, key: str = "mountPath") -> dict[str, str]:
+    """By the name of a volume, the value of this key."""
+    items = [" ".join(item.split()) + " " for item in re.split(r"^ *- (?=\w+:)", manifest, flags=re.MULTILINE)]
+    pairs = ((re.search(r"\bname: (\S+)", item), re.search(rf"\b{key}: ['\"]?([^\s'\"]+)", item)) for item in items)
+    return {name[1]: value[1].rstrip("/") for name, value in pairs if name and value}
+
+
+def own_volumes_of(manifest: str) -> dict[str, str]:
+    """Those that the collection has added. They have the same path on the host."""
+    return {name: path for name, path in volumes_of(manifest).items() if name.startswith(constants.OWN_VOLUME)}
+
+
 def host_path_of(manifest: str, path: str) -> str:
     """The folder of the host that the pod of a manifest sees at this path."""
-    items = [" ".join(item.split()) + " " for item in re.split(r"^ *- (?=\w+:)", manifest, flags=re.MULTILINE)]
-
-    def values(key: str) -> dict[str, str]:
-        """By the name of a volume, the value of this key."""
-        pairs = ((re.search(r"\bname: (\S+)", item), re.search(rf"\b{key}: ['\"]?([^\s'\"]+)", item)) for item in items)
-        return {name[1]: value[1].rstrip("/") for name, value in pairs if name and value}
-
-    folders = values("hostPath: (?:type: \\w+ )?path")
-    mounts = {mount: folders[name] for name, mount in values("mountPath").items() if name in folders}
+    folders = volumes_of(manifest, "hostPath: (?:type: \\w+ )?path")
+    mounts = {mount: folders[name] for name, mount in volumes_of(manifest).items() if name in folders}
     mount = max((one for one in mounts if f"{path}/".startswith(f"{one}/")), key=len, default=None)
     return path if mount is None else mounts[mount] + path[len(mount) :]
 
 
-def missing_files(manifest: str) -> list[str]:
-    """The files of this host that flags in a manifest name for reading, and that do not exist."""
+def named_files(manifest: str) -> list[str]:
+    """The files of this host that flags in a manifest name for reading."""
     mounts = [f"{mount.rstrip('/')}/" for mount in mounts_of(manifest)]
     named = {
         host_path_of(manifest, path)
         for flag, path in flags_of(manifest).items()
-        if _READS.search(flag) and f"{path}/".startswith(tuple(mounts))  # other files are in the image
+        if READS.search(flag) and f"{path}/".startswith(tuple(mounts))  # other files are in the image
     }
-    return sorted(path for path in named if not os.path.exists(path))
+    return sorted(named)
+
+
+def missing_files(manifest: str) -> list[str]:
+    """Those of them, and those of the collection's volumes, that do not exist."""
+    own = (path for path in own_volumes_of(manifest).values() if not path.startswith("/var/log/"))
+    return sorted(path for path in {*named_files(manifest), *own} if not os.path.exists(path))
 
 
 def strays(folder: str = constants.MANIFESTS) -> dict[str, str]:

@@ -9,7 +9,7 @@ import posixpath
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from .._common.constants import ETCD_DATA_DIR
+from .._common.constants import ETCD_DATA_DIR, OWN_VOLUME
 from .._common.names import find_address
 from .values import arguments, find
 
@@ -58,7 +58,7 @@ _VALUES = {
 }
 _VALUES_FOR_ETCD = {"listen-metrics-urls": "http://127.0.0.1:2381", "snapshot-count": "10000"}
 # The paths that kubeadm mounts itself, some only if the host has them. Source: phases/controlplane/volumes.go.
-_MOUNTS_OF_KUBEADM = """
+MOUNTS_OF_KUBEADM = """
 /etc/ca-certificates /etc/pki /etc/pki/ca-trust /etc/pki/tls/certs /etc/ssl/certs /usr/local/share/ca-certificates
 /usr/share/ca-certificates /etc/kubernetes/pki /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf
 /usr/libexec/kubernetes/kubelet-plugins/volume/exec
@@ -99,9 +99,24 @@ def differences(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Dif
                 changes.append(Difference(f"{pod} --{name}", ", ".join(found.get(name, [NONE])), ", ".join(values)))
         for volume in find(cluster, f"{section}.extraVolumes") or ():
             if volume["mountPath"] not in host["mounts"].get(pod, ()):
-                changes.append(Difference(f"{pod} volume {volume['name']}", NONE, volume["mountPath"]))
+                is_own = volume["name"].startswith(OWN_VOLUME)  # such a name means nothing to users
+                name, wanted = (volume["mountPath"], "mounted") if is_own else (volume["name"], volume["mountPath"])
+                changes.append(Difference(f"{pod} volume {name}", NONE, wanted))
     missing = missing_names(cluster, host["names"])
     return [*changes, *([Difference("API server certificate", "no such names", ", ".join(missing))] if missing else [])]
+
+
+def extended(cluster: Mapping[str, Any], added: Mapping[str, Any]) -> dict[str, Any]:
+    """A ClusterConfiguration with the flags and volumes of another one. Its own flags have precedence."""
+    result = dict(cluster)
+    for section in added.keys() & {*SECTIONS.values()}:
+        own = result[section] = dict(cluster.get(section) or {})
+        given = arguments(own.get("extraArgs"))
+        if more := [pair for pair in arguments(added[section].get("extraArgs")) if pair[0] not in dict(given)]:
+            own["extraArgs"] = [{"name": name, "value": value} for name, value in (*given, *more)]
+        if added[section].get("extraVolumes"):
+            own["extraVolumes"] = [*(own.get("extraVolumes") or ()), *added[section]["extraVolumes"]]
+    return result
 
 
 def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Difference]:
@@ -130,7 +145,7 @@ def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[D
 def mounts_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Difference]:
     """The mounts that kubeadm would not write again. See ``added_by_hand``."""
     etcd_files = (find(cluster, f"etcd.external.{name}") or "" for name in ("caFile", "certFile", "keyFile"))
-    own = [*_MOUNTS_OF_KUBEADM.split(), cluster.get("certificatesDir"), *map(posixpath.dirname, etcd_files)]
+    own = [*MOUNTS_OF_KUBEADM.split(), cluster.get("certificatesDir"), *map(posixpath.dirname, etcd_files)]
     own.append(dict(arguments(find(cluster, "controllerManager.extraArgs"))).get("flex-volume-plugin-dir"))
     found = []
     for pod, section in SECTIONS.items():

@@ -45,6 +45,7 @@ class Comparison:
         counts: of objects, by resource: in the cluster, and in the snapshot.
         compared: how many samples are older than the snapshot.
         wrong: the paths of those that are missing or different.
+        secrets: how many Secrets the API server of the snapshot has returned, which it can only if it decrypts them.
         unread: resources that need a conversion webhook, which a rehearsal does not reach.
     """
 
@@ -52,6 +53,7 @@ class Comparison:
     compared: int = 0
     wrong: list[str] = field(default_factory=list)
     unread: list[str] = field(default_factory=list)
+    secrets: int = 0
 
 
 def look(api: KubeApi) -> list[Resource]:
@@ -113,11 +115,21 @@ def compare(resources: Iterable[Resource], snapshot: KubeApi, revision: int) -> 
             found.counts[resource.name] = resource.count, _listed(snapshot, resource.path, 1)[0]
             found.wrong += [path for path, one in older.items() if not same(one, snapshot.find(path), revision)]
             found.compared += len(older)
+            found.secrets += _read_all(snapshot, resource.path) if resource.name == "secrets" else 0
         except RequestFailed as error:
             if "conversion webhook" not in str(error):
                 raise
             found.unread.append(resource.name)
     return found
+
+
+def _read_all(api: KubeApi, path: str) -> int:
+    count, token = 0, ""
+    while True:
+        page = api.get(f"{path}?limit=100&continue={quote(token, safe='')}")
+        count += len(page["items"])
+        if not (token := page["metadata"].get("continue")):
+            return count
 
 
 def same(live: Document, restored: Document | None, revision: int) -> bool:

@@ -80,7 +80,9 @@ def _no_folder(path: Path) -> Problem | None:
     return Problem(socket.gethostname(), str(path), "a file", "a folder", "Use another files_dest.", "FileExists")
 
 
-def unpack(src: str, header: str, dest: str, folder: str | None, identity: str = "") -> list[str]:
+def unpack(
+    src: str, header: str, dest: str, folder: str | None, identity: str = "", seen: dict[str, bytes] | None = None
+) -> list[str]:
     """Decrypt a snapshot.
 
     Args:
@@ -89,6 +91,7 @@ def unpack(src: str, header: str, dest: str, folder: str | None, identity: str =
         dest: where to write etcd's data.
         folder: for the other files; None does not write them.
         identity: the key of this host, if the caller has taken it.
+        seen: gets the content of the other files, by their former paths.
 
     Returns:
         The files that were written and did not exist before.
@@ -106,10 +109,13 @@ def unpack(src: str, header: str, dest: str, folder: str | None, identity: str =
         for entry, data in _entries(file, header, identity):
             if entry.name == archive.ETCD:
                 target.writelines(database.checked(database.pieces_of(data), src))
-            elif folder and entry.name != archive.MANIFEST:
+            elif entry.name != archive.MANIFEST:
                 # The normalized path cannot lead out of the folder.
-                path = os.path.join(folder, os.path.normpath(f"/{entry.name}").lstrip("/"))
-                files[path] = (entry.mode, data.read())
+                path, content = os.path.normpath(f"/{entry.name}").lstrip("/"), data.read()
+                if folder:
+                    files[os.path.join(folder, path)] = (entry.mode, content)
+                if seen is not None:
+                    seen[f"/{path}"] = content
         target.flush()
         if folder and (old := format1.read_header(src)):
             configuration = _configuration(partial(dest), old["prefix"])

@@ -26,12 +26,13 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .._common import constants, wait
-from .._common.files import read_text
+from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._host import pod_logs, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import files as pki
+from .._security import encryption
 from . import comparison, database, decryption, restore, restore_steps, stream
 
 # For root only. It has the decrypted data, a copy of it for etcd, and logs.
@@ -47,7 +48,6 @@ _GUARD = 'cat; rm -rf "$0" || rm -rf "$0"'
 _PASSED_ON = (
     "advertise-address",
     "client-ca-file",
-    "encryption-provider-config",
     "etcd-cafile",
     "etcd-certfile",
     "etcd-keyfile",
@@ -145,6 +145,9 @@ class Rehearsal:
         self._host = socket.gethostname()
         self._processes: list[subprocess.Popen[bytes]] = []
         self._revision = 0
+        # A snapshot without the collection's keys is from before the encryption.
+        others = own.flags.get(encryption.FLAG, constants.ENCRYPTION_FILE)
+        self._keys = {} if others == constants.ENCRYPTION_FILE else {encryption.FLAG: others}
         self.seconds: dict[str, float] = {}
 
     def work(self, snapshot: str, header: str) -> comparison.Comparison:
@@ -206,7 +209,12 @@ class Rehearsal:
                 process.wait()
 
     def _decrypt(self, snapshot: str, header: str) -> None:
-        decryption.unpack(snapshot, header, f"{FOLDER}/etcd.db", None)
+        files: dict[str, bytes] = {}
+        decryption.unpack(snapshot, header, f"{FOLDER}/etcd.db", None, seen=files)
+        for content in files.values():
+            if b"EncryptionConfiguration" in content:  # the running API server may have other keys by now
+                write_atomic(f"{FOLDER}/encryption.yaml", content, 0o600)
+                self._keys = {encryption.FLAG: f"{FOLDER}/encryption.yaml"}
         os.unlink(snapshot)  # if Ansible is interrupted, it does not delete its copy
         refuse(database.verify(f"{FOLDER}/etcd.db", self._own.cluster_id))
 
@@ -231,7 +239,8 @@ class Rehearsal:
         self._revision = int(answer["header"]["revision"]) - bumped
 
     def _start_api_server(self) -> None:
-        self._start(API_SERVER, api_server_flags(self._own.flags, self._own.member), kube_api.local_is_ready)
+        flags = api_server_flags(self._own.flags, self._own.member)
+        self._start(API_SERVER, flags | self._keys, kube_api.local_is_ready)
 
     def _start(self, name: str, flags: Mapping[str, str], ready: Callable[[], bool]) -> None:
         """Start a program, and wait until it is ready."""
@@ -268,6 +277,7 @@ def result(found: comparison.Comparison) -> dict[str, Any]:
             "cluster": sum(live for live, _restored in found.counts.values()),
             "snapshot": sum(restored for _live, restored in found.counts.values()),
             "compared": found.compared,
+            "secrets": found.secrets,
         },
         "differences": {
             name: {"cluster": live, "snapshot": restored}

@@ -31,6 +31,7 @@ from .._etcd import static_pod as etcd_pod
 from .._host import pod_logs, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import x509
+from .._security import encryption
 from . import database, restore_steps
 from .restore_steps import FINISH, PREPARE, SNAPSHOT, START, STOP, TAKE
 
@@ -442,6 +443,7 @@ class Restorer:
         self.kept = keep(self._work, self._data_dir)
 
     def _serve(self) -> None:
+        encryption.cover()
         put_back = stopped_pods.put_back(stopped_pods.CONTROL_PLANE[:1])
         if put_back and not wait.until(kube_api.local_is_ready, self._wanted.timeout):
             raise Refusal([self._not_ready("API server", "NoAPIServer")])

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._plan import machine_checks
-from . import drift, reserves, restarts, running, working
+from . import drift, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
@@ -56,6 +56,10 @@ ALL: Sequence[Check] = (
     drift.cgroup_drivers,
     *restarts.OF_HOSTS,
     restarts.permissions,
+    security.parts,
+    security.hosts,
+    security.files,
+    security.encryption,
 )
 
 

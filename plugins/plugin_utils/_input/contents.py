@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-from . import documents, limits
+from . import documents, limits, security
 
 # Of ``kubeadm init --help``, also those that only some versions have.
 _SUBPHASES = {
@@ -204,6 +204,9 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     "cluster_join_configuration": _configuration,
     "cluster_kubeadm_ignore_preflight_errors": _ignored,
     "cluster_kubeadm_skip_phases": _phases,
+    "cluster_control_plane_files": security.files,
+    "cluster_kubelet_certificate_names": security.names,
+    "cluster_oidc": security.oidc,
     "cluster_patches": _patches,
     "cluster_proxy": _proxy,
     "cluster_registry_mirrors": _mirrors,

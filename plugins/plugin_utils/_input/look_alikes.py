@@ -17,14 +17,16 @@ _GROUPS = {
     "etcd": "etcd",
 }
 _OF_KUBESPRAY = {
+    "cluster_audit_log": "kubernetes_audit",
     "cluster_bin_dir": "bin_dir",
     "cluster_configuration": "supplementary_addresses_in_ssl_keys kube_kubeadm_apiserver_extra_args kube_feature_gates "
-    "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix kubernetes_audit "
-    "kube_encrypt_secret_data kube_oidc_auth kube_apiserver_node_port_range kube_apiserver_bind_address "
+    "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix "
+    "kube_apiserver_node_port_range kube_apiserver_bind_address "
     "kube_network_node_prefix_ipv6",
     "cluster_container_runtime": "container_manager",
     "cluster_container_runtime_version": "containerd_version crio_version",
     "cluster_control_plane_endpoint": "loadbalancer_apiserver apiserver_loadbalancer_domain_name kube_apiserver_port",
+    "cluster_encryption": "kube_encrypt_secret_data",
     "cluster_etcd_topology": "etcd_deployment_type etcd_kubeadm_enabled",
     "cluster_firewall": "disable_host_firewall",
     "cluster_kube_proxy_configuration": "kube_proxy_mode kube_proxy_strict_arp",
@@ -34,6 +36,7 @@ _OF_KUBESPRAY = {
     "cluster_network": "kube_network_plugin",
     "cluster_node_address": "ip ip6 access_ip access_ip6 node_ip",
     "cluster_node_name": "kube_override_hostname",
+    "cluster_oidc": "kube_oidc_auth",
     "cluster_image_repository": "kube_image_repo",
     "cluster_pod_subnet": "kube_pods_subnet kube_pods_subnet_ipv6 pod_cidr pod_network_cidr ipv4_stack ipv6_stack "
     "enable_dual_stack_networks",

@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
+from .._profile import input as profile_input
 from . import etcd_settings, installation, machine_checks, old_plans, runtimes, subnets, variables, virtual_ip
 from . import input as cluster_input
 from .inventory import GROUPS, Inventory
@@ -110,7 +111,8 @@ def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]
             for subject, host in wrong
         )
     ]
-    return inventory.problems + variables.merge(others, inventory.scope)
+    found = inventory.problems + variables.merge(others, inventory.scope)
+    return found or ([*profile_input.check(inventory.profile, kubernetes, inventory.applied)] if kubernetes else [])
 
 
 def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
@@ -144,6 +146,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
             for host in inventory.with_kubelet
         },
         virtual_ip=virtual_ip.of(cluster),
+        profile=inventory.profile,
     )
 
 

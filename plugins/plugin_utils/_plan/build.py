@@ -130,6 +130,8 @@ class Plan:
         settings: the settings of existing nodes that change.
         labels: the labels and taints of existing nodes that change, by host.
         firewalls: what the run opens, by host whose firewall has to change.
+        security: the return value with this name.
+        security_lines: what changes for the security profile, besides settings.
         groups: by host, the groups by which the plays of site.yml select it.
     """
 
@@ -152,6 +154,8 @@ class Plan:
     settings: ChangedSettings = field(default_factory=ChangedSettings)
     labels: dict[str, node_labels.Change] = field(default_factory=dict)
     firewalls: dict[str, Request] = field(default_factory=dict)
+    security: dict[str, Any] = field(default_factory=dict)
+    security_lines: list[str] = field(default_factory=list)
     groups: dict[str, list[str]] = field(default_factory=dict)
 
 

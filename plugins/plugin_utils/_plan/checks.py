@@ -26,6 +26,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._health import checks as health
 from .._health import drift, restarts
 from .._health.finding import State
+from .._profile import steps as profile_steps
+from .._profile.effective import Effective
 from . import (
     build,
     certificates,
@@ -68,6 +70,10 @@ class Run:
     def with_kubelet(self) -> dict[str, Observation]:
         """Nodes and etcd hosts."""
         return {**self.nodes, **{host: look for host, look in self.seen.items() if look and host in self.wanted.etcd}}
+
+    @cached_property
+    def effective(self) -> Effective:
+        return Effective(self.wanted, self.seen)
 
     @property
     def source(self) -> Observation:
@@ -517,11 +523,16 @@ def _changed_settings(run: Run) -> Found:
     return conflicts.unfinished_ca(changing) + made.refusals + errors, warnings
 
 
+def _profile(run: Run) -> Found:
+    errors, warnings = profile_steps.check(run.effective, run.plan)
+    return variables.merge(errors, run.wanted.control_plane), warnings
+
+
 def _drift(run: Run) -> Found:
     """Findings of the health report. They are errors if this run needs what they name."""
     if not run.source.api_answers or run.doing(phases.RESUME):
         return [], []
-    state, named = State(run.wanted, run.seen), run.wanted.details.applied["cluster_configuration"]
+    state, named = State(run.wanted, run.seen), run.effective.applied["cluster_configuration"]
     checks = [
         drift.stray_manifests,
         restarts.missing_files,
@@ -588,5 +599,6 @@ OF_EVERY_RUN: tuple[Check, ...] = (
     _inventory,
     _fixed_settings,
     _changed_settings,
+    _profile,
     _drift,
 )

@@ -19,6 +19,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits
 
+from .._profile.parts import VARIABLES as PARTS
+from .._profile.parts import Profile
 from . import (
     etcd_settings,
     installation,
@@ -42,6 +44,7 @@ _CONNECTION = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAP
 _OF_PLUGINS = ("ansible_ssh_", "ansible_sudo_", "ansible_become_")
 
 GROUPS = ("control_plane", "workers", "load_balancers", "etcd")
+_FILES = "cluster_control_plane_files"
 _ONLY_FOR = {"etcd_": "etcd", "load_balancer_": "load_balancers"}
 
 
@@ -74,6 +77,13 @@ class Inventory:
     def of_groups(cls, scope: Collection[str], task_vars: Mapping[str, Any], templar: Templar) -> Inventory:
         """With the hosts that the groups have in the inventory."""
         groups = {name: task_vars["groups"].get(name, []) for name in GROUPS}
+        return cls({**groups, "scope": scope}, task_vars, templar)
+
+    @classmethod
+    def of_run(cls, scope: Collection[str], task_vars: Mapping[str, Any], templar: Templar) -> Inventory:
+        """The same without the group ``cluster_dead``, as the plan of site.yml has them."""
+        dead = task_vars["groups"].get("cluster_dead", ())
+        groups = {name: [host for host in task_vars["groups"].get(name, []) if host not in dead] for name in GROUPS}
         return cls({**groups, "scope": scope}, task_vars, templar)
 
     def value(self, host: str, name: str) -> Any:
@@ -142,6 +152,8 @@ class Inventory:
                     self._problems.append(variables.unknown(host, name))
                 elif name.startswith(variables.LATER_ROLES) and name not in self._of_play:
                     self._problems += self._content(host, name)
+        for host in self._first_control_plane():
+            self._problems += self._content(host, _FILES)
         for host in self.with_kubelet:
             self._problems += cluster_input.check_repositories(host, self.values(host))
         self._problems += [*self._hidden(), *self._unused()]
@@ -254,6 +266,18 @@ class Inventory:
         """
         own = [self.values(host, APPLIED) for host in self._first_control_plane()]
         return {name: own[0].get(name, {}) if own else {} for name in APPLIED}
+
+    def problems_of_profile(self) -> list[Problem]:
+        """Those of ``problems`` with which ``profile`` would be wrong. Others do not concern encryption.yml."""
+        names = (_FILES, "cluster_security_profile", *(variable for variable, *_rest in PARTS.values()))
+        return [problem for problem in self.problems if problem.subject.startswith(names)]
+
+    @cached_property
+    def profile(self) -> Profile:
+        """The security profile, with the files of the same control plane. Only for an inventory without problems."""
+        listed = [one for host in self._first_control_plane() for one in self.value(host, _FILES) or ()]
+        names = self._by_host("cluster_kubelet_certificate_names", self.with_kubelet)
+        return Profile.of(self.cluster, listed, names)
 
     @cached_property
     def runtimes(self) -> dict[str, dict[str, Any]]:

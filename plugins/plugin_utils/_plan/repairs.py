@@ -8,6 +8,7 @@ from __future__ import annotations
 import datetime
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
@@ -16,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expi
 
 from .._health import drift
 from .._health.finding import State
+from .._profile.effective import Effective
 from . import build, host_changes, settings, subnets
 from .state import Observation, Wanted
 from .variables import DEFAULTS
@@ -66,7 +68,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], api_host: str
     source = state.looks[api_host]
     # site.yml continues an interrupted kubeadm init.
     missing = {} if build.unfinished_init(wanted, source.node_name, source) else drift.missing_config_maps(state)
-    obstacles = sorted({*_contradictions(wanted, state.control_planes)}) if missing else []
+    configuration = Effective(wanted, seen).applied["cluster_configuration"]
+    obstacles = sorted({*_contradictions(wanted, state.control_planes, configuration)}) if missing else []
     return Repairs(
         kubelets=[host for host, look in state.looks.items() if _only_the_kubelet_has_expired(look)],
         config_maps={} if obstacles else missing,
@@ -83,7 +86,9 @@ def _only_the_kubelet_has_expired(look: Observation) -> bool:
     return ended == {constants.KUBELET_CERTIFICATE}
 
 
-def _contradictions(wanted: Wanted, planes: Mapping[str, Observation]) -> Iterator[Problem]:
+def _contradictions(
+    wanted: Wanted, planes: Mapping[str, Observation], configuration: Mapping[str, Any]
+) -> Iterator[Problem]:
     """The ConfigMaps are made from the inventory. Upgrades and joins would apply what is wrong in it."""
     details = wanted.details
     action = "The run creates missing ConfigMaps of kubeadm only from an inventory that describes the cluster."
@@ -112,7 +117,6 @@ def _contradictions(wanted: Wanted, planes: Mapping[str, Observation]) -> Iterat
         repository = look.control_plane["image"].rpartition("/")[0]
         if repository not in ((details.image_repository,) if details.image_repository else _REPOSITORIES):
             yield differs("cluster_image_repository", details.image_repository or "none", repository)
-        configuration = details.applied["cluster_configuration"]
         lacking = control_plane.added_by_hand(configuration, look.control_plane)
         lacking += control_plane.etcd_by_hand(configuration, look.etcd.flags, look.etcd.folder, look.etcd.patched)
         if lacking:

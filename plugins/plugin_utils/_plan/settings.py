@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
@@ -60,6 +60,47 @@ _NANOSECONDS = {"h": 3600e9, "m": 60e9, "s": 1e9, "ms": 1e6, "us": 1e3, "\u00b5s
 # Without this flag, an API server cannot read encrypted Secrets.
 _ENCRYPTION = "--encryption-provider-config"
 _SUBNETS = ("--cluster-cidr", "--service-cluster-ip-range")
+
+
+@dataclass(frozen=True)
+class Removed:
+    """What a run takes out of the cluster, because the collection has added it for a setting that is now off.
+
+    Attributes:
+        flags: their names, by pod.
+        volumes: by pod and name, their paths.
+        kubelet: fields of its configuration.
+    """
+
+    flags: Mapping[str, Collection[str]] = field(default_factory=dict)
+    volumes: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    kubelet: Collection[str] = ()
+
+    def applied(self, cluster: Mapping[str, Any]) -> Document:
+        """A ClusterConfiguration without them."""
+        result = dict(cluster)
+        for pod, section in SECTIONS.items():
+            for kind, gone in (("extraArgs", self.flags.get(pod, ())), ("extraVolumes", self.volumes.get(pod, ()))):
+                found = find(cluster, f"{section}.{kind}")
+                if isinstance(found, Mapping) and gone:
+                    result[section] = {**result[section], kind: {n: one for n, one in found.items() if n not in gone}}
+                elif found and gone:
+                    result[section] = {**result[section], kind: [one for one in found if one["name"] not in gone]}
+        return result
+
+    def differences(
+        self, named: Mapping[str, Any], arguments: Mapping[str, list[str]], volumes: Mapping[str, Mapping[str, str]]
+    ) -> Iterator[Difference]:
+        """Those that a host or a configuration has, and the collection's volumes that it has for another content."""
+        for pod, texts in arguments.items():
+            for name, value in (text.partition("=")[::2] for text in texts):
+                if name in self.flags.get(pod, ()):
+                    yield Difference(f"{pod} --{name}", value, NONE)
+            wanted = {one["mountPath"] for one in find(named, f"{SECTIONS[pod]}.extraVolumes") or ()}
+            for name, path in volumes.get(pod, {}).items():
+                if name in self.volumes.get(pod, ()):
+                    found = ("another content", "that of the inventory") if path in wanted else ("mounted", NONE)
+                    yield Difference(f"{pod} volume {path}", *found)
 
 
 @dataclass
@@ -130,6 +171,8 @@ def decide(
     *,
     complete: bool = True,
     of_nodes: Mapping[str, Mapping[str, Any]] | None = None,
+    removed: Removed | None = None,
+    files: Mapping[str, str] | None = None,
 ) -> Decision:
     """Compare the inventory with the cluster and its nodes.
 
@@ -142,11 +185,14 @@ def decide(
         etcd_endpoints: those of an external etcd that this run uses; otherwise empty.
         complete: the run has all control planes.
         of_nodes: ``cluster_node_kubelet_configuration`` by host.
+        removed: see there.
+        files: by path, the digests of the files that the inventory has for the control planes.
     """
-    made = Decision()
-    _control_planes(made, variables["cluster_configuration"], recorded, nodes, etcd_endpoints, complete=complete)
+    made, removed = Decision(), removed or Removed()
+    configuration, kubelet = variables["cluster_configuration"], variables["cluster_kubelet_configuration"]
+    _control_planes(made, configuration, recorded, nodes, etcd_endpoints, removed, files or {}, complete=complete)
     made.refusals += _other_version(version, made.cluster) or rejected_flags(version, nodes.values())
-    _kubelets(made, variables["cluster_kubelet_configuration"], version, recorded, nodes, patches, of_nodes or {})
+    _kubelets(made, kubelet, version, recorded, nodes, patches, of_nodes or {}, removed.kubelet)
     if complete:  # its pods restart on all nodes
         _kube_proxy(made, variables["cluster_kube_proxy_configuration"], recorded)
     return made
@@ -158,19 +204,25 @@ def _control_planes(
     recorded: Mapping[str, Any],
     nodes: Mapping[str, Observation],
     etcd_endpoints: list[str],
+    removed: Removed,
+    files: Mapping[str, str],
     *,
     complete: bool,
 ) -> None:
     before, named = load(recorded.get("cluster", "")), _sections(configuration)
     etcd = etcd_fields(configuration) if find(before, "etcd.local") else {}
-    if not before or not (named or etcd):
+    if not before or not (named or etcd or any((*removed.flags.values(), *removed.volumes.values()))):
         return
-    after = combined(before, _converted(before, named))
+    after = combined(removed.applied(before), _converted(before, named))
     after = combined(after, {"etcd": _converted(before, etcd["etcd"])}) if etcd else after
     if etcd_endpoints and find(after, "etcd.external"):
         # An earlier step of this run may have changed them.
         after = combined(after, {"etcd": {"external": {"endpoints": etcd_endpoints}}})
-    found = differences(named, _as_host(before))
+    volumes = {
+        pod: {one["name"]: one["mountPath"] for one in find(before, f"{section}.extraVolumes") or ()}
+        for pod, section in SECTIONS.items()
+    }
+    found = [*differences(named, _as_host(before)), *removed.differences(named, flags(before), volumes)]
     # Such as environment variables, which the state of a host does not have.
     hidden = [] if found else changes(before, _converted(before, named))
     is_recorded = not found and not hidden
@@ -182,11 +234,17 @@ def _control_planes(
         made.objects.append(_config_map(KUBEADM_CONFIG, {"ClusterConfiguration": dump(after)}))
     for host, look in sorted(nodes.items()):
         own = differences(named, look.control_plane) if look.control_plane else []
+        taken = [*removed.differences(named, look.control_plane.get("arguments", {}), look.security.volumes)]
+        own += [one for one in taken if not _is_patched(one, look.control_plane)]
+        if look.control_plane and not own:
+            paths = (path for path, digest in files.items() if look.security.files.get(path) != digest)
+            own += [Difference(f"file {path}", "changed or missing", "that of the inventory") for path in paths]
         if look.control_plane and (made.add(host, own + hidden) or not is_recorded):
             made.control_planes.append(host)
             made.undone[host] = [one for one in added_by_hand(after, look.control_plane) if one not in own]
             unrecorded = mounts_by_hand(before, look.control_plane)  # the inventory may remove the others
             made.undone[host] += [one for one in mounts_by_hand(after, look.control_plane) if one in unrecorded]
+            made.undone[host] = [one for one in made.undone[host] if one.setting not in {x.setting for x in taken}]
             made.refusals += lost_encryption(host, made.undone[host]) + _other_subnets(own)
         member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
         if made.add(host, wanted := etcd_differences(etcd, *member)):
@@ -198,6 +256,11 @@ def _control_planes(
             ]
         made.add(host, made.undone.get(host, ()))
     made.cluster = after if made.control_planes or made.members else {}
+
+
+def _is_patched(one: Difference, host: Mapping[str, Any]) -> bool:
+    pod, name = one.setting.split()[:2]
+    return name.removeprefix("--") in host["patched"].get(pod, ())
 
 
 def etcd_fields(configuration: Mapping[str, Any]) -> Document:
@@ -336,17 +399,19 @@ def _kubelets(
     nodes: Mapping[str, Observation],
     patches: Mapping[str, Mapping[str, Any]],
     of_nodes: Mapping[str, Mapping[str, Any]],
+    removed: Collection[str],
 ) -> None:
     if not recorded:
         return
     before = load(recorded.get("kubelet", ""))
     named = {name: value for name, value in named.items() if name not in _NOT_APPLIED}
-    shared = combined(before, named)
-    if before and made.add(KUBELET_CONFIG, changes(before, named, "kubelet ")):
+    shared = combined({name: value for name, value in before.items() if name not in removed}, named)
+    gone = [Difference(f"kubelet {name}", _brief(before[name]), NONE) for name in sorted(removed) if name in before]
+    if before and made.add(KUBELET_CONFIG, changes(before, named, "kubelet ") + gone):
         made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": dump(shared)}))
     for host, look in sorted(nodes.items()):
         text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")
-        if not text or not (named or own or kept) or damage(text):
+        if not text or not (named or own or kept or removed) or damage(text):
             continue
         present, former = load(text), json.loads(kept or "{}")
         # A field that the node no longer has for itself gets the value of all nodes again.
@@ -354,9 +419,10 @@ def _kubelets(
         after |= {name: shared[name] for name in former if name in shared}
         # A patch of kubeadm has precedence on its host.
         patched = _patched(patches.get(host, {}))
+        after = {name: value for name, value in after.items() if name not in removed or name in patched}
         after = combined(combined(after, {name: value for name, value in named.items() if name not in patched}), own)
         found = changes(present, after, "kubelet ")
-        dropped = (one for one in kubelet_changes(after, present, former) if one.found == NONE)
+        dropped = (one for one in kubelet_changes(after, present, [*former, *removed]) if one.found == NONE)
         found += [Difference(f"kubelet {one.setting}", one.wanted, NONE) for one in dropped]
         wanted = dump(after) if found else text
         if former != own and not found:

@@ -8,13 +8,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._profile import steps as profile_steps
+from .._profile.effective import entry
 from . import (
     build,
     certificates,
@@ -74,7 +77,12 @@ def make(
     if plan.refusals:
         plan.api_host = None
     else:
-        plan.groups = {host: groups(wanted, plan, host, seen[host]) for host in plan.steps}
+        made = profile_steps.decide(run.effective, plan)
+        plan.security = {"additions": run.effective.additions, "objects": made.objects, "parts": made.parts}
+        plan.security_lines = made.lines
+        for host in plan.steps:
+            more = (name for name, hosts in made.groups.items() if host in hosts)
+            plan.groups[host] = [*groups(wanted, plan, host, seen[host]), *more]
     return plan
 
 
@@ -98,7 +106,7 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
     complete = wanted.scope >= wanted.control_plane
     recorded = run.source.settings
     return settings.decide(
-        details.applied,
+        run.effective.applied,
         wanted.version,
         recorded,
         nodes,
@@ -106,6 +114,8 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
         endpoints,
         complete=complete,
         of_nodes=details.kubelets,
+        removed=run.effective.removed,
+        files={file.path: entry(file)["digest"] for file in wanted.profile.all_files()},
     )
 
 
@@ -169,6 +179,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     act = max((len(str(step)) for step in plan.steps.values()), default=0)
     lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]
     lines += open_firewalls.lines(plan.firewalls)
+    lines += ["Security:", *plan.security_lines] if plan.security_lines else []
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
@@ -200,6 +211,7 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
         "virtual_ip_hosts": plan.virtual_ip_hosts,
         "given": plan.given,
         "settings": {name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
+        "security": plan.security,
         "changed_settings": plan.settings.lines(),
         "warnings_found": [str(problem) for problem in plan.warnings],
         "hosts": {host: _host(wanted, seen, plan, host) for host in plan.steps},
@@ -227,7 +239,17 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "settings_parts": plan.settings.parts(host),
         "firewall": _firewall(wanted, seen, plan, host),
+        "etcd_folder": _etcd_folder(wanted, seen, plan, host),
     }
+
+
+def _etcd_folder(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> str:
+    """The data folder of the stacked etcd member that a control plane gets."""
+    if wanted.external_etcd or host not in wanted.control_plane:
+        return ""
+    source = seen.get(plan.api_host or "")
+    named = find(wanted.details.applied["cluster_configuration"], "etcd.local.dataDir")
+    return str(named or (source and source.etcd.folder) or constants.ETCD_DATA_DIR)
 
 
 def _firewall(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:

@@ -16,7 +16,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import L
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
 
+from .._profile.parts import Profile
 from .etcd_settings import EtcdSettings
 from .installation import Installation
 from .machine_checks import Needs
@@ -150,6 +152,7 @@ class Observation:
         certificates: those that expire soon; see ``Expiry.as_dict``.
         stray_manifests: see ``static_pods.strays``.
         servers: see ``facts.published_servers``.
+        security: see there.
         health: what runs on the host; None if it was not asked for.
         cluster_health: what its API server shows; None if it was not asked for, or without an answer.
         cluster_health_error: why there was no answer.
@@ -202,6 +205,7 @@ class Observation:
     certificates: tuple[Mapping[str, str], ...] = ()
     stray_manifests: Mapping[str, str] = field(default_factory=dict)
     servers: Mapping[str, str] = field(default_factory=dict)
+    security: Security = field(default_factory=Security)
     health: Host | None = None
     cluster_health: Cluster | None = None
     cluster_health_error: str = ""
@@ -233,6 +237,7 @@ class Observation:
             "members": tuple(map(Member.from_dict, etcd["members"] if etcd else ())),
             "etcd": EtcdLook.from_results(etcd, result["etcd_files"]),
             "external_etcd": Look.from_result(result["external_etcd"]),
+            "security": Security.from_dict(result["security"]),
             "health": health and Host.from_dict(health["host"]),
             "cluster_health": health and health["cluster"] and Cluster.from_dict(health["cluster"]),
             "cluster_health_error": health and health["error"],
@@ -338,6 +343,7 @@ class Wanted:
         runtimes: the container runtime and its version, by host.
         virtual_ip: the virtual IP of the endpoint.
         node_names: node names from the inventory, by host.
+        profile: the security profile, and the files of the control planes.
         details: see ``Inventory.details``. ``site.make`` needs them.
     """
 
@@ -363,6 +369,7 @@ class Wanted:
     runtimes: Mapping[str, Runtime] = field(default_factory=dict)
     virtual_ip: VirtualIp | None = None
     node_names: Mapping[str, str] = field(default_factory=dict)
+    profile: Profile = field(default_factory=Profile)
     details: Details = field(default_factory=Details)
 
     def node_name(self, host: str) -> str:

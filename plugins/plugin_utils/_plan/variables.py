@@ -42,7 +42,7 @@ _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "
 _URL = re.compile(r"[a-z]+://[^\s@]+")
 _LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
 _NOTHING = ("None", "null", "~")
-_SECRET_NAME = re.compile(r"pass|secret|token|credentials")
+_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files")
 _UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
 _SERVER = Type(
     "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
@@ -113,10 +113,12 @@ class Variable:
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
 VARIABLES: dict[str, Variable] = {
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
+    "cluster_audit_log": Variable(bool, shared=True),
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
     "cluster_checksums": Variable(dict),
+    "cluster_cis_benchmark": Variable(bool, shared=True),
     "cluster_cni_bin_dir": Variable(str, "/opt/cni/bin", form=TYPES["path"]),
     "cluster_cni_plugins_url": Variable(
         str, "https://github.com/containernetworking/plugins/releases/download", form=_SERVER
@@ -131,6 +133,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_containerd_settings": Variable(dict),
     "cluster_containerd_url": Variable(str, "https://github.com/containerd/containerd/releases/download", form=_SERVER),
     "cluster_control_plane_endpoint": Variable(str, shared=True),
+    "cluster_control_plane_files": Variable(list, secret=True, groups=_CONTROL_PLANE),
     "cluster_control_plane_schedulable": Variable(bool, False, groups=_CONTROL_PLANE),
     "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),
     "cluster_crictl_version": Variable(str, "v1.34.0", form=_RELEASE),
@@ -140,6 +143,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_crio_settings": Variable(dict),
     "cluster_dns_domain": Variable(str, "cluster.local", form=TYPES["domain"], shared=True),
     "cluster_docker_settings": Variable(dict),
+    "cluster_encryption": Variable(str, None, ("none", "secretbox", "aescbc"), shared=True),
     "cluster_etcd_ca_file": Variable(str, form=TYPES["path"]),
     "cluster_etcd_certificate_file": Variable(str, form=TYPES["path"]),
     "cluster_etcd_client_port": Variable(int, 2379, form=TYPES["port"], groups=_ETCD),
@@ -163,8 +167,11 @@ VARIABLES: dict[str, Variable] = {
     "cluster_kubeadm_ignore_preflight_errors": Variable(list, form=_NAMES),
     "cluster_kubeadm_skip_phases": Variable(list, form=_NAMES, groups=_CONTROL_PLANE),
     "cluster_kubeconfig_path": Variable(str, groups=_CONTROL_PLANE),
+    "cluster_kubelet_certificate_names": Variable(list, groups=("control_plane", "workers")),
+    "cluster_kubelet_certificates": Variable(bool, shared=True),
     "cluster_kubelet_configuration": Variable(dict, groups=("control_plane", "etcd")),
     "cluster_kubernetes_version": Variable(str, shared=True),
+    "cluster_limit_anonymous_access": Variable(bool, shared=True),
     "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
     "cluster_load_balancer_monitor_port": Variable(int, 8405, form=TYPES["port"], groups=_BALANCERS),
     "cluster_load_balancer_port": Variable(int, form=TYPES["port"], groups=_BALANCERS),
@@ -176,15 +183,18 @@ VARIABLES: dict[str, Variable] = {
     "cluster_node_labels": Variable(dict),
     "cluster_node_name": Variable(str),
     "cluster_node_taints": Variable(list),
+    "cluster_oidc": Variable(dict, shared=True),
     "cluster_package_downgrade": Variable(bool, False),
     "cluster_package_key": Variable(str, form=_KEY),
     "cluster_package_repository": Variable(str, form=_SERVER),
     "cluster_patches": Variable(dict),
+    "cluster_pod_security": Variable(str, None, ("privileged", "baseline", "restricted"), shared=True),
     "cluster_pod_subnet": Variable(str, "10.244.0.0/16", shared=True),
     "cluster_proxy": Variable(dict),
     "cluster_registry_credentials": Variable(dict, secret=True),
     "cluster_registry_mirrors": Variable(dict),
     "cluster_release_url": Variable(str, "https://dl.k8s.io/release", form=_SERVER),
+    "cluster_security_profile": Variable(str, "default", ("default", "hardened"), shared=True),
     "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
     "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
     "cluster_users": Variable(list, shared=True),

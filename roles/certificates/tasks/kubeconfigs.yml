@@ -12,6 +12,7 @@
     trusted_ca: "{{ certificates_trusted.ca | default('') }}" # only while the cluster's CA is replaced
     cluster: "{{ certificates_cluster_name }}"
     users: "{{ certificates_users }}"
+    oidc: "{{ cluster_oidc | default({}, true) }}"
     user_bindings: "{{ __certificates_health.user_bindings }}"
     renew_days: "{{ certificates_days }}"
   when: certificates_kubeconfig is exists

@@ -18,6 +18,7 @@
     ca_hash: "{{ __cluster_verify_health.ca | default('', true) }}"
     cluster: "{{ cluster_verify_cluster_name }}"
     users: "{{ cluster_verify_users }}"
+    oidc: "{{ cluster_oidc | default({}, true) }}"
     user_bindings: "{{ __cluster_verify_health.user_bindings }}"
 
 - name: Print a summary

@@ -62,7 +62,7 @@ argument_specs:
         type: dict
       control_plane_join_exporter:
         description:
-          - The inventory name of the control plane that has the certificates. The entry point C(certificates) needs it.
+          - The inventory name of the control plane to copy from. The entry points C(certificates) and C(files) need it.
         type: str
         default: ""
       control_plane_join_ca_hash:
@@ -114,7 +114,7 @@ argument_specs:
     options:
       control_plane_join_exporter:
         description:
-          - The inventory name of the control plane that has the certificates. The entry point C(certificates) needs it.
+          - The inventory name of the control plane to copy from. The entry points C(certificates) and C(files) need it.
         type: str
         default: ""
       control_plane_join_ca_hash:
@@ -142,3 +142,21 @@ argument_specs:
           - The field C(etcd.external) of the ClusterConfiguration, if etcd runs on separate hosts.
         type: dict
         default: {}
+  files:
+    short_description: Copy the files that the pods of another control plane read to this host, encrypted
+    description:
+      - Copies the files that flags and volumes name, besides those of kubeadm. Use this entry point before the main one.
+      - If this host lacks some, it installs the distribution's package C(python3-cryptography) on both hosts.
+    version_added: 1.0.0
+    author:
+      - The kubeadm.ha developers (@kubeadm-ha)
+    options:
+      control_plane_join_exporter:
+        description:
+          - The inventory name of the control plane to copy from. The entry points C(certificates) and C(files) need it.
+        type: str
+        default: ""
+      control_plane_join_package_manager:
+        description: The name of the Ansible module that installs packages on this host.
+        type: str
+        default: auto

@@ -39,4 +39,5 @@
           {{ rehearse_restore_made.file }} can be restored. It has {{ rehearse_restore_made.objects.snapshot }} objects, and the
           cluster now has {{ rehearse_restore_made.objects.cluster }}.
           All {{ rehearse_restore_made.objects.compared }} samples that have not changed since the snapshot are the same in both.
+          {{ rehearse_restore_made.objects.secrets }} Secrets were read with the keys in the snapshot.
           A restore takes about {{ rehearse_restore_made.restore_seconds }} s until the API answers.

@@ -2,7 +2,8 @@
 """Records the result of each task as a line of JSON in the file KUBEADM_HA_RECORD.
 
 ``result`` is the complete result, as Ansible shows it at the highest verbosity.
-The run is killed when the play with the name in KUBEADM_HA_KILL begins.
+The run is killed when the play or the task with the name in KUBEADM_HA_KILL begins.
+KUBEADM_HA_POWER_OFF has a lab host and the name of a task. The host loses its power while this task starts on it.
 """
 
 from __future__ import annotations
@@ -10,6 +11,8 @@ from __future__ import annotations
 import json
 import os
 import signal
+import subprocess
+from pathlib import Path
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase
@@ -49,6 +52,13 @@ class CallbackModule(CallbackBase):
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if play.get_name() == os.environ.get("KUBEADM_HA_KILL"):
             os.kill(os.getpid(), signal.SIGKILL)
+
+    def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
+        if task.name and task.name == os.environ.get("KUBEADM_HA_KILL"):
+            os.kill(os.getpid(), signal.SIGKILL)
+        name, _space, during = os.environ.get("KUBEADM_HA_POWER_OFF", "").partition(" ")
+        if during and task.name == during:
+            subprocess.Popen([Path(__file__).parents[2] / "lab/lab", "power-off", name])
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._keep("ok", result)

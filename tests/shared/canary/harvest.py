@@ -9,6 +9,7 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import itertools
 import os
@@ -56,6 +57,7 @@ class Harvest:
         self._owners: list[str] = []
         self.keys = 0
         self.data_keys: set[bytes] = set()
+        self.encryption_keys: set[bytes] = set()
         self.tokens: set[bytes] = set()
 
     @property
@@ -134,6 +136,10 @@ class Harvest:
         self._seen[path] = identity
         found = self._known.private_keys_in(label, text)
         self.keys += len(found)
+        for key in re.findall(rb"secret: (\S{44})\n", text) if b"EncryptionConfiguration" in text else ():
+            self.encryption_keys.add(key)
+            self._known.secret(f"encryption key of {label}", key)
+            self._known.secret(f"encryption key of {label}", base64.b64decode(key))
         if path.name.startswith("kubeadm-ha-"):
             self._known.secret(label, text)
         return found

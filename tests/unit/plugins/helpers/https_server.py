@@ -52,10 +52,15 @@ class Server:
 
 @contextlib.contextmanager
 def serve(
-    answer: Callable[[Request], Answer], ca: Identity, folder: Path, *, client_certificate: bool = False
+    answer: Callable[[Request], Answer],
+    ca: Identity,
+    folder: Path,
+    *,
+    client_certificate: bool = False,
+    address: str = ADDRESS,
 ) -> Iterator[Server]:
     """Start a server. ``answer`` returns a status and a body. Text is sent unchanged, and everything else as JSON."""
-    ca.issue("server", address=ADDRESS).write(folder, "server")
+    ca.issue("server", address=address).write(folder, "server")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(folder / "server.crt", folder / "server.key")
     if client_certificate:
@@ -89,10 +94,10 @@ def serve(
         def handle_error(self, request: object, client_address: object) -> None:
             """No log, because some tests cause failed handshakes."""
 
-    server = QuietServer((ADDRESS, 0), Handler)
+    server = QuietServer((address, 0), Handler)
     # Each connection has its own thread for the handshake, so that a client that disconnects does not stop the server.
     server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-    running = Server(f"https://{ADDRESS}:{server.server_port}")
+    running = Server(f"https://{address}:{server.server_port}")
     thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True)
     thread.start()
     try:

@@ -1,0 +1,3 @@
+---
+- name: Show or change encryption at rest
+  ansible.builtin.import_playbook: kubeadm.ha.encryption

@@ -1,0 +1,39 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Encrypts the secret files of the inventory on the controller, so that no argument of a module has them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.effective import entry
+
+
+class ActionModule(ActionBase):
+    """See plugins/modules/control_plane_files.py for options and return values."""
+
+    TRANSFERS_FILES = False
+    _supports_check_mode = True
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        task_vars = task_vars or {}
+        if self._task.args.get("state") != "sealed":
+            return {**result, **self._execute_module(task_vars=task_vars)}
+        inventory = Inventory.of_run([task_vars["inventory_hostname"]], task_vars, self._templar)
+        refuse(inventory.problems_of_profile())
+        listed = inventory.profile.all_files()
+        secret = {file.path: file.content.encode() for file in listed if file.secret}
+        result |= {"changed": False, "files": [*map(entry, listed)]}
+        if secret and not self._task.check_mode:
+            request = self._execute_module(task_vars=task_vars)
+            if request.get("failed"):
+                return {**result, **request}
+            result["envelope"] = files.seal(secret, request["public_key"])
+        return result

@@ -1,0 +1,65 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Prints the state of encryption at rest, and returns its next stages; see ``_profile/rotation.py``."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.utils.display import Display
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile import rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.parts import ENCRYPTION
+
+
+class ActionModule(action.PlanAction):
+    """See plugins/modules/encryption_plan.py for options and return values."""
+
+    OPTIONS = {
+        "action": {"type": "str", "choices": [*rotation.ACTIONS], "default": rotation.SHOW},
+        "scope": {"type": "list", "elements": "str", "required": True},
+        "observation": {"type": "str", "required": True},
+    }
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        # Ansible's own message would name the option, and not the user's variable.
+        if (given := self._task.args.get("action", rotation.SHOW)) not in rotation.ACTIONS:
+            expected = f"one of {', '.join(rotation.ACTIONS[:-1])}"
+            action.refuse(
+                [Problem(CLUSTER, "encryption_action", show(given), expected, "Correct it.", "InvalidVariable")]
+            )
+        return super().run(tmp, task_vars)
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        inventory, what = Inventory.of_run(options["scope"], task_vars, self._templar), options["action"]
+        results = action.registered(options, task_vars)
+        action.refuse(inventory.problems_of_profile() + action.module_errors(results, "encryption_keys", "state"))
+        looks = {host: look for host, look in results.items() if "state" in look}
+        rings = {host: Keyring(**look["state"]) for host, look in looks.items()}
+        nodes = sorted(look["node"] for look in looks.values())
+        absent = {name for look in looks.values() for name in look["others"] or ()} - {*nodes}
+        absent |= {host for host in results.keys() - looks.keys() if not absent}
+        used = next((look["secrets"] for look in looks.values() if look["secrets"] is not None), None)
+        provider = inventory.profile.on.get(ENCRYPTION, rotation.NONE)
+        made = rotation.decide(what, provider, rings, used or (), absent, secrets.token_hex(4))
+        if not looks or (used is None and what not in (rotation.SHOW, rotation.SHARE)):
+            advice = "Start the control planes and etcd. recover.yml can help."
+            made.refusals.append(Problem(CLUSTER, "etcd", "no answer", "its Secrets", advice, "EtcdUnreachable"))
+        if what == rotation.SHOW:
+            made.stages = []
+        Display().display(rotation.text(made, rings, used, absent))
+        if what == rotation.SHOW and looks:
+            for line in [*report(made.refusals), *rotation.advice(provider, rings)]:
+                Display().display(line)
+        else:
+            action.refuse(made.refusals)
+        passed = {"target": made.target, "needed": made.needed, "known": made.known, "nodes": nodes}
+        return {"stages": made.stages, "options": passed, "secrets": used}

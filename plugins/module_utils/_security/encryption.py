@@ -1,0 +1,193 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Encryption at rest on this control plane: which keys its API server has loaded, and which ones etcd's values need."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import os
+import re
+from collections import Counter
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from functools import partial
+from urllib.parse import quote
+
+from .._common import constants, wait
+from .._common.files import read_text
+from .._common.https_json import RequestFailed
+from .._common.problems import CLUSTER, Problem, Refusal, some
+from .._host import api_servers, pod_restart, static_pods, stopped_pods, systemd
+from .._kubernetes import client as kube_api
+from . import keys
+
+FLAG = "encryption-provider-config"
+
+_API_SERVER = constants.CONTROL_PLANE_PODS[0]
+_LOADED = re.compile(r'^apiserver_encryption_config_controller_last_config_info\{.*\bhash="sha256:(\w+)".*} 1$', re.M)
+_RELOAD_SECONDS = 75.0  # an API server reads the file once a minute
+_PREFIX = re.compile(rb"k8s:enc:(\w+):v\d+:([^:]{1,253}):")
+_PAGE, _WRITERS, _ATTEMPTS = 100, 8, 3
+
+
+@dataclass(frozen=True)
+class Keyring:
+    """What a control plane has, without any secret.
+
+    Attributes:
+        labels: of the keys in its file.
+        retired: of the keys that it keeps for old snapshots.
+        damaged: one of these two files, if it cannot be read.
+        configuration: the file that its API server reads; empty if it reads none, and None without an API server.
+        confirmed: this server runs with the present content of the file.
+    """
+
+    labels: list[str] = field(default_factory=list)
+    retired: list[str] = field(default_factory=list)
+    damaged: str = ""
+    configuration: str | None = None
+    confirmed: bool = False
+
+    @property
+    def in_use(self) -> bool:
+        return self.configuration == constants.ENCRYPTION_FILE
+
+    @property
+    def writer(self) -> str | None:
+        """The key with which its API server writes, if this is known."""
+        if self.in_use:
+            return self.labels[0] if self.labels else None
+        return keys.IDENTITY if self.configuration == "" else None
+
+
+def look() -> Keyring:
+    flags, labels, damaged = _flags(), {}, ""
+    for path in (constants.ENCRYPTION_FILE, keys.RETIRED):
+        try:
+            labels[path] = [*keys.read(path)]
+        except Refusal:
+            labels[path], damaged = [], path
+    configuration = flags.get(FLAG, "") if flags else None
+    confirmed = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration) and _has_read_the_file()
+    return Keyring(labels[constants.ENCRYPTION_FILE], labels[keys.RETIRED], damaged, configuration, confirmed)
+
+
+def _flags() -> dict[str, str]:
+    paths = (stopped_pods.manifest(_API_SERVER), stopped_pods.aside(_API_SERVER))
+    return static_pods.flags_of(next(filter(None, map(read_text, paths)), ""))
+
+
+def _has_read_the_file() -> bool:
+    if not static_pods.started_before(_API_SERVER, os.stat(constants.ENCRYPTION_FILE).st_mtime):
+        return stopped_pods.runs(_API_SERVER, encryption_provider_config=constants.ENCRYPTION_FILE)
+    return _loaded() == hashlib.sha256((read_text(constants.ENCRYPTION_FILE) or "").encode()).hexdigest()
+
+
+def _loaded() -> str:
+    """The hash of the file that the API server uses. Before 1.34, it does not tell."""
+    with contextlib.suppress(RequestFailed):
+        if found := _LOADED.search(kube_api.local_admin().get("/metrics").get("text", "")):
+            return found[1]
+    return ""
+
+
+def confirm(run: systemd.Runner, patience: float) -> bool:
+    """Wait until the API server is ready with the present file, and return whether it had another one.
+
+    Raises:
+        Refusal, RequestFailed: see ``pod_restart.restart``.
+    """
+    if _flags().get(FLAG) != constants.ENCRYPTION_FILE:
+        return False
+    host, had = api_servers.own_name(), _has_read_the_file()
+    reloads = not had and kube_api.local_is_ready() and bool(_loaded())
+    if not had and not (reloads and wait.until(_has_read_the_file, _RELOAD_SECONDS, pause=2.0)):
+        pod_restart.restart(_API_SERVER, host, run, patience, also_reads=[constants.ENCRYPTION_FILE])
+    if not wait.until(lambda: kube_api.local_is_ready() and _has_read_the_file(), patience):
+        found, action = "not ready with its encryption keys", "See its log in /var/log/pods, and run again."
+        raise Refusal([Problem(host, _API_SERVER, found, "ready", action, "PodNotHealthy")])
+    return not had
+
+
+def _pages() -> Iterator[dict[str, str]]:
+    """The Secrets in etcd as ``namespace/name``, each with the label of its key. Values stay in this function."""
+    flags = _flags()
+    etcd, prefix = api_servers.etcd_of(flags), f"/{flags.get('etcd-prefix', '/registry').strip('/')}/secrets/"
+    start, end = prefix.encode(), base64.b64encode(f"{prefix[:-1]}0".encode()).decode()
+    while True:
+        answer = etcd.ask("/kv/range", {"key": base64.b64encode(start).decode(), "range_end": end, "limit": _PAGE})
+        page = {}
+        for entry in answer.get("kvs", ()):
+            start = base64.b64decode(entry["key"])
+            found = _PREFIX.match(base64.b64decode(entry.get("value", "")[:400]))
+            label = b":".join(found.groups()).decode(errors="replace") if found else keys.IDENTITY
+            page[start.decode()[len(prefix) :]] = label
+        yield page
+        if not answer.get("more"):
+            return
+        start += b"\0"
+
+
+def counts() -> dict[str, int]:
+    """How many Secrets etcd has for each key.
+
+    Raises:
+        RequestFailed: etcd does not answer.
+    """
+    return dict(Counter(label for page in _pages() for label in page.values()))
+
+
+def rewrite(target: str | None) -> int:
+    """Let the API server store each Secret again that has another key, or all without a target. Return their number.
+
+    Raises:
+        Refusal: the API server refuses some of them.
+        RequestFailed: etcd does not answer.
+    """
+    api, done, failed, examples = kube_api.local_admin(35.0), 0, 0, dict[str, str]()
+    with ThreadPoolExecutor(_WRITERS) as pool:
+        for page in _pages():
+            names = [name for name, label in page.items() if label != target]
+            errors = {name: error for name, error in zip(names, pool.map(partial(_touch, api), names)) if error}
+            done, failed, examples = done + len(names) - len(errors), failed + len(errors), examples or errors
+            if len(errors) == _PAGE:
+                break
+    if failed:
+        subject, found = f"Secrets {some([*examples])}", f"{failed} that were not written ({examples[min(examples)]})"
+        action = "All Secrets stay readable. Correct the cause, such as an admission webhook, and run again."
+        raise Refusal([Problem(CLUSTER, subject, found, "all with the new key", action, "EncryptionRewrite")])
+    return done
+
+
+def _touch(api: kube_api.KubeApi, name: str) -> str:
+    """An empty patch cannot overwrite a newer value. The API server writes an object if it has an older key."""
+    namespace, _slash, own = name.partition("/")
+    path, error = f"/api/v1/namespaces/{namespace}/secrets/{quote(own, safe='')}", ""
+    for _attempt in range(_ATTEMPTS):
+        try:
+            api.request("PATCH", path, {}, "application/merge-patch+json")
+            return ""
+        except RequestFailed as failure:
+            if failure.status == 404:
+                return ""
+            # The message of a webhook can quote the Secret.
+            hook = re.search(r'webhook "[\w.-]+"', str(failure))
+            error = f"status {failure.status}{f' of the {hook[0]}' if hook else ''}" if failure.status else "no answer"
+    return error
+
+
+def cover() -> None:
+    """After a restore, let the API server read what etcd has now.
+
+    Raises:
+        Refusal: this host lacks a key.
+        RequestFailed: etcd does not answer.
+    """
+    if _flags().get(FLAG) == constants.ENCRYPTION_FILE:
+        found: dict[str, int] = {}
+        wait.until(lambda: not found.update(counts()), 60.0)  # a restored member may be starting
+        keys.add(sorted(found or counts()))

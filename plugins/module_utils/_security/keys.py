@@ -1,0 +1,125 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The keys with which the API server of this host encrypts Secrets.
+
+A key has the label ``provider:name``. The first one encrypts, and all decrypt. Keys that no Secret needs any more move
+to a second file, which no API server reads. They open the Secrets of old snapshots.
+"""
+
+from __future__ import annotations
+
+import base64
+import os
+import re
+import secrets
+from collections.abc import Collection, Iterable, Mapping
+
+from .._common import constants
+from .._common.files import WRITTEN, read_text, write_atomic
+from .._common.problems import Problem, Refusal, some
+
+IDENTITY = "identity"
+"""The provider that does not encrypt."""
+PROVIDERS = ("secretbox", "aescbc")
+LABEL = re.compile(rf"{IDENTITY}|({'|'.join(PROVIDERS)}):key(\d+)-[0-9a-f]{{8}}")
+RETIRED = f"{constants.ENCRYPTION_FOLDER}/retired.yaml"
+
+Keys = dict[str, str]
+"""By label, the secret in base64."""
+
+_HEAD = f"""{WRITTEN} Change it only with encryption.yml.
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources:
+      - secrets
+    providers:
+"""
+_ENTRY = re.compile(r"- (\w+):(?: \{}|\s+keys:\s+- name: (\S+)\s+secret: ([\w+/]{43}=))")
+
+
+def render(keys: Mapping[str, str]) -> str:
+    entries = []
+    for label, secret in keys.items():
+        provider, _colon, name = label.partition(":")
+        inner = f"\n          keys:\n            - name: {name}\n              secret: {secret}" if name else " {}"
+        entries.append(f"      - {provider}:{inner}\n")
+    return _HEAD + "".join(entries)
+
+
+def parse(text: str) -> Keys | None:
+    """The keys in a text of ``render``; None for another text. It could encrypt objects that no run rewrites."""
+    found = {f"{provider}:{name}".rstrip(":"): secret for provider, name, secret in _ENTRY.findall(text)}
+    return found if found and render(found) == text and all(map(LABEL.fullmatch, found)) else None
+
+
+def read(path: str = "") -> Keys:
+    """The keys in a file, by default those of the API server.
+
+    Raises:
+        Refusal: the file is damaged, or was changed by hand.
+    """
+    path = path or constants.ENCRYPTION_FILE
+    text = read_text(path)
+    found = {} if text is None else parse(text)
+    if found is None:
+        raise Refusal([changed_by_hand("", path)])
+    return found
+
+
+def changed_by_hand(host: str, path: str) -> Problem:
+    action = "Undo the change. Or move the file away and run site.yml, which copies the keys of other control planes."
+    return Problem(host, path, "a changed or damaged file", "the one that a run has written", action, "DamagedFile")
+
+
+def write(keys: Keys, retired: Mapping[str, str] | None = None) -> None:
+    """Give the API server these keys, and retire all others."""
+    before, kept = read(), read(RETIRED)
+    everything = {label: one for label, one in sorted({**(retired or {}), **before, **kept}.items()) if one}
+    others = {label: one for label, one in everything.items() if label not in keys}
+    os.makedirs(constants.OWN_FILES, mode=0o700, exist_ok=True)
+    if others.keys() - kept.keys():  # first, so that each key is in one of the files at any time
+        write_atomic(RETIRED, render(kept | others).encode(), 0o600)
+    if [*keys.items()] != [*before.items()]:
+        write_atomic(constants.ENCRYPTION_FILE, render(keys).encode(), 0o600)
+    if others and kept.keys() & keys.keys():
+        write_atomic(RETIRED, render(others).encode(), 0o600)
+    elif kept and not others:
+        os.unlink(RETIRED)
+
+
+def add(labels: Iterable[str], offered: Mapping[str, str] | None = None) -> None:
+    """Let the API server also read with these keys.
+
+    Args:
+        labels: in their order. On a host without keys, the first one encrypts.
+        offered: keys from elsewhere. Those that are not needed are retired.
+
+    Raises:
+        Refusal: a key is neither here nor offered.
+    """
+    own = read()
+    known = {IDENTITY: "", **(offered or {}), **read(RETIRED), **own}
+    wanted = [*own, *labels]
+    if missing := sorted({*wanted} - known.keys()):
+        raise Refusal([lost("", missing)])
+    write({label: known[label] for label in wanted}, offered)
+
+
+def lost(host: str, labels: Collection[str]) -> Problem:
+    action = (
+        f"Copy the folder {constants.ENCRYPTION_FOLDER} from another control plane or from a snapshot. Until then, do "
+        "not restart API servers that run."
+    )
+    return Problem(host, "encryption keys", "none", some(sorted(labels)) or "those in use", action, "EncryptionKeyLost")
+
+
+def new_secret() -> str:
+    return base64.b64encode(secrets.token_bytes(32)).decode()
+
+
+def serial(label: str) -> int:
+    """Newer keys have higher numbers."""
+    found = LABEL.fullmatch(label)
+    return int(found[2] or 0) if found else 0

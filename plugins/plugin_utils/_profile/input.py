@@ -1,0 +1,43 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Contradictions between the security profile and the other variables. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
+
+from .parts import KUBELET_CERTIFICATES, VARIABLES, Profile
+
+
+def check(profile: Profile, version: Version, applied: Mapping[str, Mapping[str, Any]]) -> Iterator[Problem]:
+    """For configurations that have the right form; see ``Inventory.applied``."""
+    cluster = applied["cluster_configuration"]
+    for name in profile.on:
+        variable, off, _hardened, since = VARIABLES[name]
+        turn_off = f"set {variable} to {str(off).lower()}."
+        if version.minor < since:
+            action = f"Upgrade first, or {turn_off}"
+            yield Problem(CLUSTER, name, f"Kubernetes {version}", f"1.{since} or later", action, "UnsupportedSetting")
+        for flag, _value in arguments(find(cluster, "apiServer.extraArgs")):
+            if re.fullmatch(profile.part(name).excludes, flag):
+                found, action = f"--{flag} in cluster_configuration", f"Remove it, or {turn_off}"
+                yield Problem(CLUSTER, name, found, "no such flag beside it", action, "ConflictingVariables")
+        if name == KUBELET_CERTIFICATES and applied["cluster_kubelet_configuration"].get("serverTLSBootstrap") is False:
+            found, action = "serverTLSBootstrap: false in cluster_kubelet_configuration", f"Remove it, or {turn_off}"
+            yield Problem(CLUSTER, name, found, "no such field beside it", action, "ConflictingVariables")
+    for pod, section in SECTIONS.items():
+        paths = {file.path for file in profile.all_files() if pod in file.pods}
+        for volume in find(cluster, f"{section}.extraVolumes") or ():
+            if volume["mountPath"] in paths or volume["name"].startswith(constants.OWN_VOLUME):
+                subject, action = f"cluster_configuration.{section}.extraVolumes", "Remove it. The run adds it itself."
+                found = f"the volume {volume['name']} for {volume['mountPath']}"
+                yield Problem(CLUSTER, subject, found, "none for a file of the run", action, "ConflictingVariables")

@@ -1,0 +1,214 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the inventory asks for: the parts of the security profile, and what each one adds to a control plane. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+import yaml
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, node, pod_security
+
+API_SERVER = constants.CONTROL_PLANE_PODS[0]
+ENCRYPTION, AUDIT, POD_SECURITY = "encryption at rest", "audit log", "Pod Security"
+ANONYMOUS, OIDC = "limited anonymous access", "OpenID Connect"
+BENCHMARK, KUBELET_CERTIFICATES = node.BENCHMARK, node.KUBELET_CERTIFICATES
+KUBELET_CA = "kubelet-certificate-authority"
+
+# By part: its variable, the value that turns it off, its value in the hardened profile, and the first minor for it.
+VARIABLES: dict[str, tuple[str, Any, Any, int]] = {
+    ENCRYPTION: ("cluster_encryption", "none", "secretbox", 26),
+    AUDIT: ("cluster_audit_log", False, True, 20),
+    POD_SECURITY: ("cluster_pod_security", "privileged", "baseline", 25),
+    ANONYMOUS: ("cluster_limit_anonymous_access", False, True, 32),
+    KUBELET_CERTIFICATES: ("cluster_kubelet_certificates", False, True, 20),
+    BENCHMARK: ("cluster_cis_benchmark", False, True, 20),
+    OIDC: ("cluster_oidc", {}, {}, 30),
+}
+
+_AUDIT_LOGS, _AUDIT_POLICY = "/var/log/kubernetes/audit", f"{constants.OWN_FILES}/audit-policy.yaml"
+_AUTHENTICATION = f"{constants.OWN_FILES}/authentication.yaml"
+_PROBES = ("/healthz", "/livez", "/readyz")
+_CIPHERS = [
+    f"TLS_ECDHE_{key}_WITH_{cipher}"
+    for cipher in ("AES_128_GCM_SHA256", "AES_256_GCM_SHA384")
+    for key in ("ECDSA", "RSA")
+]
+_WRITES = ["create", "update", "patch", "delete", "deletecollection"]
+# The first rule that matches counts. Only objects that cannot have a password are logged with their content.
+_AUDIT_RULES = [
+    {"level": "None", "nonResourceURLs": [f"{path}*" for path in _PROBES]},
+    {"level": "Metadata", "resources": [{"group": "", "resources": ["secrets", "serviceaccounts/token"]}]},
+    {"level": "None", "resources": [{"group": "coordination.k8s.io"}, {"group": "events.k8s.io"}]},
+    {"level": "None", "resources": [{"group": "", "resources": ["events"]}]},
+    {
+        "level": "None",
+        "verbs": ["get", "list", "watch"],
+        "userGroups": ["system:nodes", "system:serviceaccounts:kube-system"],
+    },
+    {
+        "level": "None",
+        "verbs": ["get", "list", "watch"],
+        "users": ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"],
+    },
+    {"level": "Request", "verbs": _WRITES, "resources": [{"group": "rbac.authorization.k8s.io"}]},
+    {"level": "Metadata"},
+]
+
+
+@dataclass(frozen=True)
+class File:
+    """A file on all control planes, and the pods that mount it."""
+
+    path: str
+    content: str = field(repr=False)
+    pods: tuple[str, ...] = (API_SERVER,)
+    secret: bool = False
+
+
+@dataclass(frozen=True)
+class Part:
+    """What one part adds.
+
+    Attributes:
+        flags: by pod.
+        files: that the run writes.
+        folders: that the API server mounts, each with whether it only reads it.
+        kubelet: fields of the configuration of all kubelets.
+        excludes: a pattern for flags of the API server that cannot be set beside it.
+    """
+
+    flags: Mapping[str, Mapping[str, str]]
+    files: tuple[File, ...] = ()
+    folders: Mapping[str, bool] = field(default_factory=dict)
+    kubelet: Mapping[str, Any] = field(default_factory=dict)
+    excludes: str = ""
+
+
+@dataclass(frozen=True)
+class Profile:
+    """The settings in the inventory.
+
+    Attributes:
+        on: by part that is on, the value of its variable.
+        named: the parts whose own variable is set.
+        files: ``cluster_control_plane_files``.
+        names: ``cluster_kubelet_certificate_names`` by host.
+    """
+
+    on: Mapping[str, Any] = field(default_factory=dict)
+    named: frozenset[str] = frozenset()
+    files: tuple[File, ...] = ()
+    names: Mapping[str, list[str]] = field(default_factory=dict)
+
+    @classmethod
+    def of(cls, cluster: Mapping[str, Any], files: list[Any], names: Mapping[str, list[str]]) -> Profile:
+        """From variables that ``_input.security`` accepts."""
+        on, is_hardened = {}, cluster["cluster_security_profile"] == "hardened"
+        for part, (variable, off, hardened, _since) in VARIABLES.items():
+            value = (hardened if is_hardened else off) if cluster[variable] is None else cluster[variable]
+            on |= {part: value} if value != off else {}
+        named = frozenset(part for part in on if cluster[VARIABLES[part][0]] is not None)
+        listed = (
+            File(
+                one["path"],
+                one["content"] if isinstance(one["content"], str) else dump(one["content"]),
+                tuple(dict.fromkeys(one.get("pods") or [API_SERVER])),
+                one.get("secret", True),
+            )
+            for one in files
+        )
+        return cls(on, named, tuple(listed), names)
+
+    def part(self, name: str) -> Part:
+        """What a part adds. If it is off, the names of its flags and fields are still right."""
+        if name in (ANONYMOUS, OIDC):
+            return _authentication(name, self.on)
+        return _pod_security(self.on.get(name, "")) if name == POD_SECURITY else _FIXED[name]()
+
+    def all_files(self) -> list[File]:
+        """Those of the user, and those of the parts."""
+        return [*dict.fromkeys((*self.files, *(file for name in self.on for file in self.part(name).files)))]
+
+
+def _plain(value: Any) -> Any:
+    """Without the types with which Ansible marks variables, and without objects that YAML would write as aliases."""
+    if isinstance(value, Mapping):
+        return {_plain(key): _plain(one) for key, one in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [*map(_plain, value)]
+    kind = next((kind for kind in (bool, int, float) if isinstance(value, kind)), None)
+    return kind(value) if kind else None if value is None else "".join(str(value))
+
+
+def dump(document: Any) -> str:
+    return yaml.safe_dump(_plain(document), sort_keys=False, allow_unicode=True, width=1 << 30)
+
+
+def _encryption() -> Part:
+    flags = {encryption.FLAG: constants.ENCRYPTION_FILE, f"{encryption.FLAG}-automatic-reload": "true"}
+    return Part({API_SERVER: flags}, folders={constants.ENCRYPTION_FOLDER: True})
+
+
+def _audit() -> Part:
+    policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"]}
+    log = {"path": f"{_AUDIT_LOGS}/audit.log", "maxage": "30", "maxbackup": "10", "maxsize": "100"}
+    flags = {"audit-policy-file": _AUDIT_POLICY, **{f"audit-log-{name}": value for name, value in log.items()}}
+    return Part(
+        {API_SERVER: flags}, (File(_AUDIT_POLICY, dump(policy | {"rules": _AUDIT_RULES})),), {_AUDIT_LOGS: False}
+    )
+
+
+def _pod_security(level: str) -> Part:
+    defaults = {"enforce": level, "enforce-version": pod_security.VERSION, "warn": "restricted", "audit": "restricted"}
+    configuration = {
+        "apiVersion": "pod-security.admission.config.k8s.io/v1",
+        "kind": "PodSecurityConfiguration",
+        "defaults": defaults,
+        "exemptions": {"namespaces": pod_security.EXEMPT},
+    }
+    plugins = [{"name": "PodSecurity", "configuration": configuration}]
+    text = dump({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": plugins})
+    flag = "admission-control-config-file"
+    return Part({API_SERVER: {flag: pod_security.FILE}}, (File(pod_security.FILE, text),), excludes=flag)
+
+
+def _authentication(name: str, on: Mapping[str, Any]) -> Part:
+    """Two parts share this file. With v1beta1, it stays the same during upgrades."""
+    document: dict[str, Any] = {"apiVersion": "apiserver.config.k8s.io/v1beta1", "kind": "AuthenticationConfiguration"}
+    if ANONYMOUS in on:
+        paths = (*_PROBES, "/api/v1/namespaces/kube-public/configmaps/cluster-info")
+        document["anonymous"] = {"enabled": True, "conditions": [{"path": path} for path in paths]}
+    if oidc := on.get(OIDC):
+        issuer = {"url": oidc["issuer"], "audiences": [oidc["client_id"]]}
+        issuer |= {"certificateAuthority": oidc["ca"]} if oidc.get("ca") else {}
+        claims = {
+            kind: {"claim": oidc.get(f"{kind}_claim", claim), "prefix": oidc.get(f"{kind}_prefix", "oidc:")}
+            for kind, claim in (("username", "sub"), ("groups", "groups"))
+        }
+        # With an empty prefix, the issuer could otherwise name the group system:masters.
+        rules = ("!user.username.startsWith('system:')", "user.groups.all(name, !name.startsWith('system:'))")
+        checks = [{"expression": rule, "message": "names with system: are reserved"} for rule in rules]
+        document["jwt"] = [{"issuer": issuer, "claimMappings": claims, "userValidationRules": checks}]
+    flag = "authentication-config"
+    excludes = f"{flag}|oidc-.*" + ("|anonymous-auth" if name == ANONYMOUS else "")
+    return Part({API_SERVER: {flag: _AUTHENTICATION}}, (File(_AUTHENTICATION, dump(document)),), excludes=excludes)
+
+
+def _kubelet_certificates() -> Part:
+    return Part({API_SERVER: {KUBELET_CA: constants.CLUSTER_CA}}, kubelet={"serverTLSBootstrap": True})
+
+
+def _benchmark() -> Part:
+    shared = {"profiling": "false", "tls-cipher-suites": ",".join(_CIPHERS)}
+    flags = dict.fromkeys(constants.CONTROL_PLANE_PODS, shared)
+    flags[API_SERVER] = {**shared, "service-account-extend-token-expiration": "false"}
+    return Part(flags, kubelet={"tlsCipherSuites": _CIPHERS})
+
+
+_FIXED = {ENCRYPTION: _encryption, AUDIT: _audit, KUBELET_CERTIFICATES: _kubelet_certificates, BENCHMARK: _benchmark}

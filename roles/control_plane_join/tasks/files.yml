@@ -1,0 +1,47 @@
+---
+- name: files | List the files that the pods of another control plane read
+  kubeadm.ha.control_plane_files:
+    state: exported
+  delegate_to: "{{ control_plane_join_exporter }}"
+  run_once: true
+  register: __control_plane_join_listed
+
+- name: files | Compare them with those of this host
+  kubeadm.ha.control_plane_files:
+    files: "{{ __control_plane_join_listed.files }}"
+  check_mode: true
+  register: __control_plane_join_lacks
+
+- name: files | Copy them
+  when:
+    - not ansible_check_mode
+    - ansible_play_hosts | map('extract', hostvars, '__control_plane_join_lacks') | select('changed') | list | length > 0
+  block:
+    - name: files | Install the package for decryption
+      kubeadm.ha.host_packages:
+        name: python3-cryptography
+        use: "{{ control_plane_join_package_manager }}"
+
+    - name: files | Install the package for encryption
+      kubeadm.ha.host_packages:
+        name: python3-cryptography
+      delegate_to: "{{ control_plane_join_exporter }}"
+      run_once: true
+
+    - name: files | Create a key pair for the encryption
+      kubeadm.ha.control_plane_files:
+        state: requested
+      register: __control_plane_join_request
+
+    - name: files | Encrypt the files for all joining hosts
+      kubeadm.ha.control_plane_files:
+        state: exported
+        receivers: "{{ __control_plane_join_receivers }}"
+      delegate_to: "{{ control_plane_join_exporter }}"
+      run_once: true
+      register: __control_plane_join_sealed
+
+    - name: files | Decrypt and write the files
+      kubeadm.ha.control_plane_files:
+        files: "{{ __control_plane_join_sealed.files }}"
+        envelope: "{{ __control_plane_join_sealed.envelopes[inventory_hostname] }}"

@@ -1,0 +1,2 @@
+---
+encryption_action: show

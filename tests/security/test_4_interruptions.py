@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A rotation is interrupted at each stage. Every Secret stays readable, and the same command continues."""
+
+from __future__ import annotations
+
+import signal
+
+from hardened import expect_one_key, expect_readable, keys_in_etcd, own_server, plant
+from support import CONTROL_PLANES, eventually, lab, succeed
+
+STAGES = (
+    "Create the key on one control plane",
+    "Add the keys for reading",
+    "Wait until the API server can read with all keys",
+    "Let the API server write with the new key",
+    "Write the Secrets again",
+    "Drop the other keys, if etcd has no value for them",
+)
+
+
+def rotate(hardened, **env):
+    return hardened.run("encryption", encryption_action="rotate", env=env)
+
+
+def test_controller_is_killed_after_each_stage(hardened):
+    old, planted = expect_one_key(), plant(10)
+    for stage in STAGES[1:]:
+        assert rotate(hardened, KUBEADM_HA_KILL=stage).code == -signal.SIGKILL
+        planted |= plant(3)  # one through each server
+        expect_readable(planted)
+    (new,) = keys_in_etcd()
+    succeed(rotate(hardened))
+    assert expect_one_key() == new != old
+
+
+def test_control_plane_loses_its_power_in_each_stage(hardened):
+    old, planted = expect_one_key(), plant(10)
+    for stage, name in zip(STAGES, ("cp1", "cp2", "cp3", "cp2", "cp1", "cp3"), strict=True):
+        assert rotate(hardened, KUBEADM_HA_POWER_OFF=f"{name} {stage}").code != 0
+        others = [one for one in CONTROL_PLANES if one != name]
+        eventually(lambda others=others: all(own_server(one).get("/readyz") for one in others), "etcd has a leader")
+        expect_readable(planted, others)
+        lab("power-on", name)
+        eventually(lambda name=name: bool(own_server(name).request("GET", "/readyz")), f"{name} is ready")
+        planted |= plant(3)
+        expect_readable(planted)
+    succeed(hardened.run("encryption", encryption_action="rewrite"))
+    assert expect_one_key() != old
+    expect_readable(planted)

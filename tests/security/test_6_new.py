@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A new cluster has the profile from its first start. It keeps it through a rotation, an upgrade and a new CA.
+
+In a lab with two versions, it begins with the older one. Before 1.34, API servers restart for new keys.
+"""
+
+from __future__ import annotations
+
+import pytest
+from hardened import Settings, expect_benchmark, expect_one_key, expect_readable, plant
+from kubelab.releases import order
+from release import RELEASE
+from support import cluster_id, findings, host, lab, rewritten, succeed
+from traffic import Writer
+
+OLDER, NEWER = min(RELEASE.offered, key=order), max(RELEASE.offered, key=order)
+
+
+@pytest.fixture(scope="module")
+def new(boot, tmp_path_factory):
+    lab("down")
+    boot()
+    folder = tmp_path_factory.mktemp("new")
+    inventory = rewritten(folder, lambda everything: everything["children"]["workers"]["hosts"].pop("w2"))
+    scheduler = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
+    scheduler["clientConnection"] = {"kubeconfig": "/etc/kubernetes/scheduler.conf"}
+    variables = {
+        "cluster_kubernetes_version": OLDER,
+        "cluster_security_profile": "hardened",
+        "cluster_encryption": "aescbc",
+        "cluster_control_plane_files": [
+            {"path": "/etc/scheduler/a.yaml", "content": scheduler, "pods": ["kube-scheduler"]}
+        ],
+        "cluster_configuration": {"scheduler": {"extraArgs": {"config": "/etc/scheduler/a.yaml"}}},
+    }
+    made = Settings(folder, variables, inventory)
+    succeed(made.run("site", "--check"))
+    succeed(made.run())
+    return made
+
+
+def test_no_secret_was_ever_stored_as_plain_text(new):
+    planted = plant(3)
+    assert expect_one_key().startswith("key1-")
+    assert host("cp2").run(f"grep -rqe token-secret -e {min(planted.values())} /var/lib/etcd").rc == 1
+    expect_benchmark("cp3", "w1")
+    assert succeed(new.run()).changes == set()
+
+
+def test_rotates_while_a_client_writes(new):
+    with Writer("restarts", per_second=3, kind="secrets") as writer:
+        succeed(new.run("encryption", encryption_action="rotate"))
+    print(f"longest gap: {writer.longest_gap:.1f} s, of {len(writer.written)} writes")
+    assert (writer.lost(), writer.wrong, writer.undecrypted) == ([], [], [])
+    assert writer.longest_gap < 5, writer.gap_began
+    assert expect_one_key().startswith("key2-")
+
+
+def test_upgrade_keeps_the_profile(new):
+    if OLDER == NEWER:
+        pytest.skip("needs KUBERNETES_VERSION=OLDER:NEWER")
+    planted, upgraded = plant(3), new.having(cluster_kubernetes_version=NEWER)
+    succeed(upgraded.run("upgrade"))
+    expect_benchmark("cp1", "w1")
+    expect_readable(planted)
+    assert succeed(upgraded.run()).changes == set()
+
+
+def test_new_ca_also_signs_the_kubelets_certificates(new):
+    upgraded, former = new.having(cluster_kubernetes_version=NEWER), cluster_id()
+    for _stage in range(3):
+        succeed(upgraded.run("certificates", certificates_rotate_ca=former))
+        expect_benchmark("cp1", "w1")
+    assert cluster_id() != former
+    assert findings(succeed(upgraded.run("health"))) == set()
+
+
+def test_reset_leaves_no_key_and_no_service(new):
+    succeed(new.having(cluster_kubernetes_version=NEWER).run("reset", reset_confirm=cluster_id()))
+    assert not host("cp1").file("/etc/kubernetes/kubeadm.ha").exists
+    assert "kubelet-approver" not in host("cp1").check_output("systemctl list-units --all; systemctl list-unit-files")
