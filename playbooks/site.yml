@@ -228,6 +228,7 @@
 
 - name: Give the control planes their encryption keys
   hosts: plan_encryption_keys
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -500,6 +501,7 @@
 
 - name: Encrypt the Secrets of a running cluster
   hosts: plan_encryption
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
   tasks:

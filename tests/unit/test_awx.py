@@ -51,7 +51,9 @@ def test_each_question_sets_a_variable_of_the_playbook(playbook: str, question: 
     if option is None:  # a variable that only the playbook itself uses
         assert question["variable"] in (ROOT / "playbooks" / playbook).read_text()
         return
-    assert question["type"] == TYPES.get(option["type"], "text")
+    assert question["type"] == ("multiplechoice" if "choices" in option else TYPES.get(option["type"], "text"))
+    if "choices" in option:
+        assert {*question["choices"]} <= {*option["choices"]}
     if option["type"] == "bool":
         assert question["choices"] == ["false", "true"]
 

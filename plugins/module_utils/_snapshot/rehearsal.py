@@ -48,6 +48,7 @@ _GUARD = 'cat; rm -rf "$0" || rm -rf "$0"'
 _PASSED_ON = (
     "advertise-address",
     "client-ca-file",
+    "encryption-provider-config",
     "etcd-cafile",
     "etcd-certfile",
     "etcd-keyfile",
@@ -91,8 +92,11 @@ class ControlPlane:
 
 def api_server_flags(flags: Mapping[str, str], member: restore_steps.Member) -> dict[str, str]:
     """The flags of an API server that uses only this etcd, and starts no controller for others."""
+    passed = {name: flags[name] for name in _PASSED_ON if name in flags}
+    if passed.get(encryption.FLAG) == constants.ENCRYPTION_FILE:
+        del passed[encryption.FLAG]  # a snapshot has its own keys, or is from before the encryption
     return {
-        **{name: flags[name] for name in _PASSED_ON if name in flags},
+        **passed,
         "authorization-mode": "RBAC",
         "disable-admission-plugins": "MutatingAdmissionWebhook,ValidatingAdmissionWebhook",
         "endpoint-reconciler-type": "none",
@@ -145,9 +149,7 @@ class Rehearsal:
         self._host = socket.gethostname()
         self._processes: list[subprocess.Popen[bytes]] = []
         self._revision = 0
-        # A snapshot without the collection's keys is from before the encryption.
-        others = own.flags.get(encryption.FLAG, constants.ENCRYPTION_FILE)
-        self._keys = {} if others == constants.ENCRYPTION_FILE else {encryption.FLAG: others}
+        self._keys: dict[str, str] = {}
         self.seconds: dict[str, float] = {}
 
     def work(self, snapshot: str, header: str) -> comparison.Comparison:

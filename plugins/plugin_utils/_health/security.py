@@ -14,7 +14,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import 
 
 from .._plan.state import Observation
 from .._profile import rotation
-from .._profile.effective import flags_of
 from .._profile.parts import ENCRYPTION, KUBELET_CA, VARIABLES
 from .finding import FAIL, PASS, WARN, Finding, NotObserved, State, check, each
 
@@ -36,7 +35,7 @@ def parts(state: State) -> Iterator[Finding]:
         is_on, flags = name in profile.on, profile.part(name).flags
         wrong = [host for host, look in state.looks.items() if look.has_run and (name in look.security.parts) != is_on]
         for host, look in planes.items() if is_on else ():
-            lacks = any(names.keys() - flags_of(look, pod).keys() for pod, names in flags.items())
+            lacks = any(names.keys() - look.flags_of(pod).keys() for pod, names in flags.items())
             wrong += [host] if lacks and host not in wrong else []
         if wrong:
             found, expected = f"{'off or incomplete' if is_on else 'on'} on {some(wrong)}", "on" if is_on else "off"
@@ -51,7 +50,7 @@ def parts(state: State) -> Iterator[Finding]:
 
 @check("SecurityProfile", "modes, owners and certificates of kubelets", "as the profile needs them")
 def hosts(state: State) -> Iterator[Finding]:
-    verifies = any(KUBELET_CA in flags_of(look) for look in state.looks.values())
+    verifies = any(KUBELET_CA in look.flags_of() for look in state.looks.values())
     for host, look in state.looks.items():
         for subject, (found, expected) in look.security.faults.items():
             status = FAIL if verifies and subject.endswith("10250") else WARN

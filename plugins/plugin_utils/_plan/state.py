@@ -215,6 +215,10 @@ class Observation:
         """Whether the host has run as a node or as a member of etcd."""
         return self.has_run or bool(self.etcd.flags)
 
+    def flags_of(self, pod: str = "kube-apiserver") -> dict[str, str]:
+        """The flags in a manifest of this host."""
+        return dict(text.partition("=")[::2] for text in self.control_plane.get("arguments", {}).get(pod, ()))
+
     def release_of(self, runtime: Runtime) -> str:
         """The release of this container runtime on the host; empty if it is missing or unknown."""
         return str(self.machine.get("runtime_releases", {}).get(runtime.name, ""))
@@ -237,7 +241,7 @@ class Observation:
             "members": tuple(map(Member.from_dict, etcd["members"] if etcd else ())),
             "etcd": EtcdLook.from_results(etcd, result["etcd_files"]),
             "external_etcd": Look.from_result(result["external_etcd"]),
-            "security": Security.from_dict(result["security"]),
+            "security": result["security"] and Security.from_dict(result["security"]),
             "health": health and Host.from_dict(health["host"]),
             "cluster_health": health and health["cluster"] and Cluster.from_dict(health["cluster"]),
             "cluster_health_error": health and health["error"],

@@ -22,11 +22,6 @@ from .._plan.state import Observation, Wanted
 from .parts import ANONYMOUS, API_SERVER, ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES, File, Part
 
 
-def flags_of(look: Observation, pod: str = API_SERVER) -> dict[str, str]:
-    """The flags in a manifest of this host."""
-    return dict(text.partition("=")[::2] for text in look.control_plane.get("arguments", {}).get(pod, ()))
-
-
 def entry(file: File) -> dict[str, Any]:
     """A file as ``files.Replacement`` takes it."""
     found = {"path": file.path, "digest": files.digest(file.path, file.content.encode())}
@@ -76,7 +71,7 @@ class Effective:
     def present(self, pod: str = API_SERVER) -> set[tuple[str, str]]:
         """The flags that the cluster's configuration or a manifest has for a pod."""
         found = {*arguments(find(self.recorded, f"{SECTIONS[pod]}.extraArgs"))}
-        return found.union(*(flags_of(look, pod).items() for look in self.planes.values()))
+        return found.union(*(look.flags_of(pod).items() for look in self.planes.values()))
 
     def absent(self, *, only_control_planes: bool = False) -> list[str]:
         """The cluster's nodes that this run does not change."""

@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryp
 
 from .._plan import build, machine_checks, settings
 from . import rotation
-from .effective import Effective, flags_of
+from .effective import Effective
 from .parts import BENCHMARK, ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
 
 _CONFS = (constants.ADMIN_CONF, constants.CONTROLLER_MANAGER_CONF, constants.SCHEDULER_CONF)
@@ -88,7 +88,7 @@ def decide(effective: Effective, plan: build.Plan) -> Steps:
         _kubelet_names(made, effective, plan)
         made.groups["plan_kubelet_names"] = {*made.parts} - wanted.etcd if made.objects else set()
     flag = dict(arguments(find(effective.additions, "apiServer.extraArgs"))).get(KUBELET_CA)
-    if flag and any(KUBELET_CA not in flags_of(effective.nodes[host]) for host in changing):
+    if flag and any(KUBELET_CA not in effective.nodes[host].flags_of() for host in changing):
         made.groups["plan_kubelets_first"] = {*build.joined(plan, effective.nodes)}
     approvers = {
         host for host in planes.keys() & made.groups["plan_security"] if KUBELET_CERTIFICATES in wanted.profile.on
@@ -174,7 +174,7 @@ def _missing_files(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
         for section, flag, path in _named_files(effective.given) if look and step.role == build.CONTROL_PLANE else ():
             assert look
             pod = next(pod for pod, name in SECTIONS.items() if name == section)
-            if flags_of(look, pod).get(flag) == path or flag in look.control_plane.get("patched", {}).get(pod, ()):
+            if look.flags_of(pod).get(flag) == path or flag in look.control_plane.get("patched", {}).get(pod, ()):
                 continue  # the health checks judge what runs
             volumes = (
                 one for body in (cluster, effective.recorded) for one in find(body, f"{section}.extraVolumes") or ()

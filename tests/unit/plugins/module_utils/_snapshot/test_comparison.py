@@ -38,7 +38,8 @@ class Api:
         self.failure = ""
 
     def find(self, path: str) -> dict[str, Any] | None:
-        where, _mark, limit = path.partition("?limit=")
+        where, _mark, query = path.partition("?limit=")
+        limit, _mark, token = query.partition("&continue=")
         widgets = {"resources": [served("widgets", "w")]}
         answers = {
             "/apis/apiregistration.k8s.io/v1/apiservices": {"items": SERVICES},
@@ -47,8 +48,10 @@ class Api:
             "/apis/example.com/v1beta1": widgets,
         }
         if where == SECRETS:
-            items = list(self.secrets.values())[: int(limit)]
-            return {"items": items, "metadata": {"remainingItemCount": len(self.secrets) - len(items)}}
+            end = int(token or 0) + int(limit)
+            left = max(len(self.secrets) - end, 0)
+            metadata = {"remainingItemCount": left, "continue": str(end) if left else ""}
+            return {"items": list(self.secrets.values())[int(token or 0) : end], "metadata": metadata}
         if where == WIDGETS and self.failure:
             raise RequestFailed(self.failure, 500)
         if path.startswith(NAMED) and path[len(NAMED) :] in self.secrets:
@@ -66,6 +69,11 @@ def test_each_stored_resource_is_counted_once() -> None:
     found = compared(Api(a=1, b=2, c=3, d=4, e=5), Api(a=1, b=2, c=3, d=4))
     assert found.counts == {"secrets": (5, 4), "widgets.example.com": (0, 0)}
     assert (found.compared, found.wrong) == (3, [])
+
+
+def test_all_secrets_of_the_snapshot_are_read() -> None:
+    secrets = {f"s{number}": 1 for number in range(250)}
+    assert compared(Api(**secrets), Api(**secrets)).secrets == 250
 
 
 def test_missing_and_different_objects_are_found() -> None:

@@ -139,6 +139,7 @@ def test_return_value_for_a_host() -> None:
         "kubelet_configuration": "",
         "settings_parts": [],
         "firewall": {},
+        "etcd_folder": "",
     }
 
 
