@@ -19,6 +19,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
@@ -26,7 +27,7 @@ from typing import Any
 
 from kubelab.settings import TOPOLOGIES
 from release import RELEASE, newest
-from support import INVENTORY, ROOT, STATE, executions, extended, rewritten
+from support import INVENTORY, ROOT, STATE, api, executions, extended, host, rewritten
 
 DEAD = "cp3"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
@@ -41,6 +42,18 @@ PLAIN_CLUSTER = {
     "cluster_virtual_ip": "",
     "cluster_network": "none",
 }
+ENCRYPTED = "cluster_encryption=secretbox"
+# An interpreter for modules. It records the seconds and the memory of the one that writes the Secrets again.
+MEASURED_PYTHON = """#!/usr/bin/python3
+import resource, subprocess, sys, time
+begin = time.monotonic()
+done = subprocess.run(["/usr/bin/python3", *sys.argv[1:]], stdout=subprocess.PIPE)
+if b'"rewritten"' in done.stdout:
+    with open("/run/rewrite", "w") as file:
+        print(time.monotonic() - begin, resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024, file=file)
+sys.stdout.buffer.write(done.stdout)
+sys.exit(done.returncode)
+"""
 
 
 @dataclass(frozen=True)
@@ -230,6 +243,38 @@ def add_worker_200_over_0() -> Figure:
     return Figure("add_worker_200_over_0", 1.2, crowded / alone, f"{crowded:.1f} s over {alone:.1f} s")
 
 
+def rotate(count: int) -> tuple[Figure, float]:
+    """Rotate the key with this number of Secrets. Return the rewrite's time, and its memory in MiB."""
+    say(f"rotating the key with {count} Secrets ...")
+    client, path, node = api(), "/api/v1/namespaces/default/secrets", host("cp1")
+    present = 1 + client.get(f"{path}?limit=1")["metadata"].get("remainingItemCount", -1)
+    secret = {"metadata": {"generateName": "bench-"}, "stringData": {"value": "x" * 1024}}
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda _number: client.create(path, secret), range(present, count)))
+    node.check_output("printf %s %s >/opt/measured && chmod +x /opt/measured", "%s", MEASURED_PYTHON)
+    for name in ("cp2", "cp3"):
+        host(name).check_output("ln -sf /usr/bin/python3 /opt/measured")
+    given = f"{ENCRYPTED} encryption_action=rotate ansible_python_interpreter=/opt/measured"
+    whole = seconds(lambda: run("ansible-playbook", "playbooks/encryption.yml", "-i", INVENTORY, "-e", given))
+    ours, memory = map(float, node.check_output("cat /run/rewrite && rm /run/rewrite").split())
+    # All Secrets have the present key, so the API server stores none of these. This favours kubectl.
+    kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
+    bare = seconds(lambda: node.check_output(f"{kubectl} get secrets -A -o json | {kubectl} replace -f - >/dev/null"))
+    say(f"  {whole:.1f} s in all, the rewrite {ours:.1f} s with {memory:.1f} MiB, kubectl {bare:.1f} s")
+    return ratio(f"rewrite_{count}_over_kubectl", 1.5, ours, bare), memory
+
+
+def encryption() -> list[Figure]:
+    new_lab("stacked")
+    site("-e", ENCRYPTED)
+    (few, little), (many, much) = rotate(1_000), rotate(10_000)
+    return [
+        few,
+        many,
+        Figure("rewrite_memory_10000_over_1000", 1.1, much / little, f"{much:.1f} over {little:.1f} MiB"),
+    ]
+
+
 def table(figures: list[Figure]) -> str:
     """Format the figures as a table."""
     lines = [f"{'figure':<34}{'measured':>10}{'at most':>10}  {'':<4}from"]
@@ -239,7 +284,7 @@ def table(figures: list[Figure]) -> str:
     return "\n".join(lines)
 
 
-PARTS = {"stacked": stacked, "external_etcd": external, "upgrade": upgrade}
+PARTS = {"stacked": stacked, "external_etcd": external, "upgrade": upgrade, "encryption": encryption}
 
 
 def main() -> None:

@@ -37,6 +37,7 @@ PATH_KEYS = {"gid", "group", "mode", "owner", "size", "state", "uid"}
 # Modules that return some documented values only in a complete operation, and the tests of these values.
 PARTIAL = {
     "cluster_plan": "test_plan_returns_all_documented_values",
+    "encryption_keys": "tests/security/test_3_rotation.py, of a rotation",
     "remove_node_plan": "tests/operations/test_1_scale.py, of a removal",
 }
 SECRET = re.compile(r"PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b|\b[0-9a-f]{64}\b")
@@ -461,6 +462,10 @@ CALLS = [
     Call("etcd_authority", NODE, ETCD_HOST, refused=NO_CRYPTOGRAPHY),
     Call("certificate_request", NODE, {**ETCD_HOST, "state": "requested"}, refused=NO_CRYPTOGRAPHY),
     Call("certificate_issue", CONTROL_PLANE, {"version": RELEASE.version}, refused=NO_CRYPTOGRAPHY),
+    Call("control_plane_files", NODE, {"state": "requested"}, refused=NO_CRYPTOGRAPHY),
+    Call("encryption_keys", CONTROL_PLANE, {}, changes=False),
+    Call("node_security", NODE, {"parts": ["CIS benchmark"]}),
+    Call("node_security", NODE, {}, name="undone"),
     Call("interrupted_packages", NODE, {}, changes=False),
     Call("join_credentials", NODE, {}, refused=NO_ADMIN),
     Call("kubeadm_join", NODE, NODE_NAME, changes=False),
@@ -508,6 +513,8 @@ ELSEWHERE = {
     "host_packages": "tests/unit/plugins/action/test_host_packages.py",
     "etcd_image": "tests/etcd/test_image.py",
     "support_bundle": "tests/operations/test_1_bundle.py",
+    "control_plane_files": "tests/security/test_2_files.py",
+    "encryption_plan": "tests/security/test_3_rotation.py",
     "health_report": "tests/operations/test_1_health.py",
     **dict.fromkeys(
         ("cluster_snapshot_info", "cluster_snapshot_open", "kubeadm_config", "snapshot_key"),

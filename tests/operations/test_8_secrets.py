@@ -28,6 +28,7 @@ NEEDS_A_FILE = {"open_snapshot.yml", "rehearse_restore.yml"}
 UNKNOWN = {"cluster_kubernetes_version": "1.99.0"}
 WRONG = {
     "certificates.yml": {"certificates_days": "?"},
+    "encryption.yml": {"encryption_action": "?"},
     "etcd_maintenance.yml": {"etcd_maintenance_force": "?"},
     "health.yml": UNKNOWN,
     "plan.yml": UNKNOWN,
@@ -101,7 +102,7 @@ def test_playbook_refuses_missing_or_invalid_variables(cluster: None, book: str)
         assert run.changes == set()
 
 
-@pytest.mark.parametrize("book", ["certificates.yml", "upgrade.yml"])
+@pytest.mark.parametrize("book", ["certificates.yml", "encryption.yml", "upgrade.yml"])
 def test_playbook_changes_nothing_if_everything_is_current(cluster: None, book: str) -> None:
     run = succeed(playbook(*VERBOSE, book=f"playbooks/{book}"))
     assert run.changes == set()

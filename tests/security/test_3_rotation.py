@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""encryption.yml rotates the key. Snapshots from before and after it restore."""
+"""encryption.yml rotates the key, with encryption_plan and encryption_keys. Snapshots from before and after restore."""
 
 from __future__ import annotations
 
