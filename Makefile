@@ -79,7 +79,7 @@ lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and d
 
 .PHONY: types
 types: $(VENV)/installed ## check the types of all source files, except those in .config/untyped.txt
-	git ls-files --cached --others --exclude-standard 'plugins/*.py' 'roles/*.py' 'tests/lab/*.py' \
+	git ls-files --cached --others --exclude-standard 'plugins/*.py' 'roles/*.py' 'playbooks/*.py' 'tests/lab/*.py' \
 		| grep -vxFf .config/untyped.txt | sed 's,^plugins/,.collections/ansible_collections/kubeadm/ha/&,' | xargs mypy
 
 .PHONY: sanity

@@ -186,10 +186,11 @@
   any_errors_fatal: true
   tasks:
     - name: Turn on parts of the profile, and protect etcd's data
-      kubeadm.ha.node_security: &security
-        parts: "{{ cluster_plan_made.security.parts[inventory_hostname].during }}"
-        approver: "{{ lookup('ansible.builtin.file', 'kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
-        etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
+      kubeadm.ha.node_security:
+        parts: &during "{{ cluster_plan_made.security.parts[inventory_hostname].during }}"
+        <<: &security
+          approver: "{{ lookup('ansible.builtin.file', 'kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
+          etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
 
 - name: Name the kubelets of a running cluster
   hosts: plan_kubelet_names
@@ -224,6 +225,7 @@
     - name: Wait until the kubelet presents one from the cluster's CA
       kubeadm.ha.node_security:
         <<: *security
+        parts: *during
         verify: true
 
 - name: Give the control planes their encryption keys

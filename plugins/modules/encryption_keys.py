@@ -124,7 +124,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryp
 
 STAGES = ["look", "create", "request", "export", "share", "read", "write", "rewrite", "drop"]
 # With systemd, /run is in memory.
-RECEIVER_KEY, PURPOSE = "/run/kubeadm-ha-encryption.key", {"keys of": "Secrets"}
+RECEIVER_KEY = "/run/kubeadm-ha-encryption.key"
+PURPOSE = {"keys of": "Secrets"}
 _ROUNDS = 3  # a request that began before the change can still store a Secret with the old key
 
 

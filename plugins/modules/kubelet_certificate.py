@@ -84,7 +84,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
 
 CLIENT = constants.KUBELET_CERTIFICATE
-SERVING, REQUESTED = expiry.KUBELET_SERVING.public, expiry.KUBELET_REQUESTED_SERVING
+SERVING = expiry.KUBELET_SERVING.public
+REQUESTED = expiry.KUBELET_REQUESTED_SERVING
 
 
 def due(days: int, *, replace_client: bool = False) -> list[str]:

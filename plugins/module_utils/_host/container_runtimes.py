@@ -172,6 +172,8 @@ def incompatible(host: str, runtime: str, version: RuntimeVersion, kubernetes: v
         expected = "1.7"
     elif runtime == CONTAINERD and version < (1, 6) and kubernetes.minor >= 26:
         expected = "1.6 or later"
+    elif runtime == CONTAINERD and (1, 8) <= version < (2, 0):
+        expected = "a release of containerd, where 2.0 follows 1.7,"
     else:
         return []
     action = "Set cluster_container_runtime_version to such a release."

@@ -105,6 +105,8 @@ def is_host_address(value: Any) -> bool:
     if not is_address(value):
         return False
     address = ipaddress.ip_address(value)
+    if getattr(address, "ipv4_mapped", None):
+        return False
     return not (address.is_loopback or address.is_link_local or address.is_multicast or address.is_unspecified)
 
 

@@ -109,7 +109,7 @@ class Profile:
     @classmethod
     def of(cls, cluster: Mapping[str, Any], files: list[Any], names: Mapping[str, list[str]]) -> Profile:
         """From variables that ``_input.security`` accepts."""
-        on, is_hardened = {}, cluster["cluster_security_profile"] == "hardened"
+        on, is_hardened = dict[str, Any](), cluster["cluster_security_profile"] == "hardened"
         for part, (variable, off, hardened, _since) in VARIABLES.items():
             value = (hardened if is_hardened else off) if cluster[variable] is None else cluster[variable]
             on |= {part: value} if value != off else {}

@@ -133,9 +133,7 @@ def _encryption(made: Steps, effective: Effective, hosts: set[str], *, is_new: b
     if is_bare:
         made.lines.append(f"  encrypt Secrets with {provider}")
     elif not effective.absent(only_control_planes=True):
-        made.groups["plan_encryption"] = (
-            effective.wanted.control_plane & effective.wanted.scope & effective.nodes.keys()
-        )
+        made.groups["plan_encryption"] = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
         made.lines.append(f"  {ENCRYPTION}: give all API servers one key, and write the Secrets again with it")
     else:
         made.lines.append(f"  {ENCRYPTION}: copy missing keys. A run with all control planes does the rest.")

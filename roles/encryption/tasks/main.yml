@@ -49,11 +49,12 @@
   when: "'read' in __encryption_made.stages"
 
 - name: Let the API server write with the new key
-  kubeadm.ha.encryption_keys: &stage
+  kubeadm.ha.encryption_keys:
     stage: write
-    target: "{{ __encryption_made.options.target }}"
-    known: "{{ __encryption_made.options.known }}"
-    nodes: "{{ __encryption_made.options.nodes }}"
+    <<: &planned
+      target: "{{ __encryption_made.options.target }}"
+      known: "{{ __encryption_made.options.known }}"
+      nodes: "{{ __encryption_made.options.nodes }}"
   when: "'write' in __encryption_made.stages"
 
 - name: Write the Secrets again
@@ -65,8 +66,8 @@
 
 - name: Drop the other keys, if etcd has no value for them
   kubeadm.ha.encryption_keys:
-    <<: *stage
     stage: drop
+    <<: *planned
   when: "'drop' in __encryption_made.stages"
 
 - name: Print a summary

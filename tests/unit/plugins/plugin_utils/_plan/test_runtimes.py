@@ -85,6 +85,7 @@ def test_only_an_upgrade_changes_a_member(values: dict, found: str, new_host: st
     ("values", "kubernetes", "code"),
     [
         (TWO, "1.22.1", "ContainerRuntimeVersion"),
+        ({VERSION: "1.33.1"}, "1.33.1", "ContainerRuntimeVersion"),
         ({**TWO, "cluster_container_runtime": "docker"}, "1.23.1", "ConflictingVariables"),
         ({**TWO, "cluster_containerd_settings": {"grpc": {"uid": 0}}}, "1.36.2", "UnsupportedSetting"),
         ({**CRIO, **TWO}, "1.36.2", "ConflictingVariables"),

@@ -119,7 +119,7 @@ def test_load_balancer_listens_on_an_address_without_a_port(address: str) -> Non
     assert refused("cluster_load_balancer_bind_address", "192.0.2.10:8443").code == "InvalidVariable"
 
 
-@pytest.mark.parametrize("address", ["192.0.2.11/24", "192.0.2.11:6443", "cp1", "[2001:db8::1]"])
+@pytest.mark.parametrize("address", ["192.0.2.11/24", "192.0.2.11:6443", "cp1", "[2001:db8::1]", "::ffff:192.0.2.1"])
 def test_node_has_an_address_without_port_and_prefix(address: str) -> None:
     assert refused("cluster_node_address", address).found == repr(address)
     assert variables.convert("w1", "cluster_node_address", "2001:db8::1") == "2001:db8::1"
