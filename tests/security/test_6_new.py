@@ -6,14 +6,17 @@ In a lab with two versions, it begins with the older one. Before 1.34, API serve
 
 from __future__ import annotations
 
+import secrets
+
 import pytest
-from hardened import Settings, expect_benchmark, expect_one_key, expect_readable, plant
+from hardened import Settings, b64, expect_benchmark, expect_one_key, expect_readable, keys_in_etcd, plant
 from kubelab.releases import order
 from release import RELEASE
 from support import cluster_id, findings, host, lab, rewritten, succeed
 from traffic import Writer
 
 OLDER, NEWER = min(RELEASE.offered, key=order), max(RELEASE.offered, key=order)
+OWN = "/etc/kubernetes/files/encryption.yaml"
 
 
 @pytest.fixture(scope="module")
@@ -79,3 +82,34 @@ def test_reset_leaves_no_key_and_no_service(new):
     succeed(new.having(cluster_kubernetes_version=NEWER).run("reset", reset_confirm=cluster_id()))
     assert not host("cp1").file("/etc/kubernetes/kubeadm.ha").exists
     assert "kubelet-approver" not in host("cp1").check_output("systemctl list-units --all; systemctl list-unit-files")
+
+
+def with_own_keys(settings, **keys):
+    listed = [{"name": name, "secret": secret} for name, secret in keys.items()]
+    resources = [{"resources": ["secrets"], "providers": [{"aesgcm": {"keys": listed}}]}]
+    content = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": resources}
+    return settings.having(
+        cluster_control_plane_files=[{"path": OWN, "content": content}],
+        cluster_configuration={"apiServer": {"extraArgs": {"encryption-provider-config": OWN}}},
+    )
+
+
+def test_own_configuration_works_with_the_profile_and_its_key_can_change(new, tmp_path):
+    def only_cp1(everything):
+        groups = everything["children"]
+        groups["control_plane"]["hosts"] = {"cp1": groups["control_plane"]["hosts"]["cp1"]}
+        del groups["workers"]
+
+    variables = {"cluster_kubernetes_version": NEWER, "cluster_security_profile": "hardened"}
+    small = Settings(tmp_path, variables | {"cluster_control_plane_schedulable": True}, rewritten(tmp_path, only_cp1))
+    first, second = b64(secrets.token_bytes(32)), b64(secrets.token_bytes(32))
+    succeed(with_own_keys(small, first=first).run())
+    planted, changed = plant(3), with_own_keys(small, second=second, first=first)
+    assert keys_in_etcd() == {"first"}
+    output = succeed(changed.run()).output
+    assert "[OwnEncryption]" in changed.run("encryption", encryption_action="rotate").failures[0]
+    output += succeed(changed.run("encryption", encryption_action="rewrite")).output
+    assert keys_in_etcd() == {"second"}
+    expect_readable(planted, ["cp1"])
+    assert first not in output
+    assert second not in output
