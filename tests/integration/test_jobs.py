@@ -40,6 +40,12 @@ def test_playbook_reports_the_problem_and_its_job_fails(inventory: Path, book: s
     assert "[NeedsAttention]" in job.output
 
 
+def test_encryption_names_the_control_planes_that_do_not_answer(inventory: Path) -> None:
+    run = playbook(inventory=inventory, book="playbooks/encryption.yml", searched=False)
+    assert "cp1: unknown" in run.output
+    assert "[EtcdUnreachable]" in run.output
+
+
 @pytest.mark.parametrize("book", [book for book, names in OPTIONAL_TEXTS.items() if names])
 def test_blank_answers_are_the_same_as_none(inventory: Path, book: str) -> None:
     """AWX writes a blank answer as ``!unsafe ''``. ansible-core 2.19 reads this as null, and 2.18 as empty text."""

@@ -40,6 +40,9 @@ def test_control_plane_loses_its_power_in_each_stage(hardened):
         others = [one for one in CONTROL_PLANES if one != name]
         eventually(lambda others=others: all(own_server(one).get("/readyz") for one in others), "etcd has a leader")
         expect_readable(planted, others)
+        if stage == STAGES[0]:
+            assert f"{name}: unknown" in succeed(hardened.run("encryption")).output
+            assert "[ControlPlaneLeftOut]" in rotate(hardened).failures[-1]
         lab("power-on", name)
         eventually(lambda name=name: bool(own_server(name).request("GET", "/readyz")), f"{name} is ready")
         planted |= plant(3)

@@ -19,12 +19,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import LARGEST, is_below
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER_PROGRAM, RECORD
 
 _FILE_KEYS = ("path", "content", "pods", "secret")
 _CLAIMS = ("username_claim", "groups_claim")
 _OIDC_KEYS = ("issuer", "client_id", "ca", "scopes", *_CLAIMS, "username_prefix", "groups_prefix")
 _TAKEN = (
     *("/bin", "/dev", "/lib", "/proc", "/run", "/sbin", "/sys", "/tmp", "/usr", "/var/run", "/var/lib/etcd"),
+    *("/boot", "/home", "/root", "/var/log", "/etc/systemd", "/etc/ssh", "/etc/sudoers.d", "/etc/cni", "/opt/cni"),
+    *("/etc/containerd", "/etc/crio", "/etc/docker", "/etc/haproxy", "/etc/keepalived", RECORD, APPROVER_PROGRAM),
     *(constants.KUBELET, constants.MANIFESTS, constants.OWN_FILES, patches.FOLDER, *pki.paths(pki.ALL)),
     *(f"{constants.KUBERNETES}/{name}.conf" for name in ("admin", "super-admin", "kubelet", "scheduler")),
     constants.CONTROLLER_MANAGER_CONF,
@@ -39,7 +42,15 @@ def _unknown(subject: str, given: Mapping[Any, Any], known: Collection[str]) -> 
     for key in given.keys() - {*known}:
         near = difflib.get_close_matches(str(key), known, n=1)
         action = f"Did you mean {near[0]}?" if near else "Remove it."
-        yield _wrong(subject, f"the key {show(key)}", f"only {', '.join(known)}", action)
+        if key == "client_secret":
+            action = "Remove it. API servers need none, and the kubeconfig is for all users. Use a public client."
+        found = f"the key {show(key)}" if re.fullmatch(r"[a-zA-Z_-]{1,24}", str(key)) else "another key"
+        yield _wrong(subject, found, f"only {', '.join(known)}", action)
+
+
+def other_files(host: str, variable: str, first: str) -> Problem:
+    found, expected = f"other files than on {first}", "the same on all control planes"
+    return Problem(host, variable, found, expected, "Set it once, for the group all.", "ConflictingVariables")
 
 
 def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
@@ -52,11 +63,11 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
         yield from _unknown(here, one, _FILE_KEYS)
         path, content, pods = one.get("path"), one.get("content"), one.get("pods", [])
         if not isinstance(path, str) or not re.fullmatch(r"(/[\w.-]{1,200}){2,12}", path, re.ASCII):
-            shown = "a text of several lines" if "\n" in str(path) else show(path)
+            shown = show(path) if re.fullmatch(r"[/~.].*", str(path)) else "no path, or a relative one"
             yield _wrong(f"{here}.path", shown, "the absolute path of a file, of letters, digits and . _ - /")
         elif posixpath.normpath(path) != path:
             yield _wrong(f"{here}.path", path, "a path without . and ..", f"Write {posixpath.normpath(path)}.")
-        elif is_below(path, _TAKEN) or any(is_below(taken, [path]) for taken in _TAKEN):
+        elif posixpath.dirname(path) == "/etc" or is_below(path, _TAKEN) or any(is_below(t, [path]) for t in _TAKEN):
             action = f"Choose one such as {constants.KUBERNETES}/files/{posixpath.basename(path)}."
             yield _wrong(f"{here}.path", path, "a path that the system and kubeadm do not use", action)
         elif any(is_below(path, [other]) or is_below(other, [path]) for other in paths):
@@ -88,6 +99,8 @@ def oidc(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:
             yield _wrong(f"{variable}.{key}", show(value), "a URL with https, without a login and a query")
         elif key == "issuer" and "/.well-known/" in value:
             yield _wrong(f"{variable}.{key}", show(value), "the claim iss of its tokens", "Remove /.well-known/….")
+        elif key.endswith("_prefix") and value.startswith("system:"):
+            yield _wrong(f"{variable}.{key}", show(value), "a prefix that Kubernetes has not reserved")
         elif not value and not key.endswith("_prefix"):
             yield _wrong(f"{variable}.{key}", "an empty text", "a value")
     scopes = given.get("scopes", [])

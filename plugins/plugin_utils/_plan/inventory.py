@@ -17,7 +17,7 @@ from ansible.vars.manager import VariableManager
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits, security
 
 from .._profile.parts import VARIABLES as PARTS
 from .._profile.parts import Profile
@@ -154,6 +154,9 @@ class Inventory:
                     self._problems += self._content(host, name)
         for host in self._first_control_plane():
             self._problems += self._content(host, _FILES)
+            files = self.value(host, _FILES) or []
+            others = (one for one in self.groups["control_plane"] if (self.value(one, _FILES) or []) != files)
+            self._problems += [security.other_files(one, _FILES, host) for one in others]
         for host in self.with_kubelet:
             self._problems += cluster_input.check_repositories(host, self.values(host))
         self._problems += [*self._hidden(), *self._unused()]

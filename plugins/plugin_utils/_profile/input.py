@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 
-from .parts import KUBELET_CERTIFICATES, VARIABLES, Profile
+from .parts import KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
 
 
 def check(profile: Profile, version: Version, applied: Mapping[str, Mapping[str, Any]]) -> Iterator[Problem]:
@@ -27,8 +27,11 @@ def check(profile: Profile, version: Version, applied: Mapping[str, Mapping[str,
         if version.minor < since:
             action = f"Upgrade first, or {turn_off}"
             yield Problem(CLUSTER, name, f"Kubernetes {version}", f"1.{since} or later", action, "UnsupportedSetting")
-        for flag, _value in arguments(find(cluster, "apiServer.extraArgs")):
-            if re.fullmatch(profile.part(name).excludes, flag):
+        for flag, value in arguments(find(cluster, "apiServer.extraArgs")):
+            disables = (
+                name == POD_SECURITY and flag == "disable-admission-plugins" and "PodSecurity" in value.split(",")
+            )
+            if disables or re.fullmatch(profile.part(name).excludes, flag):
                 found, action = f"--{flag} in cluster_configuration", f"Remove it, or {turn_off}"
                 yield Problem(CLUSTER, name, found, "no such flag beside it", action, "ConflictingVariables")
         if name == KUBELET_CERTIFICATES and applied["cluster_kubelet_configuration"].get("serverTLSBootstrap") is False:

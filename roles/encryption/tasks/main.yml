@@ -3,6 +3,7 @@
   kubeadm.ha.encryption_keys:
   register: __encryption_look
   ignore_unreachable: true # the plan names all hosts that do not answer
+  any_errors_fatal: false # it would end the run for such a host, without a message
 
 - name: Plan the stages
   kubeadm.ha.encryption_plan:

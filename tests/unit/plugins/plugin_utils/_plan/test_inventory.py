@@ -25,6 +25,15 @@ def test_wrong_variable_counts_as_not_set_and_is_reported() -> None:
     assert [(problem.host, problem.subject) for problem in found.problems] == [("w1", "cluster_hosts_entries")]
 
 
+def test_control_planes_must_have_the_same_files() -> None:
+    files = [{"path": "/etc/kubernetes/files/a", "content": trust_as_template("hidden {{ own }}")}]
+    hosts = {name: {"cluster_control_plane_files": files, "own": own} for name, own in zip("abc", "112", strict=True)}
+    groups = {**dict.fromkeys(inventory.GROUPS, []), "control_plane": [*hosts], "scope": [*hosts]}
+    (problem,) = inventory.Inventory(groups, task_vars(hosts), Templar(None)).problems
+    assert (problem.host, problem.code) == ("c", "ConflictingVariables")
+    assert "hidden" not in str(problem)
+
+
 def test_variables_of_the_cluster_have_defaults() -> None:
     found = load(w1={"cluster_dns_domain": ""}, w2={"cluster_dns_domain": "example.com"}).cluster
     assert (found["cluster_dns_domain"], found["cluster_network"]) == ("example.com", "bridge")

@@ -187,6 +187,12 @@ def test_health_fails_for_a_server_that_lacks_the_key_of_another():
     assert health(asked, seen) == {("fail", "EncryptionKeyLost"), ("warn", "EncryptionIncomplete")}
 
 
+def test_pod_security_needs_its_plugin():
+    asked = wanted(configuration=flags(disable_admission_plugins="Priority,PodSecurity"), **HARDENED)
+    (problem,) = profile_input.check(asked.profile, Version(34, 3), asked.details.applied)
+    assert (problem.subject, problem.code) == ("Pod Security", "ConflictingVariables")
+
+
 def test_parts_need_their_version_and_exclude_some_flags():
     asked = wanted(configuration=flags(anonymous_auth="false"), **HARDENED)
     found = profile_input.check(asked.profile, Version(31, 4), asked.details.applied)
@@ -198,6 +204,8 @@ def test_parts_need_their_version_and_exclude_some_flags():
     [
         *({"path": path} for path in ("a/b", "/etc/a b", "/etc/../a", "/etc/kubernetes", "/etc/kubernetes/pki/ca.key")),
         {"path": "/etc/kubernetes/manifests/a.yaml"},
+        *({"path": path} for path in ("/etc/passwd", "/root/.ssh/authorized_keys", "hidden,a,1")),
+        {"hidden:a": None},
         {"content": ""},
         {"content": "hidden" * 100_000},
         {"content": "hidden PRIVATE KEY", "secret": False},
@@ -222,6 +230,7 @@ def test_wrong_file_is_refused_without_its_content(change):
         {"client_id": 1},
         {"ca": "/ca.crt"},
         {"scopes": "a"},
+        {"groups_prefix": "system:"},
     ],
     ids=str,
 )
