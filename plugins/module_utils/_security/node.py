@@ -97,7 +97,11 @@ def _give(folder: str, user: str, run: systemd.Runner) -> None:
         code, _output, error = run([find_program("useradd") or "useradd", *options, user])
         if code not in (0, 9) or not run(["id", user])[1]:  # 9: a directory service has it
             raise ChangeFailed(f"user {user}: found an error ({error.strip()}), expected a new user [CommandFailed].")
-    entry = pwd.getpwnam(user)
+    entry, former = pwd.getpwnam(user), os.stat(folder).st_uid
+    # A restore gives its files to the owner of the folder.
+    for path in glob.glob(f"{glob.escape(folder)}/member/**", recursive=True) if former else ():
+        with contextlib.suppress(FileNotFoundError):
+            os.lchown(path, entry.pw_uid, entry.pw_gid)
     shutil.chown(folder, entry.pw_uid, entry.pw_gid)
 
 
