@@ -18,7 +18,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from typing import Any
+from typing import IO, Any, cast
 from urllib.parse import quote, unquote
 
 from .._common import constants
@@ -314,9 +314,8 @@ def read_command(argv: Sequence[str], scrubber: Scrubber) -> tuple[str, str]:
     data, path = b"", f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
     # pylint: disable-next=ansible-bad-function  # run_command has no limit for the output
     process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={"PATH": path})
-    assert process.stdout
     try:
-        with process.stdout as output:
+        with cast("IO[bytes]", process.stdout) as output:
             while chunk := output.read(SOURCE_BYTES):
                 data = (data + chunk)[-SOURCE_BYTES - 1 :]
         code = process.wait()

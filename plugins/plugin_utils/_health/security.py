@@ -38,10 +38,10 @@ def parts(state: State) -> Iterator[Finding]:
             lacks = any(names.keys() - look.flags_of(pod).keys() for pod, names in flags.items())
             wrong += [host] if lacks and host not in wrong else []
         if wrong:
-            found, expected = f"{'off or incomplete' if is_on else 'on'} on {some(wrong)}", "on" if is_on else "off"
-            yield Finding(
-                WARN, Problem(CLUSTER, name, found, f"{expected}, as in the inventory", _RUN, "SecurityProfile")
-            )
+            found, expected = f"{'not all of it' if is_on else 'this part'} on {some(wrong)}", "on" if is_on else "off"
+            action = _RUN if is_on else "Add its variable to the inventory, or turn it off with site.yml."
+            problem = Problem(CLUSTER, name, found, f"{expected}, as in the inventory", action, "SecurityProfile")
+            yield Finding(WARN, problem)
         else:
             states.append(f"{name} {'on' if is_on else 'off'}")
     if states:
@@ -93,7 +93,8 @@ def encryption(state: State) -> Iterator[Finding]:
     if own:
         yield Finding(PASS, Problem(CLUSTER, ENCRYPTION, "your own configuration", "", "", "EncryptionIncomplete"))
     elif found != {provider}:
-        action = "Run encryption.yml with encryption_action=disable." if provider == rotation.NONE else _RUN
+        action = "Set cluster_encryption, or run encryption.yml with encryption_action=disable."
+        action = action if provider == rotation.NONE else _RUN
         shown, expected = " and ".join(sorted(found)), f"{provider}, as in the inventory"
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, expected, action, "EncryptionIncomplete"))
     elif in_use and not rotation.is_finished(provider, rings):

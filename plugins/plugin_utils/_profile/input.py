@@ -18,25 +18,28 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from .parts import KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
 
 
+def _turn_off(names: list[str]) -> str:
+    return f"set {' and '.join(f'{VARIABLES[name][0]} to {str(VARIABLES[name][1]).lower()}' for name in names)}."
+
+
 def check(profile: Profile, version: Version, applied: Mapping[str, Mapping[str, Any]]) -> Iterator[Problem]:
     """For configurations that have the right form; see ``Inventory.applied``."""
     cluster = applied["cluster_configuration"]
     for name in profile.on:
-        variable, off, _hardened, since = VARIABLES[name]
-        turn_off = f"set {variable} to {str(off).lower()}."
+        since, turn_off = VARIABLES[name][3], _turn_off([name])
         if version.minor < since:
             action = f"Upgrade first, or {turn_off}"
             yield Problem(CLUSTER, name, f"Kubernetes {version}", f"1.{since} or later", action, "UnsupportedSetting")
-        for flag, value in arguments(find(cluster, "apiServer.extraArgs")):
-            disables = (
-                name == POD_SECURITY and flag == "disable-admission-plugins" and "PodSecurity" in value.split(",")
-            )
-            if disables or re.fullmatch(profile.part(name).excludes, flag):
-                found, action = f"--{flag} in cluster_configuration", f"Remove it, or {turn_off}"
-                yield Problem(CLUSTER, name, found, "no such flag beside it", action, "ConflictingVariables")
         if name == KUBELET_CERTIFICATES and applied["cluster_kubelet_configuration"].get("serverTLSBootstrap") is False:
             found, action = "serverTLSBootstrap: false in cluster_kubelet_configuration", f"Remove it, or {turn_off}"
             yield Problem(CLUSTER, name, found, "no such field beside it", action, "ConflictingVariables")
+    for flag, value in arguments(find(cluster, "apiServer.extraArgs")):
+        names = [name for name in profile.on if re.fullmatch(profile.part(name).excludes, flag)]
+        if POD_SECURITY in profile.on and flag == "disable-admission-plugins" and "PodSecurity" in value.split(","):
+            names = [POD_SECURITY]
+        if names:
+            found, action = f"--{flag} in cluster_configuration", f"Remove it, or {_turn_off(names)}"
+            yield Problem(CLUSTER, " and ".join(names), found, "no such flag beside it", action, "ConflictingVariables")
     for pod, section in SECTIONS.items():
         paths = {file.path for file in profile.all_files() if pod in file.pods}
         for volume in find(cluster, f"{section}.extraVolumes") or ():

@@ -169,8 +169,9 @@ def _missing_files(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
     source = effective.nodes[plan.api_host or ""].security
     for host, step in plan.steps.items():
         look, patches = effective.nodes.get(host), str(wanted.details.patches.get(host, ""))
-        for section, flag, path in _named_files(effective.given) if look and step.role == build.CONTROL_PLANE else ():
-            assert look
+        if not look or step.role != build.CONTROL_PLANE:
+            continue
+        for section, flag, path in _named_files(effective.given):
             pod = next(pod for pod, name in SECTIONS.items() if name == section)
             if look.flags_of(pod).get(flag) == path or flag in look.control_plane.get("patched", {}).get(pod, ()):
                 continue  # the health checks judge what runs
@@ -237,6 +238,10 @@ def _warnings(effective: Effective) -> Iterator[Problem]:
     for name in sorted(waiting):
         found, action = f"a run without {some(absent)}", "It changes in a run with all nodes."
         yield Problem(CLUSTER, name, found, "all nodes, to turn it on or off", action, "NodesLeftOut")
+    if effective.former and not absent:
+        action = "This run turns them off. If you have not meant this, stop it, and add the missing variables."
+        found = f"{', '.join(sorted(effective.former))} in the cluster"
+        yield Problem(CLUSTER, "security profile", found, "these parts in the inventory", action, "SecurityProfile")
     writers = {look.security.keyring.writer for look in effective.planes.values()} - {None, "identity"}
     if writers and ENCRYPTION not in profile.on:
         action = "Secrets stay encrypted. To decrypt them, run encryption.yml with encryption_action=disable."

@@ -130,7 +130,7 @@ def test_profile_is_applied_once_and_turned_off_again_except_for_the_encryption(
     left = [one.partition("=")[0] for some in settings.flags(off.settings.cluster).values() for one in some]
     assert left == ["event-ttl", "encryption-provider-config", "encryption-provider-config-automatic-reload"]
     assert settings.load(off.settings.kubelets["w1"]) == {"kind": "KubeletConfiguration"}
-    assert (off.warnings, "plan_encryption" in off.groups) == (["EncryptionIncomplete"], False)
+    assert (off.warnings, "plan_encryption" in off.groups) == (["SecurityProfile", "EncryptionIncomplete"], False)
 
 
 def test_run_without_all_nodes_verifies_no_kubelet_starts_no_encryption_and_turns_nothing_off():
