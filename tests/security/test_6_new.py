@@ -9,10 +9,10 @@ from __future__ import annotations
 import secrets
 
 import pytest
-from hardened import Settings, b64, expect_benchmark, expect_one_key, expect_readable, keys_in_etcd, plant
+from hardened import KEYS, Settings, b64, expect_benchmark, expect_one_key, expect_readable, keys_in_etcd, plant
 from kubelab.releases import order
 from release import RELEASE
-from support import cluster_id, findings, host, lab, rewritten, succeed
+from support import api, cluster_id, eventually, findings, host, lab, rewritten, succeed
 from traffic import Writer
 
 OLDER, NEWER = min(RELEASE.offered, key=order), max(RELEASE.offered, key=order)
@@ -48,6 +48,29 @@ def test_no_secret_was_ever_stored_as_plain_text(new):
     assert host("cp2").run(f"grep -rqe token-secret -e {min(planted.values())} /var/lib/etcd").rc == 1
     expect_benchmark("cp3", "w1")
     assert succeed(new.run()).changes == set()
+
+
+def test_changes_by_hand_are_reported_and_repaired(new):
+    host("cp1").check_output(f"chmod 644 {KEYS} && systemctl disable kubelet-approver")
+    host("cp2").check_output("rm /opt/kubeadm-ha/kubelet_approver.py")
+    api().request("DELETE", "/api/v1/namespaces/kube-system/configmaps/kubeadm-ha-kubelets")
+    report = new.run("health").output
+    for found in ("0644", "disabled", "no /opt/kubeadm-ha/kubelet_approver.py", "nothing for cp1"):
+        assert f"found {found}" in report
+    succeed(new.run())
+    assert findings(succeed(new.run("health"))) == set()
+
+
+def test_other_value_of_a_key_is_reported_and_stops_a_rotation(new):
+    cp3, other = host("cp3"), "A" * 42
+    cp3.check_output(f"cp -a {KEYS} /run/keys && sed -i -E 's|secret: .{{42}}|secret: {other}|' {KEYS}")
+    try:
+        assert "[EncryptionKeyLost]" in new.run("encryption", encryption_action="rotate").failures[0]
+        eventually(lambda: "cp3: Secret " in new.run("health").output, "cp3 loads it, and cannot read a Secret")
+    finally:
+        cp3.check_output(f"cat /run/keys >{KEYS} && rm /run/keys")
+    succeed(new.run("encryption", encryption_action="rewrite"))
+    assert findings(succeed(new.run("health"))) == set()
 
 
 def test_rotates_while_a_client_writes(new):

@@ -44,6 +44,7 @@ class Keyring:
         damaged: one of these two files, if it cannot be read.
         configuration: the file that its API server reads; empty if it reads none, and None without an API server.
         confirmed: this server runs with the present content of the file.
+        digests: by label, what tells a key from another one with the same name.
     """
 
     labels: list[str] = field(default_factory=list)
@@ -51,6 +52,7 @@ class Keyring:
     damaged: str = ""
     configuration: str | None = None
     confirmed: bool = False
+    digests: dict[str, str] = field(default_factory=dict)
 
     @property
     def in_use(self) -> bool:
@@ -65,15 +67,34 @@ class Keyring:
 
 
 def look() -> Keyring:
-    flags, labels, damaged = _flags(), {}, ""
+    flags, found, damaged = _flags(), {}, ""
     for path in (constants.ENCRYPTION_FILE, keys.RETIRED):
         try:
-            labels[path] = [*keys.read(path)]
+            found[path] = keys.read(path)
         except Refusal:
-            labels[path], damaged = [], path
+            found[path], damaged = {}, path
+    own = found[constants.ENCRYPTION_FILE]
+    digests = {label: hashlib.sha256(secret.encode()).hexdigest()[:8] for label, secret in own.items()}
     configuration = flags.get(FLAG, "") if flags else None
     confirmed = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration) and _has_read_the_file()
-    return Keyring(labels[constants.ENCRYPTION_FILE], labels[keys.RETIRED], damaged, configuration, confirmed)
+    return Keyring([*own], [*found[keys.RETIRED]], damaged, configuration, confirmed, digests)
+
+
+def unreadable(timeout: float) -> str:
+    """A Secret in etcd for which this API server returns an error of its own, or empty. Its cache could hide that."""
+    with contextlib.suppress(RequestFailed, OSError, KeyError):  # other checks report a missing way to etcd
+        for name in {label: name for name, label in next(_pages()).items() if label != keys.IDENTITY}.values():
+            try:
+                kube_api.local_admin(timeout).find(_path(name))
+            except RequestFailed as failure:
+                if failure.status == 500 and not re.search("etcdserver|context|rpc error", str(failure)):
+                    return name
+    return ""
+
+
+def _path(name: str) -> str:
+    namespace, _slash, own = name.partition("/")
+    return f"/api/v1/namespaces/{namespace}/secrets/{quote(own, safe='')}"
 
 
 def _flags() -> dict[str, str]:
@@ -165,8 +186,7 @@ def rewrite(target: str | None) -> int:
 
 def _touch(api: kube_api.KubeApi, name: str) -> str:
     """An empty patch cannot overwrite a newer value. The API server writes an object if it has an older key."""
-    namespace, _slash, own = name.partition("/")
-    path, error = f"/api/v1/namespaces/{namespace}/secrets/{quote(own, safe='')}", ""
+    path, error = _path(name), ""
     for _attempt in range(_ATTEMPTS):
         try:
             api.request("PATCH", path, {}, "application/merge-patch+json")

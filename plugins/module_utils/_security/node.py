@@ -22,6 +22,7 @@ from .._common.files import WRITTEN, find_program, read_text
 from .._common.https_json import verified_context
 from .._host import facts, static_pods, systemd
 from .._pki.expiry import KUBELET_REQUESTED_SERVING
+from . import keys
 
 BENCHMARK, KUBELET_CERTIFICATES = "CIS benchmark", "kubelet certificates"
 RECORD = f"{constants.KUBERNETES}/kubeadm.ha-security"
@@ -72,6 +73,7 @@ def permissions(parts: Collection[str], run: systemd.Runner, etcd_folder: str = 
     modes = dict.fromkeys((constants.KUBELET_CONFIGURATION, *units), 0o600 if strict else 0o644)
     modes |= {path: 0o600 for pattern in _OF_KUBEADM if strict for path in glob.glob(pattern)}
     modes = {os.path.realpath(path): mode for path, mode in modes.items() if strict or undone}
+    modes |= {constants.ENCRYPTION_FILE: 0o600, keys.RETIRED: 0o600}
     folder = facts.etcd_files()["folder"] or etcd_folder
     for path, mode in {**modes, folder: 0o700}.items():
         if os.path.exists(path) and (found := stat.S_IMODE(os.stat(path).st_mode)) != mode:
@@ -103,6 +105,14 @@ def _give(folder: str, user: str, run: systemd.Runner) -> None:
         with contextlib.suppress(FileNotFoundError):
             os.lchown(path, entry.pw_uid, entry.pw_gid)
     shutil.chown(folder, entry.pw_uid, entry.pw_gid)
+
+
+def approver_error(run: systemd.Runner) -> str:
+    """Why the approver does not run, or would not start again; or empty."""
+    unit = systemd.show(run, APPROVER)
+    if not unit.active or not unit.enabled:
+        return "disabled" if unit.active else "stopped"
+    return "" if os.path.exists(APPROVER_PROGRAM) else f"no {APPROVER_PROGRAM}"
 
 
 def unused_certificate(parts: Collection[str]) -> Iterator[Change]:

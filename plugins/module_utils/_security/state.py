@@ -30,6 +30,7 @@ class Security:
         keyring: see there.
         kubelets: by node, the names and addresses that its kubelet's certificate may have; None if unknown.
         refused_pods: see ``pod_security.refused``.
+        unreadable: see ``encryption.unreadable``.
     """
 
     parts: list[str] = field(default_factory=list)
@@ -40,6 +41,7 @@ class Security:
     keyring: Keyring = field(default_factory=Keyring)
     kubelets: dict[str, str] | None = None
     refused_pods: dict[str, list[str]] = field(default_factory=dict)
+    unreadable: str = ""
 
     @classmethod
     def from_dict(cls, values: Mapping[str, Any]) -> Security:
@@ -54,8 +56,8 @@ def look(run: systemd.Runner, asked: Mapping[str, Any], timeout: float, *, api_a
     if node.KUBELET_CERTIFICATES in parts and facts.has_run():
         if error := node.serving_error():
             faults["kubelet's port 10250"] = [error, "a certificate from the cluster's CA"]
-        if manifests and not systemd.show(run, node.APPROVER).active:
-            faults[node.APPROVER] = ["stopped", "running"]
+        if manifests and (error := node.approver_error(run)):
+            faults[node.APPROVER] = [error, "running, also after a reboot"]
     kubelets, refused, level = None, {}, asked.get("pod_security")
     try:
         if api_answers and (node.KUBELET_CERTIFICATES in parts or asked.get("kubelets")):
@@ -64,6 +66,7 @@ def look(run: systemd.Runner, asked: Mapping[str, Any], timeout: float, *, api_a
             refused = pod_security.refused(kube_api.local_admin(timeout), level)
     except RequestFailed as failure:
         refused = {"(all)": [f"unknown, because of an error ({failure})"]} if level else {}
+    keyring = encryption.look()
     return asdict(
         Security(
             parts=parts,
@@ -71,7 +74,8 @@ def look(run: systemd.Runner, asked: Mapping[str, Any], timeout: float, *, api_a
             files={one["path"]: one["digest"] for one in files.listed()} if manifests else {},
             kinds=files.kinds(asked.get("paths", ())),
             volumes={pod: static_pods.own_volumes_of(text) for pod, text in manifests.items()},
-            keyring=encryption.look(),
+            keyring=keyring,
+            unreadable=encryption.unreadable(timeout) if api_answers and keyring.configuration else "",
             kubelets=kubelets,
             refused_pods=refused,
         )

@@ -29,6 +29,8 @@ def missing_files(state: State) -> Iterator[Finding]:
             action = "Restore it from a backup. Or remove the host with remove_node.yml, and add it with site.yml."
             if path in pki.SHARED:
                 action = "Copy it from another control plane, or from a snapshot."
+            elif path.startswith(f"{constants.OWN_FILES}/") or path in [one.path for one in state.wanted.profile.files]:
+                action = "Run site.yml, which writes it again."
             expected = f"one, without which {some(pods)} cannot start again"
             yield Finding(FAIL, Problem(host, path, "no file", expected, action, "MissingFiles"))
 

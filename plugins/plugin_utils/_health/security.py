@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import 
 
 from .._plan.state import Observation
 from .._profile import rotation
-from .._profile.parts import ENCRYPTION, KUBELET_CA, VARIABLES
+from .._profile.parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
 from .finding import FAIL, PASS, WARN, Finding, NotObserved, State, check, each
 
 _RUN = "Run site.yml."
@@ -55,6 +55,13 @@ def hosts(state: State) -> Iterator[Finding]:
         for subject, (found, expected) in look.security.faults.items():
             status = FAIL if verifies and subject.endswith("10250") else WARN
             yield Finding(status, Problem(host, subject, found, expected, _RUN, "SecurityProfile"))
+    recorded = next((one.security.kubelets for one in state.looks.values() if one.security.kubelets is not None), None)
+    nodes = {one.node_name for one in state.looks.values() if KUBELET_CERTIFICATES in one.security.parts}
+    if recorded is not None and (unnamed := sorted(nodes - recorded.keys())):
+        subject, expected = "ConfigMap kubeadm-ha-kubelets", "the names with which their certificates are renewed"
+        yield Finding(
+            WARN, Problem(CLUSTER, subject, f"nothing for {some(unnamed)}", expected, _RUN, "SecurityProfile")
+        )
 
 
 @check("FileDiffers", "files of the control planes", "the same on all, and as in the inventory")
@@ -77,6 +84,11 @@ def encryption(state: State) -> Iterator[Finding]:
     rings = {host: look.security.keyring for host, look in _planes(state).items()}
     provider = state.wanted.profile.on.get(ENCRYPTION, rotation.NONE)
     yield from each(FAIL, rotation.problems(rings))
+    for host, look in state.looks.items():
+        if name := look.security.unreadable:
+            action = f"Its keys differ from those that have encrypted it. {_RUN} Or restore them from a snapshot."
+            error, subject = "an error of its API server", f"Secret {name}"
+            yield Finding(FAIL, Problem(host, subject, error, "the decrypted Secret", action, "EncryptionKeyLost"))
     configurations = by_value({host: ring.configuration or "none" for host, ring in rings.items()})
     writers = {ring.writer for ring in rings.values() if ring.writer} - {keys.IDENTITY}
     own = configurations.keys() - {"none", constants.ENCRYPTION_FILE}
@@ -97,6 +109,8 @@ def encryption(state: State) -> Iterator[Finding]:
         action = action if provider == rotation.NONE else _RUN
         shown, expected = " and ".join(sorted(found)), f"{provider}, as in the inventory"
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, expected, action, "EncryptionIncomplete"))
+    elif any(ring.damaged for ring in rings.values()):
+        return
     elif in_use and not rotation.is_finished(provider, rings):
         shown, action = "an unfinished change of keys", "Run encryption.yml with encryption_action=rewrite."
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, "one key on all", action, "EncryptionIncomplete"))

@@ -15,11 +15,25 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 
-from .parts import KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
+from .parts import ANONYMOUS, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
+
+_DISABLED_BY = {
+    ("disable-admission-plugins", "PodSecurity"): POD_SECURITY,
+    ("feature-gates", "AnonymousAuthConfigurableEndpoints=false"): ANONYMOUS,
+}
 
 
 def _turn_off(names: list[str]) -> str:
     return f"set {' and '.join(f'{VARIABLES[name][0]} to {str(VARIABLES[name][1]).lower()}' for name in names)}."
+
+
+def _against_certificates(applied: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
+    for field in ("serverTLSBootstrap", "featureGates.RotateKubeletServerCertificate"):
+        if find(applied["cluster_kubelet_configuration"], field) is False:
+            yield f"{field}: false in cluster_kubelet_configuration"
+    flags = dict(arguments(find(applied["cluster_configuration"], "controllerManager.extraArgs")))
+    if {*flags.get("controllers", "").split(",")} & {"-csrsigning", "-certificatesigningrequest-signing-controller"}:
+        yield "--controllers without the signer of certificates in cluster_configuration"
 
 
 def check(profile: Profile, version: Version, applied: Mapping[str, Mapping[str, Any]]) -> Iterator[Problem]:
@@ -30,13 +44,12 @@ def check(profile: Profile, version: Version, applied: Mapping[str, Mapping[str,
         if version.minor < since:
             action = f"Upgrade first, or {turn_off}"
             yield Problem(CLUSTER, name, f"Kubernetes {version}", f"1.{since} or later", action, "UnsupportedSetting")
-        if name == KUBELET_CERTIFICATES and applied["cluster_kubelet_configuration"].get("serverTLSBootstrap") is False:
-            found, action = "serverTLSBootstrap: false in cluster_kubelet_configuration", f"Remove it, or {turn_off}"
-            yield Problem(CLUSTER, name, found, "no such field beside it", action, "ConflictingVariables")
+        for found in _against_certificates(applied) if name == KUBELET_CERTIFICATES else ():
+            action = f"Remove it, or {turn_off}"
+            yield Problem(CLUSTER, name, found, "no such setting beside it", action, "ConflictingVariables")
     for flag, value in arguments(find(cluster, "apiServer.extraArgs")):
         names = [name for name in profile.on if re.fullmatch(profile.part(name).excludes, flag)]
-        if POD_SECURITY in profile.on and flag == "disable-admission-plugins" and "PodSecurity" in value.split(","):
-            names = [POD_SECURITY]
+        names += sorted(profile.on.keys() & {_DISABLED_BY.get((flag, one), "") for one in value.split(",")})
         if names:
             found, action = f"--{flag} in cluster_configuration", f"Remove it, or {_turn_off(names)}"
             yield Problem(CLUSTER, " and ".join(names), found, "no such flag beside it", action, "ConflictingVariables")

@@ -12,7 +12,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.keys import IDENTITY
@@ -105,6 +106,15 @@ def problems(rings: Mapping[str, Keyring]) -> Iterator[Problem]:
     yield from (keys.changed_by_hand(host, ring.damaged) for host, ring in rings.items() if ring.damaged)
     if any(ring.in_use for ring in rings.values()) and not any(ring.labels or ring.damaged for ring in rings.values()):
         yield keys.lost(CLUSTER, ())
+    for label in sorted({label for ring in rings.values() for label in ring.digests}):
+        values = by_value({host: ring.digests[label] for host, ring in rings.items() if label in ring.digests})
+        if len(values) > 1:
+            found = ", ".join(f"one value on {some(hosts)}" for hosts in values.values())
+            action = (
+                "Only the changed host can read the Secrets that it has written. Save these through its API server, "
+                f"copy {ENCRYPTION_FILE} from another control plane, and create them again."
+            )
+            yield Problem(CLUSTER, f"encryption key {label}", found, "the same on all", action, "EncryptionKeyLost")
 
 
 def _of_the_user(action: str) -> Rotation:

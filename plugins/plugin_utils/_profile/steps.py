@@ -149,6 +149,8 @@ def _kubelet_names(made: Steps, effective: Effective, plan: build.Plan) -> None:
             own = (look.node_name, *addresses, *effective.wanted.profile.names.get(host, ()))
             names[look.node_name] = " ".join(dict.fromkeys(filter(None, own)))
     if names != present:
+        others = sorted(name for name in names if names[name] != present.get(name))
+        made.lines += [f"  record the names in the certificates of the kubelets {some(others)}"] if others else []
         metadata = {"name": posixpath.basename(constants.KUBELET_NAMES), "namespace": "kube-system"}
         made.objects = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": names}]
 

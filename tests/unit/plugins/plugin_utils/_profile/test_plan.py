@@ -187,6 +187,30 @@ def test_health_fails_for_a_server_that_lacks_the_key_of_another():
     assert health(asked, seen) == {("fail", "EncryptionKeyLost"), ("warn", "EncryptionIncomplete")}
 
 
+def test_other_value_of_a_key_fails_the_report_and_stops_the_run():
+    asked = wanted(cluster_encryption="secretbox")
+    seen = Planned(asked, cluster()).applied()
+    for name in PLANES:
+        keyring = replace(seen[name].security.keyring, digests={KEY: name})
+        seen[name] = replace(seen[name], security=replace(seen[name].security, keyring=keyring))
+    assert health(asked, seen) == {("fail", "EncryptionKeyLost")}
+    assert Planned(asked, seen).errors == ["EncryptionKeyLost"]
+
+
+def test_health_warns_if_no_certificate_of_a_kubelet_could_be_renewed():
+    asked = wanted(**HARDENED)
+    seen = Planned(asked, cluster()).applied()
+    seen["cp1"] = replace(seen["cp1"], security=replace(seen["cp1"].security, kubelets={}))
+    assert health(asked, seen) == {("warn", "SecurityProfile")}
+
+
+def test_kubelet_certificates_need_their_signer_and_their_feature():
+    asked = wanted(configuration={"controllerManager": {"extraArgs": {"controllers": "*,-csrsigning"}}}, **HARDENED)
+    kubelets = {"cluster_kubelet_configuration": {"featureGates": {"RotateKubeletServerCertificate": False}}}
+    found = profile_input.check(asked.profile, Version(34, 3), asked.details.applied | kubelets)
+    assert [one.code for one in found] == ["ConflictingVariables"] * 2
+
+
 def test_pod_security_needs_its_plugin():
     asked = wanted(configuration=flags(disable_admission_plugins="Priority,PodSecurity"), **HARDENED)
     (problem,) = profile_input.check(asked.profile, Version(34, 3), asked.details.applied)
