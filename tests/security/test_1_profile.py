@@ -107,7 +107,7 @@ def test_users_log_in_with_tokens_of_the_issuer(changed, issuer, tmp_path):
     plugin.chmod(0o700)
     command = [STATE / "kubectl", f"--kubeconfig={KUBECONFIG}-oidc", "auth", "whoami", "--output=json"]
     environment = {**os.environ, "PATH": f"{tmp_path}:{STATE}:{os.environ['PATH']}"}
-    eventually(lambda: all(status("/version", answer["status"]["token"]) == 200 for _ in range(3)), "a login")
+    eventually(lambda: all(status("/version", answer["status"]["token"]) == 200 for _try in range(3)), "a login")
     user = json.loads(subprocess.check_output(command, env=environment))["status"]["userInfo"]
     assert (user["username"], user["groups"]) == ("oidc:jane", ["developers", "system:authenticated"])
     assert f"--oidc-issuer-url={issuer.url} --oidc-client-id=kubernetes" in (tmp_path / "arguments").read_text()

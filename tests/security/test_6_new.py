@@ -19,6 +19,11 @@ OLDER, NEWER = min(RELEASE.offered, key=order), max(RELEASE.offered, key=order)
 OWN = "/etc/kubernetes/files/encryption.yaml"
 
 
+def with_flag(section, flag, value):
+    """The lab's configuration names its image of etcd."""
+    return {"etcd": {"local": RELEASE.etcd}, section: {"extraArgs": {flag: value}}}
+
+
 @pytest.fixture(scope="module")
 def new(boot, tmp_path_factory):
     lab("down")
@@ -34,7 +39,7 @@ def new(boot, tmp_path_factory):
         "cluster_control_plane_files": [
             {"path": "/etc/scheduler/a.yaml", "content": scheduler, "pods": ["kube-scheduler"]}
         ],
-        "cluster_configuration": {"scheduler": {"extraArgs": {"config": "/etc/scheduler/a.yaml"}}},
+        "cluster_configuration": with_flag("scheduler", "config", "/etc/scheduler/a.yaml"),
     }
     made = Settings(folder, variables, inventory)
     succeed(made.run("site", "--check"))
@@ -113,7 +118,7 @@ def with_own_keys(settings, **keys):
     content = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": resources}
     return settings.having(
         cluster_control_plane_files=[{"path": OWN, "content": content}],
-        cluster_configuration={"apiServer": {"extraArgs": {"encryption-provider-config": OWN}}},
+        cluster_configuration=with_flag("apiServer", "encryption-provider-config", OWN),
     )
 
 

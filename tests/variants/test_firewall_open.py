@@ -112,7 +112,7 @@ def open_ports(name: str) -> set[int]:
 
 def expect_traffic(servers: dict[str, tuple[str, str]]) -> None:
     # Without a rule, packets for a Service would leave the lab.
-    marks = ["-s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE", *(f"{one}:8080" for one, _ in servers.values())]
+    marks = ["-s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE", *(f"{one}:8080" for one, _rest in servers.values())]
 
     def has_rules(name: str) -> bool:
         saved = host(name).check_output("iptables-legacy-save -t nat; iptables-nft-save -t nat")

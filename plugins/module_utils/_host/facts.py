@@ -624,7 +624,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         "without_log": silent and not etcd_data.has_log(folder),
         "log_cut": silent and log_is_cut(),
         "damaged": silent and is_damaged(),
-        "process": silent and any(static_pods.is_trusted(pid, "etcd") for pid, _ in static_pods.processes("etcd")),
+        "process": silent and any(static_pods.is_trusted(pid, "etcd") for pid, _flags in static_pods.processes("etcd")),
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
     }

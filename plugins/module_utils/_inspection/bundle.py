@@ -315,7 +315,7 @@ def read_command(argv: Sequence[str], scrubber: Scrubber) -> tuple[str, str]:
     # pylint: disable-next=ansible-bad-function  # run_command has no limit for the output
     process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={"PATH": path})
     try:
-        with cast("IO[bytes]", process.stdout) as output:
+        with cast(IO[bytes], process.stdout) as output:
             while chunk := output.read(SOURCE_BYTES):
                 data = (data + chunk)[-SOURCE_BYTES - 1 :]
         code = process.wait()

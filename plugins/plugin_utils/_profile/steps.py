@@ -174,7 +174,7 @@ def _missing_files(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
         if not look or step.role != build.CONTROL_PLANE:
             continue
         for section, flag, path in _named_files(effective.given):
-            pod = next(pod for pod, name in SECTIONS.items() if name == section)
+            pod = {name: pod for pod, name in SECTIONS.items()}[section]
             if look.flags_of(pod).get(flag) == path or flag in look.control_plane.get("patched", {}).get(pod, ()):
                 continue  # the health checks judge what runs
             volumes = (

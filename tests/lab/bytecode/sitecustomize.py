@@ -33,7 +33,8 @@ def _kept(source: bytes, filename: str, *, imports: bool) -> object:
         with open(path, "rb") as stored:
             return marshal.loads(stored.read())
     except (OSError, EOFError, ValueError):
-        made = _imports(source) if imports else _compile(source, filename, "exec", dont_inherit=True)
+        pass
+    made = _imports(source) if imports else _compile(source, filename, "exec", dont_inherit=True)
     try:
         os.makedirs(_FOLDER, exist_ok=True)
         with open(f"{path}.{os.getpid()}", "wb") as new:

@@ -47,8 +47,9 @@ def wanted(scope=NODES, files=(), configuration=None, **given):
     )
 
 
-def cluster(configuration=PLAIN, kubelet=None, **state):
+def cluster(configuration=None, kubelet=None, **state):
     """Hosts whose manifests kubeadm has written from this configuration."""
+    configuration = PLAIN if configuration is None else configuration
     text = settings.dump({"kind": "KubeletConfiguration", **(kubelet or {})})
     volumes = {
         pod: {one["name"]: one["mountPath"] for one in find(configuration, f"{section}.extraVolumes") or ()}
