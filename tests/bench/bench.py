@@ -252,8 +252,6 @@ def rotate(count: int) -> tuple[Figure, float]:
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda _number: client.create(path, secret), range(present, count)))
     node.check_output("printf %s %s >/opt/measured && chmod +x /opt/measured", "%s", MEASURED_PYTHON)
-    for name in ("cp2", "cp3"):
-        host(name).check_output("ln -sf /usr/bin/python3 /opt/measured")
     given = f"{ENCRYPTED} encryption_action=rotate ansible_python_interpreter=/opt/measured"
     whole = seconds(lambda: run("ansible-playbook", "playbooks/encryption.yml", "-i", INVENTORY, "-e", given))
     ours, memory = map(float, node.check_output("cat /run/rewrite && rm /run/rewrite").split())
@@ -265,7 +263,7 @@ def rotate(count: int) -> tuple[Figure, float]:
 
 
 def encryption() -> list[Figure]:
-    new_lab("stacked")
+    new_lab("single")
     site("-e", ENCRYPTED)
     (few, little), (many, much) = rotate(1_000), rotate(10_000)
     return [
