@@ -4,6 +4,8 @@ action_groups:
   all:
     - api_server_etcd
     - before_shutdown
+    - bundle_images
+    - bundle_packages
     - certificate_info
     - certificate_issue
     - certificate_renew
@@ -35,6 +37,7 @@ action_groups:
     - etcd_wipe
     - health_report
     - held_packages
+    - helm_release
     - host_firewall
     - host_packages
     - host_prepared
@@ -58,6 +61,7 @@ action_groups:
     - node_ready
     - node_security
     - node_settings
+    - offline_bundle
     - open_snapshot
     - pki_export
     - pki_import

@@ -19,6 +19,8 @@
 #   plan_labels                                    existing nodes whose labels or taints change
 #   plan_network, plan_dns                         all nodes, if objects of the pod network change or DNS pods move
 #   plan_uncordon                                  joining nodes that an interrupted run left cordoned
+#   plan_images, plan_old_images                   hosts that get images of the bundle, or keep some that they no longer need
+#   plan_charts                                    all nodes, if releases of Helm change
 # Other playbooks can add two groups before they import this one:
 #   cluster_dead                                   hosts that the run leaves out; the inventory can also have this group
 #   cluster_kept                                   healthy hosts that a repair does not prepare again
@@ -107,6 +109,16 @@
       container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # preflight installs the distribution's packages
     - role: kubeadm.ha.kubernetes_packages
       kubernetes_packages_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+
+- name: Import the images of the bundle
+  hosts: plan_images:!cluster_dead
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Copy those that the host lacks, and pin them
+      kubeadm.ha.bundle_images: &images
+        files: "{{ cluster_plan_made.hosts[inventory_hostname].images }}"
+        socket: "{{ cluster_cri_socket | default(omit, true) }}"
 
 - name: Prepare the network of the nodes
   hosts: control_plane:workers:&plan_prepare:!cluster_dead:!cluster_kept
@@ -348,9 +360,7 @@
         apply:
           delegate_to: "{{ cluster_plan_made.api_host }}"
       vars:
-        cni_node_address: >-
-          {{ cluster_plan_made.virtual_ip | length > 0
-          and groups.load_balancers | default([]) | intersect(groups.control_plane + groups.workers | default([])) | length > 0 }}
+        __cni_plan: "{{ cluster_plan_made.network }}"
       run_once: true
 
 - name: Copy the shared certificates to joining control planes, encrypted
@@ -491,6 +501,32 @@
         state: schedulable
       delegate_to: "{{ cluster_plan_made.api_host }}"
 
+- name: Install the charts
+  hosts: plan_charts
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Change one release after the other
+      kubeadm.ha.helm_release:
+        planned: "{{ item }}"
+      loop: "{{ cluster_plan_made.charts }}"
+      loop_control:
+        label: "{{ item.action }} {{ item.name }}"
+        break_when: __site_charts is failed
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      register: __site_charts
+      vars:
+        ansible_pipelining: true # otherwise Ansible writes the values to a temporary file on the host
+      # With a pod network, the run goes on and fails at its end. The user needs the kubeconfig to find the cause.
+      ignore_errors: true # noqa: ignore-errors
+
+    - name: Fail without a pod network
+      ansible.builtin.fail: &chart_failure
+        msg: "{{ (__site_charts.results | last).msg }}"
+      run_once: true
+      when: __site_charts is failed and cluster_plan_made.charts[__site_charts.results | length - 1 :] | selectattr('is_network') is truthy
+
 - name: Spread cluster DNS over several nodes
   hosts: plan_dns
   gather_facts: false
@@ -525,8 +561,18 @@
         parts: "{{ cluster_plan_made.security.parts[inventory_hostname].after }}"
         verify: true
 
+- name: Release images that the inventory no longer needs
+  hosts: plan_old_images:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Let the kubelet delete them when it needs the space
+      kubeadm.ha.bundle_images:
+        <<: *images
+        exclusive: true
+      when: __site_charts | default({}) is not failed
+
 - name: Record which hosts are prepared
-  hosts: plan_prepare:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
+  hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
   gather_facts: false
   tasks:
     - name: Record the settings and the state of each host
@@ -551,3 +597,13 @@
         cluster_verify_members: "{{ cluster_plan_made.members }}"
         cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
       run_once: true
+
+- name: Report a chart that has failed
+  hosts: plan_charts
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Fail with its error
+      ansible.builtin.fail: *chart_failure
+      run_once: true
+      when: __site_charts is failed

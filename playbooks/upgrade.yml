@@ -44,6 +44,16 @@
         container_runtime_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
         container_runtime_install_packages: "{{ container_runtime_name == 'crio' and inventory_hostname in upgrade_made.runtimes }}"
 
+- name: Import the images of the bundle on all hosts before the first change
+  hosts: upgrade_images
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Copy those that the host lacks, and pin them
+      kubeadm.ha.bundle_images: &images
+        files: "{{ upgrade_made.images[inventory_hostname] }}"
+        socket: "{{ cluster_cri_socket | default(omit, true) }}"
+
 - name: Take a snapshot
   hosts: upgrade_snapshot
   gather_facts: false
@@ -136,6 +146,10 @@
         kubernetes_packages_version: "v{{ upgrade_version }}"
         kubernetes_packages_only_kubeadm: true
         kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+
+    - name: Import images of the bundle that the kubelet has deleted meanwhile
+      kubeadm.ha.bundle_images: *images
+      when: inventory_hostname in upgrade_made.images
 
     - name: Upgrade the control plane pods
       kubeadm.ha.kubeadm_upgrade:
@@ -270,6 +284,16 @@
   tasks:
     - name: Restart static pods
       kubeadm.ha.static_pod_restart:
+
+- name: Release the images of the former version
+  hosts: upgrade_old_images
+  gather_facts: false
+  tasks:
+    - name: Let the kubelet delete them when it needs the space
+      kubeadm.ha.bundle_images:
+        files: "{{ upgrade_made.lasting_images[inventory_hostname] }}"
+        socket: "{{ cluster_cri_socket | default(omit, true) }}"
+        exclusive: true
 
 - name: Verify
   hosts: upgrade_end

@@ -16,6 +16,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
     certificates,
     downloads,
@@ -63,16 +64,28 @@ class ActionModule(PlanAction):
         failed = module_errors({host: look for host, look in looks.items() if look.get("failed")})
         expired, expiring = certificates.check_looks({host: seen[host] for host in looks})
         seconds = time.time() - (options["looked_since"] or time.time())
+        recorded = next((look.network for look in seen.values() if look and look.network), {})
+        if kept := pod_network.kept_for(inventory.cluster, recorded):
+            objects, problems = manifests.load(
+                {**inventory.cluster, "cluster_kubernetes_version": kept}, inventory.folder
+            )
+            refuse(problems)
+            wanted = replace(wanted, network_objects=frozenset(map(pod_network.name, objects)))
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring)
+        supplies.add_to_site(made, inventory, wanted, seen, repairs="recover_made" in task_vars)
         Display().display(site.text(wanted, made))
         refuse(made.refusals)
-        return site.result(wanted, seen, made)
+        network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
+        return {**site.result(wanted, seen, made), "network": network}
 
 
 def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any]:
     """The return values without an observation: what ``node_info`` has to look at."""
     objects, problems = manifests.load(inventory.cluster, inventory_dir)
-    refuse(problems + manifests.read_all(inventory.manifests_of_role(), inventory_dir)[1])
+    refuse(
+        problems
+        + manifests.read_all(inventory.manifests_of_role(), inventory_dir, inventory.cluster["cluster_bundle"])[1]
+    )
     return {
         "checked_at": time.time(),
         "collection": collection_digest(),
@@ -81,6 +94,7 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
         "security": steps.question(inventory.profile, inventory.applied["cluster_configuration"]),
         "network_objects": sorted(map(pod_network.name, objects)),
         "virtual_ip_hosts": inventory.virtual_ip_hosts(),
+        "releases": [one.key for one in inventory.charts],
         "outside": inventory.outside(),
         "downloads": {host: downloads.needed(inventory, host) for host in inventory.scope},
     }

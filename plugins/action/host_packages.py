@@ -5,14 +5,15 @@
 
 from __future__ import annotations
 
+import os
 import re
 import time
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.apt import LOCKED
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.artifacts import PACKAGE, Artifact
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
 
 PATIENCE_SECONDS = 600
 _PAUSE_SECONDS = 5
@@ -21,21 +22,20 @@ _APT = {"cache_valid_time": 86400, "fail_on_autoremove": True, "lock_timeout": P
 _UNKNOWN = re.compile(r"No package matching|no available installation candidate|must be installed to use check mode")
 
 
-class ActionModule(ActionBase):
+class ActionModule(Delivering):
     """See plugins/modules/host_packages.py for the options and results."""
 
-    TRANSFERS_FILES = False
-    _supports_check_mode = True
-
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        super().run(tmp, task_vars)
+    def deliver(self) -> dict[str, Any]:
         _validated, options = self.validate_argument_spec(
             {"name": {"type": "list", "elements": "str", "required": True}, "use": {"type": "str", "default": "auto"}}
         )
-        self._variables = task_vars or {}
         manager = options["use"]
+        if manager in ("apt", "auto") and self.bundle:
+            found = self.call("bundle_packages", {"name": options["name"]})
+            if found.get("failed") or found["system"]:
+                return {**(self._from_bundle(found) if found.get("lacking") else found), "package_manager": "apt"}
         if manager == "auto":
-            manager = self._templar.template(self._variables.get("ansible_package_use") or "")
+            manager = self._templar.template(self.variables.get("ansible_package_use") or "")
         if not manager:
             found = self._call("setup", filter="ansible_pkg_mgr", gather_subset="!all")
             if found.get("failed"):
@@ -44,6 +44,18 @@ class ActionModule(ActionBase):
         if manager == "apt":
             return {**self._with_apt(options["name"]), "package_manager": manager}
         return {**self._call(manager, name=options["name"]), "package_manager": manager}
+
+    def _from_bundle(self, found: dict[str, Any]) -> dict[str, Any]:
+        """apt on the host chooses the files from the index. Then the host gets these."""
+        wanted = (Artifact(PACKAGE, name, "", found["architecture"], found["system"]) for name in found["lacking"])
+        (index,) = {self.store.file(one) for one in wanted}
+        arguments = {"name": found["lacking"], "folder": os.path.dirname(self.send(index))}
+        result = self.call("bundle_packages", arguments)
+        if result.get("failed") or result["changed"]:
+            return result
+        for name in result["files"]:
+            self.send(os.path.join(os.path.dirname(index), os.path.basename(name)))
+        return self.call("bundle_packages", arguments)
 
     def _with_apt(self, names: list[str]) -> dict[str, Any]:
         result = self._apt(names)
@@ -65,4 +77,4 @@ class ActionModule(ActionBase):
 
     def _call(self, module: str, **arguments: Any) -> dict[str, Any]:
         name = module if "." in module else f"ansible.legacy.{module}"
-        return dict(self._execute_module(module_name=name, module_args=arguments, task_vars=self._variables))
+        return dict(self._execute_module(module_name=name, module_args=arguments, task_vars=self.variables))

@@ -17,8 +17,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import certificates, recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, certificates, recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -78,6 +79,7 @@ class ActionModule(PlanAction):
         expired, expiring = certificates.check_looks(seen)
         seconds = time.time() - (options["looked_since"] or time.time())
         made = recover.diagnose(wanted, seen, ask, seconds, expired=expired, expiring=expiring)
+        made.refusals += supplies.of_site(inventory, wanted, seen, made.after or build.Plan(), repairs=True).errors
         Display().display(recover.text(wanted, made, apply=options["apply"]))
         refuse(made.refusals if options["apply"] else ())
         return answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)

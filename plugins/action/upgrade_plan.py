@@ -12,7 +12,9 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.store import Store
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import rolling, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     CLUSTER_OPTIONS,
@@ -40,12 +42,23 @@ class ActionModule(PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         releases, problems = releases_of(options["versions"])
         wanted, seen = cluster_state(inventory, options, task_vars, problems)
+        if inventory.cluster["cluster_bundle"]:
+            try:
+                releases = {one.minor: one for one in reversed(Store.of(inventory.cluster).releases())} | releases
+            except Refusal as refusal:
+                refuse(refusal.problems)
         made = upgrade.decide(wanted, seen, upgrade.Ask(releases, options["batch"], options["etcd_image"]))
         if not options["decide"]:
             return {"api_host": made.api_host, "between": made.between}
-        Display().display(upgrade.text(wanted, made))
+        supplied = supplies.of_upgrade(inventory, wanted, seen, made)
+        made.refusals += supplied.errors
+        made.warnings += supplied.warnings
+        Display().display("\n".join([upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]))
         refuse(made.refusals)
-        return answer(wanted, seen, made, options["batch"], apply=not self._task.check_mode)
+        result = answer(wanted, seen, made, options["batch"], apply=not self._task.check_mode)
+        for host, names in () if self._task.check_mode else supplied.groups.items():
+            result["groups"][host] += [f"upgrade_{name}" for name in names]
+        return {**result, "images": supplied.images, "lasting_images": supplied.lasting}
 
 
 def releases_of(texts: list[str]) -> tuple[dict[int, versions.Version], list[Problem]]:

@@ -38,9 +38,17 @@ options:
     type: str
     required: true
   node_address:
-    description: Whether V(flannel) uses the address of each node. Otherwise it chooses one of the host's addresses.
+    description: Whether V(flannel) and V(calico) use the address of each node. Otherwise they choose one of the host.
     type: bool
     default: false
+  chart:
+    description: Whether a release of Helm has the objects. The lookup then returns only the record.
+    type: bool
+    default: false
+  bundle:
+    description: A folder that C(bundle.yml) has written. It has the manifests with a URL.
+    type: str
+    default: ""
 """
 
 EXAMPLES = r"""
@@ -78,7 +86,10 @@ class LookupModule(LookupBase):
             "cluster_network_manifests": self.get_option("manifests"),
             "cluster_pod_subnet": self.get_option("pod_subnet"),
             "cluster_kubernetes_version": self.get_option("kubernetes_version"),
+            "cluster_bundle": self.get_option("bundle"),
         }
+        if self.get_option("chart"):
+            return [pod_network.record(asked["cluster_network"], ())]
         problems = pod_network.check_choice(asked)
         objects: list[dict[str, Any]] = []
         if not problems:
@@ -86,6 +97,6 @@ class LookupModule(LookupBase):
         if problems:
             raise AnsibleLookupError(describe(problems))
         network = asked["cluster_network"]
-        if network == pod_network.FLANNEL and self.get_option("node_address"):
+        if network in (pod_network.FLANNEL, pod_network.CALICO) and self.get_option("node_address"):
             pod_network.use_node_address(objects)
         return [pod_network.record(network, objects), *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

@@ -72,6 +72,20 @@ downloads:
   description: The options C(packages) and C(programs) for M(kubeadm.ha.node_info), by host.
   returned: without O(observation)
   type: dict
+releases:
+  description: The option C(releases) for M(kubeadm.ha.node_info).
+  returned: without O(observation)
+  type: list
+  elements: str
+charts:
+  description: The releases that change, in this order. Each has a C(name), C(namespace), C(version) and C(action).
+  returned: when a plan was made
+  type: list
+  elements: dict
+network:
+  description: What the role C(cni) needs from the plan. Its form may change.
+  returned: when a plan was made
+  type: dict
 outside:
   description: Hosts outside O(scope) for which the plan also needs M(kubeadm.ha.node_info).
   returned: without O(observation)
@@ -171,6 +185,7 @@ hosts:
       C(settings_parts) is for the option O(kubeadm.ha.control_plane_settings#module:parts).
     - C(runtime_version) is the version of the container runtime that the host gets, or empty if it keeps its own.
     - C(firewall) has the options for M(kubeadm.ha.host_firewall). It is empty if the firewall stays as it is.
+    - C(images) is for the option O(kubeadm.ha.bundle_images#module:files).
   returned: when a plan was made
   type: dict
 anchor:

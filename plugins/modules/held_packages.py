@@ -94,8 +94,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, openpgp
 
 KEY_SIZE_LIMIT = 1 << 20
-# Hooks of `apt-get update` change the host. On Ubuntu, one of them marks its lists as updated.
-NO_HOOKS = "".join(f"#clear APT::Update::{hook};\n" for hook in ("Pre-Invoke", "Post-Invoke", "Post-Invoke-Success"))
 
 
 class Packages:
@@ -248,7 +246,7 @@ class Packages:
         flags = []
         if self._module.check_mode:
             hooks = os.path.join(self._scratch, "hooks.conf")
-            write_atomic(hooks, NO_HOOKS.encode(), 0o644)
+            write_atomic(hooks, apt.NO_HOOKS.encode(), 0o644)
             flags.append(f"--config-file={hooks}")
             lists = os.path.join(self._scratch, "lists")
             os.makedirs(os.path.join(lists, "partial"), exist_ok=True)

@@ -106,6 +106,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     systemd,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
@@ -167,6 +168,7 @@ class Reset:
         looks: tuple[Callable[[], Iterator[Change]], ...] = (
             self._balancers,
             self._services,
+            self._images,
             self._mounts,
             self._node,
             self._virtual_ip,
@@ -197,6 +199,10 @@ class Reset:
         """These services would restore what the reset removes, so they stop first."""
         for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):
             yield from self._stopped(name)
+
+    def _images(self) -> Iterator[Change]:
+        socket = container_runtimes.socket_path(self._module.params["cri_socket"])
+        yield from images.Images(self._module, socket).removal()
 
     def _stopped(self, name: str) -> Iterator[Change]:
         if systemd.show(self._module.run_command, name).active:

@@ -100,6 +100,15 @@ options:
         asks its server, on the same condition as for O(packages).
     type: dict
     default: {}
+  bundle:
+    description: Whether the host gets its packages, programs and images from a bundle. The module then asks no server.
+    type: bool
+    default: false
+  releases:
+    description: Releases of Helm, as C(namespace/name), whose version a control plane reads.
+    type: list
+    elements: str
+    default: []
   etcd_data_dir:
     description: The folder for the data of this host's etcd member.
     type: path
@@ -296,6 +305,14 @@ security:
   description: What the host has of the security profile, and digests of its control plane's files. Its form may change.
   returned: success
   type: dict
+releases:
+  description: The state of all releases of Helm, with O(releases) or O(health). Its form may change.
+  returned: success
+  type: dict
+offline:
+  description: What the host has of a bundle. Its form may change. Empty without O(bundle).
+  returned: success
+  type: dict
 kubelet_unit:
   description:
     - The C(path) of the kubelet's unit, the unit files from this collection (C(own)), and whether the unit
@@ -329,6 +346,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     download_check,
     facts,
@@ -343,6 +361,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
 
 
@@ -366,6 +385,8 @@ def main() -> None:
             "settings": {"type": "str", "no_log": True},
             "packages": {"type": "dict", "default": {}},
             "programs": {"type": "dict", "default": {}},
+            "bundle": {"type": "bool", "default": False},
+            "releases": {"type": "list", "elements": "str", "default": []},
             "etcd_data_dir": {"type": "path", "default": constants.ETCD_DATA_DIR},
             "etcd_client_port": {"type": "int", "default": constants.ETCD_CLIENT_PORT},
         },
@@ -399,6 +420,10 @@ def main() -> None:
         found["security"] = security.look(
             module.run_command, options["security"], options["timeout_seconds"], api_answers=answers
         )
+        found["releases"] = {}
+        if answers and (options["releases"] or options["health"]):
+            api = kube_api.local_admin(options["timeout_seconds"])
+            found["releases"] = releases.look(api, options["releases"])
         found["health"] = running and {**_cluster(found["api"], options["timeout_seconds"]), "host": running.result()}
     try:
         found["virtual_ip"] = probing.result()
@@ -437,7 +462,8 @@ def main() -> None:
         node_name=options["node_name"] or kind["hostname"].lower(),
         machine=kind,
         preparation=prepared,
-        unavailable={} if is_unchanged else _unavailable(options),
+        offline=offline.look(module, options["packages"]) if options["bundle"] else {},
+        unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
         **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
     )
 

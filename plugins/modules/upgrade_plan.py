@@ -112,6 +112,14 @@ etcd_hosts:
     - By etcd host that is upgraded, its C(node_name), its C(address), and the Kubernetes version C(before).
   returned: when O(decide) is true
   type: dict
+images:
+  description: With a bundle, the option O(kubeadm.ha.bundle_images#module:files) by host.
+  returned: with O(decide)
+  type: dict
+lasting_images:
+  description: The same without those that only the steps on the way need.
+  returned: with O(decide)
+  type: dict
 etcd_images:
   description: By host, the image that its etcd member needs before the next minor version of etcd.
   returned: when O(decide) is true

@@ -13,6 +13,7 @@ description:
   - Downloads programs or archives, verifies their SHA-256 checksums, and installs them.
   - Tries a download up to three times, unless the server refuses it.
   - Contacts no server if the installed program has the wanted version, and the checksum if one is set.
+  - If C(cluster_bundle) is set, the files come from this folder of the controller instead.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -88,6 +89,11 @@ installed:
   returned: success
   type: list
   elements: str
+architecture:
+  description: That of the host.
+  returned: success
+  type: str
+  sample: amd64
 """
 
 import contextlib
@@ -270,7 +276,7 @@ def main() -> None:
                 installer.install(binary)
         except (ChangeFailed, OSError, tarfile.TarError) as error:
             module.fail_json(msg=str(error), installed=installed[:-1])
-    module.exit_json(changed=bool(installed), installed=installed, diff=diffs)
+    module.exit_json(changed=bool(installed), installed=installed, architecture=platforms.architecture(), diff=diffs)
 
 
 if __name__ == "__main__":

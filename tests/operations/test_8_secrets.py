@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from canary import CHECKED, FAILING, Canary
+from canary import CHECKED, FAILING, WITHOUT_HOSTS, Canary
 from owner import create_owner
 from release import RELEASE
 from support import CANARY, ROOT, STATE, api, extended, host, lab, playbook, succeed
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.usefixtures("cluster")
 
 VERBOSE = ("-vvvv", "--diff")
 # test_9_reset.py runs reset.yml in these ways, on the same cluster.
-BOOKS = sorted({path.name for path in (ROOT / "playbooks").glob("*.yml")} - {"reset.yml"})
+BOOKS = sorted({path.name for path in (ROOT / "playbooks").glob("*.yml")} - {"reset.yml", *WITHOUT_HOSTS})
 # They read a snapshot. test_3_snapshot.py runs them.
 NEEDS_A_FILE = {"open_snapshot.yml", "rehearse_restore.yml"}
 UNKNOWN = {"cluster_kubernetes_version": "1.99.0"}

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import pytest
-from canary import REAL, WAYS
+from canary import REAL, WAYS, WITHOUT_HOSTS
 from secrecy import NoSecretLeaks
 from support import CANARY, ROOT
 
@@ -21,5 +21,5 @@ class TestSecrets(NoSecretLeaks):
     def test_every_playbook_ran_in_check_mode_for_real_and_with_a_failure(self, keeps_lab: bool) -> None:
         if keeps_lab:
             pytest.skip("with --keep-lab, not all tests have to run")
-        books = [path.name for path in (ROOT / "playbooks").glob("*.yml")]
+        books = [path.name for path in (ROOT / "playbooks").glob("*.yml") if path.name not in WITHOUT_HOSTS]
         assert {(book, way) for book in books for way in WAYS} - CANARY.ways == set()

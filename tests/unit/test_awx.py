@@ -20,8 +20,8 @@ QUESTIONS = [
     for question in template.get("survey", {}).get("spec", [])
 ]
 
-# open_snapshot.yml writes secrets to a host, for a person who works there.
-WITHOUT_TEMPLATE = {"open_snapshot.yml"}
+# open_snapshot.yml writes secrets to a host, for a person who works there. The files of the others end with a job.
+WITHOUT_TEMPLATE = {"open_snapshot.yml", "artifacts.yml", "bundle.yml"}
 
 TYPES = {"int": "integer", "bool": "multiplechoice"}
 

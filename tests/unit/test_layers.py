@@ -18,6 +18,8 @@ LAYERS = (
     "_snapshot",
     "_inspection",
     "_security",
+    "_helm",
+    "_offline",
     "_host",
     "_firewall",
     "_etcd",
@@ -64,8 +66,9 @@ def needed(names: Iterable[str]) -> set[str]:
 
 
 def package(name):
-    """Plans use _health and _profile, and these read the state of _plan. So all three are one layer."""
-    return name.split(".")[1].replace("_health", "_plan").replace("_profile", "_plan")
+    """Plans use these packages, which read the state of _plan. So all are one layer."""
+    found = name.split(".")[1]
+    return "_plan" if found in ("_health", "_profile", "_charts", "_bundle") else found
 
 
 def test_each_package_imports_only_those_below_it() -> None:

@@ -341,7 +341,7 @@ def test_playbooks_use_existing_options_and_all_required_ones() -> None:
     known = {name for role in ROLES for name in options(role)}
     passed = {name for playbook in PLAYBOOKS for _role, names, _entry in calls_in(load(playbook)) for name in names}
     # These are no public names: only the collection's own playbooks pass them.
-    private = {name for path in ROOT.glob("roles/*/tasks/*.yml") for name in names_read(path) if name.startswith("__")}
+    private = {name for path in ROOT.glob("roles/*/*/*.yml") for name in names_read(path) if name.startswith("__")}
     assert passed - known - private == set()
     assert {name for role in ROLES if role not in FORWARDING for name in required(role)} - passed == set()
 

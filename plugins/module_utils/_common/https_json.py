@@ -72,6 +72,7 @@ class JsonClient:
         before_sending: Callable[[], object] | None = None,
         timeout: float | None = None,
         warnings: list[str] | None = None,
+        accept: str = "application/json",
     ) -> Document:
         """Send one request, and return the JSON object of the answer, or ``{"text": …}`` for other answers.
 
@@ -79,6 +80,7 @@ class JsonClient:
             before_sending: runs after the connection and before the request. If it raises an error, nothing is sent.
             timeout: seconds, instead of the client's timeout.
             warnings: gets the warnings of the answer.
+            accept: the type of the answer.
 
         Raises:
             NoAnswer: see there.
@@ -87,7 +89,7 @@ class JsonClient:
         connection, connected = self._connection(timeout), False
         try:
             payload = None if body is None else json.dumps(body)
-            headers = {"Accept": "application/json", **self._authorization}
+            headers = {"Accept": accept, **self._authorization}
             if payload is not None:
                 headers["Content-Type"] = content_type
             connection.connect()

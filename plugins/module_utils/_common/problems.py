@@ -14,7 +14,9 @@ CLUSTER = "cluster"
 T = TypeVar("T")
 # Passwords can contain @ and /. The scheme can be missing.
 _QUERY_IN_URL = re.compile(r"(?<!\w)(\w+://[^\s?'\"]+\?)[^\s'\"]+")
-_LOGIN_IN_URL = re.compile(r"(?<!\w)(\w+://)(?:[^\s/@:]*:\S*|[^\s/@]+)@|(?<![\w.%+-])[\w.%+-]+:[^\s/]\S*@")
+_LOGIN_IN_URL = re.compile(
+    r"(?:(?<!\w)(\w+://)(?:[^\s/@:]*:\S*|[^\s/@]+)|(?<![\w.%+-])[\w.%+-]+:[^\s/]\S*)@(?!sha256:[0-9a-f]{64})"
+)
 # Nobody reads such a word, and the search for logins in it would take minutes.
 _LONG_WORD = re.compile(r"(?<!\S)\S{5000,}")
 

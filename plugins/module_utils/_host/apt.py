@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from ansible.module_utils.basic import AnsibleModule
 
 from .._common.changes import ChangeFailed
-from .._common.files import WRITTEN, read_text
+from .._common.files import WRITTEN, read_text, write_atomic
 from . import openpgp
 
 KEYRINGS = "/etc/apt/keyrings"
@@ -30,6 +30,8 @@ ANY = "*"
 CONFIGURE = ("dpkg", "--configure", "-a", "--force-confdef", "--force-confold")
 ENVIRONMENT = {"LC_ALL": "C", "DEBIAN_FRONTEND": "noninteractive"}
 STATUS_FORMAT = "${Package}\\t${Version}\\t${db:Status-Want}\\t${db:Status-Status}\\n"
+# Hooks of `apt-get update` change the host. On Ubuntu, one of them marks its lists as updated.
+NO_HOOKS = "".join(f"#clear APT::Update::{hook};\n" for hook in ("Pre-Invoke", "Post-Invoke", "Post-Invoke-Success"))
 _ARMOUR = "-----BEGIN PGP PUBLIC KEY BLOCK-----"
 LOCKED = re.compile(r"Could not get lock|lock was locked by|is another process using it")
 
@@ -130,8 +132,20 @@ def _has_expired(path: str) -> bool:
         return False  # apt reports the error
 
 
-def run(module: AnsibleModule, argv: list[str], patience: float) -> None:
-    """Run a command of apt or dpkg. If another process uses them, wait for it.
+def apart(folder: str) -> list[str]:
+    """The options with which apt reads only the sources.list in this folder, and keeps its lists and files there."""
+    for name in ("lists/partial", "archives/partial"):
+        os.makedirs(f"{folder}/{name}", exist_ok=True)
+    write_atomic(f"{folder}/hooks.conf", NO_HOOKS.encode(), 0o644)
+    settings = [f"Dir::Etc::sourcelist={folder}/sources.list", f"Dir::State::lists={folder}/lists"]
+    settings += [f"Dir::Etc::{name}={folder}/lists/partial" for name in ("sourceparts", "preferencesparts")]
+    settings += ["Dir::Etc::preferences=/dev/null", "APT::Default-Release=", "APT::Sandbox::User=root"]
+    settings += [f"Dir::Cache::archives={folder}/archives", "Dir::Cache::pkgcache=", "Dir::Cache::srcpkgcache="]
+    return [f"--config-file={folder}/hooks.conf", *(f"--option={one}" for one in settings)]
+
+
+def run(module: AnsibleModule, argv: list[str], patience: float) -> str:
+    """Run a command of apt or dpkg, and return its output. If another process uses them, wait for it.
 
     Args:
         module: runs the command.
@@ -145,7 +159,7 @@ def run(module: AnsibleModule, argv: list[str], patience: float) -> None:
     while True:
         code, output, error = module.run_command(argv, environ_update=ENVIRONMENT)
         if code == 0:
-            return
+            return output
         if not LOCKED.search(error) or time.monotonic() > deadline:
             lines = (error.strip() or output.strip()).splitlines()
             raise ChangeFailed("\n".join(lines[-10:]) or f"{' '.join(argv[:2])}: exit code {code}")

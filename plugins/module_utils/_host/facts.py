@@ -419,7 +419,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
 
     Returns:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
-        has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``.
+        has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``. For
+        Calico from manifests, ``release`` is the tag of its image.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -430,6 +431,10 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     found = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
     if data["network"] == "bridge":
         found["applied"] = bridge.is_applied(api)
+    if data["network"] == "calico" and (
+        pods := api.find("/apis/apps/v1/namespaces/kube-system/daemonsets/calico-node")
+    ):
+        found["release"] = pods["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
     if data["network"] in network_policies.IGNORED_BY:
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
         found["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)

@@ -74,10 +74,9 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
     """
     sockets = [read_text(path) or "" for path in glob.glob("/proc/net/tcp*")]
     routes, routes6 = read_text("/proc/net/route") or "", read_text("/proc/net/ipv6_route") or ""
-    release = dict(line.split("=", 1) for line in (read_text("/etc/os-release") or "").splitlines() if "=" in line)
     return {
         "hostname": platform.node(),
-        "os": " ".join(release.get(key, "").strip("\"'") for key in ("ID", "VERSION_ID")).strip(),
+        "os": system(),
         "kernel": platform.release(),
         "kernel_packages": platforms.kernel_packages(),
         "architecture": platforms.architecture(),
@@ -103,6 +102,12 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "unmanaged": [name for name in _REPLACED if is_unmanaged(name) and systemd.runs(name)],
         "swap": settings.active_swaps(read_text("/proc/swaps") or ""),
     }
+
+
+def system() -> str:
+    """The distribution and its version, such as ``debian 12``."""
+    release = dict(line.split("=", 1) for line in (read_text("/etc/os-release") or "").splitlines() if "=" in line)
+    return " ".join(release.get(key, "").strip("\"'") for key in ("ID", "VERSION_ID")).strip()
 
 
 def is_unmanaged(service: str) -> bool:

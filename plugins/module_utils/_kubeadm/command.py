@@ -49,11 +49,11 @@ class KubeadmFailed(Failure):
 
 
 @contextlib.contextmanager
-def alone(check_mode: bool, patience: float = 900.0) -> Iterator[int | None]:
+def alone(check_mode: bool, patience: float = 900.0, path: str | None = None) -> Iterator[int | None]:
     """Hold the lock for kubeadm on this host. The caller must read the host's state under this lock.
 
     If the controller is killed, kubeadm continues to run. It has inherited the descriptor, so it still holds the lock,
-    and the next run waits until it ends.
+    and the next run waits until it ends. ``path`` is the lock of another program.
 
     Yields:
         The descriptor that kubeadm must inherit, or None in check mode.
@@ -64,7 +64,7 @@ def alone(check_mode: bool, patience: float = 900.0) -> Iterator[int | None]:
     if check_mode:
         yield None
         return
-    descriptor = os.open(LOCK, os.O_CREAT | os.O_RDWR, 0o600)
+    descriptor = os.open(path or LOCK, os.O_CREAT | os.O_RDWR, 0o600)
     deadline = time.monotonic() + patience
     try:
         while True:
@@ -74,7 +74,7 @@ def alone(check_mode: bool, patience: float = 900.0) -> Iterator[int | None]:
             except BlockingIOError:
                 if time.monotonic() > deadline:
                     raise KubeadmFailed(
-                        f"{LOCK}: found it locked by another kubeadm for {patience:.0f} s, expected it unlocked "
+                        f"{path or LOCK}: found it locked by another run for {patience:.0f} s, expected it unlocked "
                         "[KubeadmRunning]. Wait until that process ends, or end it. fuser shows its id."
                     ) from None
                 time.sleep(0.5)

@@ -41,15 +41,15 @@ class KubeApi(JsonClient):
         present_certificate(context, config.certificate, config.key)
         super().__init__(config.server, context, timeout)
 
-    def get(self, path: str) -> Document:
+    def get(self, path: str, **options: Any) -> Document:
         """The object at ``path``. The read is repeated if the server does not answer, or has an internal error."""
         for part in _IMPATIENT:
             try:
-                return self.request("GET", path, timeout=part * self._timeout)
+                return self.request("GET", path, timeout=part * self._timeout, **options)
             except RequestFailed as error:
                 if not isinstance(error, NoAnswer) and error.status != 500:
                     raise
-        return self.request("GET", path)
+        return self.request("GET", path, **options)
 
     def find(self, path: str) -> Document | None:
         """The object at ``path``, or None."""

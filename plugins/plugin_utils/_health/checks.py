@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._plan import machine_checks
-from . import drift, reserves, restarts, running, security, working
+from . import charts, drift, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
@@ -25,6 +25,7 @@ ALL: Sequence[Check] = (
     running.cluster_dns,
     running.dns_service,
     running.aggregated_apis,
+    charts.releases,
     working.new_pods,
     working.webhooks,
     working.budgets,

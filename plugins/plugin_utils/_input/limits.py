@@ -70,4 +70,5 @@ class Limits:
 
 
 MANIFEST = Limits(size=16 * MIB, values=500_000, depth=100)
+CHART = Limits(size=64 * MIB, values=4_000_000, depth=100)  # definitions of custom resources are large
 VARIABLE = Limits(size=8 * MIB, values=50_000, depth=50)

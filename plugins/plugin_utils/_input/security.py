@@ -38,7 +38,7 @@ def _wrong(subject: str, found: str, expected: str, action: str = "Correct it.")
     return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")
 
 
-def _unknown(subject: str, given: Mapping[Any, Any], known: Collection[str]) -> Iterator[Problem]:
+def unknown_keys(subject: str, given: Mapping[Any, Any], known: Collection[str]) -> Iterator[Problem]:
     for key in given.keys() - {*known}:
         near = difflib.get_close_matches(str(key), known, n=1)
         action = f"Did you mean {near[0]}?" if near else "Remove it."
@@ -49,7 +49,7 @@ def _unknown(subject: str, given: Mapping[Any, Any], known: Collection[str]) -> 
 
 
 def other_files(host: str, variable: str, first: str) -> Problem:
-    found, expected = f"other files than on {first}", "the same on all control planes"
+    found, expected = f"another list than on {first}", "the same on all control planes"
     return Problem(host, variable, found, expected, "Set it once, for the group all.", "ConflictingVariables")
 
 
@@ -60,7 +60,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
         if not isinstance(one, Mapping):
             yield _wrong(here, "no mapping", "one with path and content", "See the example in docs/variables.md.")
             continue
-        yield from _unknown(here, one, _FILE_KEYS)
+        yield from unknown_keys(here, one, _FILE_KEYS)
         path, content, pods = one.get("path"), one.get("content"), one.get("pods", [])
         if not isinstance(path, str) or not re.fullmatch(r"(/[\w.-]{1,200}){2,12}", path, re.ASCII):
             shown = show(path) if re.fullmatch(r"[/~.].*", str(path)) else "no path, or a relative one"
@@ -90,7 +90,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
 def oidc(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:
     if not given:
         return
-    yield from _unknown(variable, given, _OIDC_KEYS)
+    yield from unknown_keys(variable, given, _OIDC_KEYS)
     for key in ("issuer", "client_id", *(key for key in _OIDC_KEYS[4:] if key in given)):
         value = given.get(key)
         if not isinstance(value, str) or not value.isprintable() or value != value.strip():

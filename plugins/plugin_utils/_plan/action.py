@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
+from .._charts import presets
 from .._profile import input as profile_input
 from . import etcd_settings, installation, machine_checks, old_plans, runtimes, subnets, variables, virtual_ip
 from . import input as cluster_input
@@ -112,7 +113,12 @@ def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]
         )
     ]
     found = inventory.problems + variables.merge(others, inventory.scope)
-    return found or ([*profile_input.check(inventory.profile, kubernetes, inventory.applied)] if kubernetes else [])
+    if found or not kubernetes:
+        return found
+    return [
+        *profile_input.check(inventory.profile, kubernetes, inventory.applied),
+        *presets.check(cluster, inventory.charts),
+    ]
 
 
 def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
@@ -147,6 +153,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         },
         virtual_ip=virtual_ip.of(cluster),
         profile=inventory.profile,
+        charts=inventory.charts,
     )
 
 

@@ -132,6 +132,9 @@ class Plan:
         firewalls: what the run opens, by host whose firewall has to change.
         security: the return value with this name.
         security_lines: what changes for the security profile, besides settings.
+        charts: the return value with this name.
+        images: by host, the archives of its images in the bundle.
+        supply_lines: what the run does with the bundle and with charts.
         groups: by host, the groups by which the plays of site.yml select it.
     """
 
@@ -156,6 +159,9 @@ class Plan:
     firewalls: dict[str, Request] = field(default_factory=dict)
     security: dict[str, Any] = field(default_factory=dict)
     security_lines: list[str] = field(default_factory=list)
+    charts: list[dict[str, Any]] = field(default_factory=list)
+    images: dict[str, list[str]] = field(default_factory=dict)
+    supply_lines: list[str] = field(default_factory=list)
     groups: dict[str, list[str]] = field(default_factory=dict)
 
 

@@ -138,7 +138,9 @@ def _recorded_subnets(run: Run) -> Found:
 def _recorded_network(run: Run) -> Found:
     if not run.wanted.network:
         return [], []
-    errors, warnings = pod_network.check_record(run.wanted.network, run.wanted.network_objects, run.source.network)
+    adopts = any(one.is_network for one in run.wanted.charts)
+    objects = run.source.network.get("objects", ()) if adopts else run.wanted.network_objects
+    errors, warnings = pod_network.check_record(run.wanted.network, objects, run.source.network)
     return errors, warnings + network_policies.ignored(run.source.network)
 
 

@@ -6,24 +6,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from pathlib import Path
-
-import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, RUNTIMES
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
-from . import installation, runtimes, virtual_ip
+from .._bundle import software
+from .._bundle.artifacts import Platform
 from .inventory import Inventory
 from .machine_checks import Finding
 from .state import Observation
-from .variables import DEFAULTS
 
-_PREFLIGHT = Path(__file__).resolve().parents[3] / "roles/preflight/vars/main.yml"
-_TOOLS = yaml.safe_load(_PREFLIGHT.read_text(encoding="utf-8"))["__preflight_tools"]
 # Variables of roles that change what a run installs, or from where.
 _OF_ROLES = (
     "preflight_packages",
@@ -33,76 +27,30 @@ _OF_ROLES = (
     *(f"kubernetes_packages_{name}" for name in ("version", "crictl_version", "cni_plugins_version")),
     *(f"kubernetes_packages_{name}" for name in ("architecture", "checksums")),
 )
-_KUBERNETES = "https://pkgs.k8s.io/core:/stable:/v1.{}/deb/"
-_CRIO = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.{}/deb/"
 
 
 def needed(inventory: Inventory, host: str) -> dict[str, dict[str, str]]:
-    """The options ``packages`` and ``programs`` of the module ``node_info`` for a host.
+    """The options ``packages`` and ``programs`` of the module ``node_info`` for a host, from the list of the bundle.
 
     Without those that the inventory changes with the variables of roles.
     """
-    containerd = _containerd(inventory, host)
-    if inventory.values(host, _OF_ROLES):
-        return {"packages": {}, "programs": containerd}
-    return {"packages": _packages(inventory, host), "programs": _programs(inventory, host) | containerd}
-
-
-def _containerd(inventory: Inventory, host: str) -> dict[str, str]:
-    version = inventory.value(host, runtimes.VERSION)
-    if not version or host not in inventory.installations or inventory.runtime(host) != CONTAINERD:
-        return {}
-    server = inventory.value(host, "cluster_containerd_url") or DEFAULTS["cluster_containerd_url"]
-    suffix = "" if CONTAINERD in (inventory.installations[host].checksums or ()) else ".sha256sum"
-    url = f"{server}/v{version}/containerd-static-{version}-linux-{ARCHITECTURE}.tar.gz{suffix}"
-    return {containerd_path(version): url}
-
-
-def containerd_path(version: str) -> str:
-    """The name of a release of containerd in ``Observation.unavailable``."""
-    return f"{runtime_releases.FOLDER.format(version)}/{CONTAINERD}"
-
-
-def _packages(inventory: Inventory, host: str) -> dict[str, str]:
-    groups, virtual = inventory.groups, virtual_ip.of(inventory.cluster)
-    names = ["python3-cryptography"] if host in groups["etcd"] else []
-    if host in groups["load_balancers"]:
-        names += ["haproxy", *(["keepalived"] if virtual and not virtual.in_pods else [])]
-    if host not in inventory.with_kubelet:
-        return dict.fromkeys(names, "")
-    minor = versions.parse(inventory.cluster["cluster_kubernetes_version"]).minor
-    names += [tool["apt"] for tool in _TOOLS if tool["last"] >= minor]
-    runtime, crio = inventory.runtime(host), inventory.value(host, "cluster_crio_repository")
-    repositories = {
-        CONTAINERD: inventory.value(host, "cluster_containerd_repository") or "",
-        CRIO: _CRIO.format(minor) if crio is None else crio,
+    version, is_usual = (
+        versions.parse(inventory.cluster["cluster_kubernetes_version"]),
+        not inventory.values(host, _OF_ROLES),
+    )
+    packages = software.packages(inventory, host, Platform("", ARCHITECTURE), version) if is_usual else ()
+    programs = {} if inventory.cluster["cluster_bundle"] else software.programs(inventory, host, ARCHITECTURE, version)
+    return {
+        "packages": {
+            one.name: one.source for one in packages if one.name != software.LATER or host in inventory.groups["etcd"]
+        },
+        # A mirror needs no file with a checksum that the inventory has. kubeadm stands for its release.
+        "programs": {
+            path: one.source if one.sha256 else one.checksum_url
+            for path, one in programs.items()
+            if one.name == CONTAINERD or (is_usual and one.name not in ("kubelet", "kubectl"))
+        },
     }
-    found = {**dict.fromkeys(names, ""), RUNTIMES[runtime].packages["deb"]: repositories.get(runtime, "")}
-    if inventory.installations[host].method == installation.PACKAGES:
-        kubernetes = inventory.installations[host].repository or _KUBERNETES.format(minor)
-        found |= dict.fromkeys(("kubeadm", "kubelet", "kubectl"), kubernetes)
-    return found
-
-
-def _programs(inventory: Inventory, host: str) -> dict[str, str]:
-    wanted = inventory.installations.get(host)
-    if wanted is None or wanted.method != installation.BINARIES:
-        return {}
-
-    def value(name: str) -> str:
-        return str(inventory.value(host, f"cluster_{name}") or DEFAULTS[f"cluster_{name}"])
-
-    cpu, crictl, plugins = wanted.architecture or ARCHITECTURE, value("crictl_version"), value("cni_plugins_version")
-    release = f"v{inventory.cluster['cluster_kubernetes_version']}"
-    files = {
-        "kubeadm": f"{value('release_url')}/{release}/bin/linux/{cpu}/kubeadm",
-        "crictl": f"{value('crictl_url')}/{crictl}/crictl-{crictl}-linux-{cpu}.tar.gz",
-        "cni_plugins": f"{value('cni_plugins_url')}/{plugins}/cni-plugins-linux-{cpu}-{plugins}.tgz",
-    }
-    paths = (f"{wanted.bin_dir}/kubeadm", f"{wanted.bin_dir}/crictl", f"{wanted.cni_bin_dir}/bridge")
-    # A mirror needs no file with a checksum that the inventory has.
-    urls = (url if name in (wanted.checksums or ()) else f"{url}.sha256" for name, url in files.items())
-    return dict(zip(paths, urls))
 
 
 def unavailable(seen: Mapping[str, Observation | None]) -> Iterator[Finding]:

@@ -31,7 +31,7 @@ PACKAGE_MANAGERS = ("apt", "dnf")
 # The oldest minor version in the repositories at pkgs.k8s.io (kubernetes/release, metadata.yaml of its packages).
 OLDEST_PACKAGED_MINOR = 24
 # The downloads, by their names in cluster_checksums.
-FILES = ("kubeadm", "kubelet", "kubectl", "crictl", "cni_plugins", "containerd")
+FILES = ("kubeadm", "kubelet", "kubectl", "crictl", "cni_plugins", "containerd", "helm")
 # Units in this folder override those of packages (systemd.unit(5)).
 _ADMIN_UNITS = "/etc/systemd/system/"
 

@@ -19,6 +19,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits, security
 
+from .._charts import presets
+from .._charts.release import Release
 from .._profile.parts import VARIABLES as PARTS
 from .._profile.parts import Profile
 from . import (
@@ -44,7 +46,7 @@ _CONNECTION = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAP
 _OF_PLUGINS = ("ansible_ssh_", "ansible_sudo_", "ansible_become_")
 
 GROUPS = ("control_plane", "workers", "load_balancers", "etcd")
-_FILES = "cluster_control_plane_files"
+_FILES, _CHARTS = "cluster_control_plane_files", "cluster_charts"
 _ONLY_FOR = {"etcd_": "etcd", "load_balancer_": "load_balancers"}
 
 
@@ -56,12 +58,15 @@ class Inventory:
     Attributes:
         groups: inventory names by group, one of ``GROUPS``.
         with_kubelet: the hosts of this run with a kubelet: nodes and etcd hosts.
+        folder: the base of relative paths.
     """
 
     def __init__(self, options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Templar) -> None:
         """From the options of an action: ``scope``, and the hosts of each group. The templar is that of the action."""
         self._hostvars = task_vars["hostvars"]
         self._of_play = _of_play(task_vars)
+        self._with_dead = task_vars.get("groups") or {}
+        self.folder: str = task_vars.get("inventory_dir") or ""
         self._options = options
         self._templar = templar
         self._templars: dict[str, Templar] = {}
@@ -153,10 +158,11 @@ class Inventory:
                 elif name.startswith(variables.LATER_ROLES) and name not in self._of_play:
                     self._problems += self._content(host, name)
         for host in self._first_control_plane():
-            self._problems += self._content(host, _FILES)
-            files = self.value(host, _FILES) or []
-            others = (one for one in self.groups["control_plane"] if (self.value(one, _FILES) or []) != files)
-            self._problems += [security.other_files(one, _FILES, host) for one in others]
+            for name in (_FILES, _CHARTS):
+                self._problems += self._content(host, name)
+                listed = self.value(host, name) or []
+                others = (one for one in self.groups["control_plane"] if (self.value(one, name) or []) != listed)
+                self._problems += [security.other_files(one, name, host) for one in others]
         for host in self.with_kubelet:
             self._problems += cluster_input.check_repositories(host, self.values(host))
         self._problems += [*self._hidden(), *self._unused()]
@@ -241,7 +247,9 @@ class Inventory:
         for name, default in variables.DEFAULTS.items():
             values = (self.value(host, name) for host in self.scope)
             found[name] = next((value for value in values if value is not None), default)
-        return found
+        return found | {
+            _CHARTS: [one for host in self._first_control_plane() for one in self.value(host, _CHARTS) or ()]
+        }
 
     def places(self) -> dict[str, dict[str, Any]]:
         """What must differ between hosts: names, addresses and connections, also of hosts outside this run."""
@@ -272,7 +280,12 @@ class Inventory:
 
     def problems_of_profile(self) -> list[Problem]:
         """Those of ``problems`` with which ``profile`` would be wrong. Others do not concern encryption.yml."""
-        names = (_FILES, "cluster_security_profile", *(variable for variable, *_rest in PARTS.values()))
+        names = (
+            _FILES,
+            "cluster_security_profile",
+            "cluster_metrics_server",
+            *(variable for variable, *_rest in PARTS.values()),
+        )
         return [problem for problem in self.problems if problem.subject.startswith(names)]
 
     @cached_property
@@ -281,6 +294,17 @@ class Inventory:
         listed = [one for host in self._first_control_plane() for one in self.value(host, _FILES) or ()]
         names = self._by_host("cluster_kubelet_certificate_names", self.with_kubelet)
         return Profile.of(self.cluster, listed, names)
+
+    @cached_property
+    def charts(self) -> tuple[Release, ...]:
+        """The releases of Helm, with the presets. None with wrong entries, which do not concern certificates.yml."""
+        names = (_CHARTS, "cluster_metallb_addresses")
+        return () if any(contents.check(name, self.cluster[name]) for name in names) else self.charts_of(self.cluster)
+
+    def charts_of(self, cluster: Mapping[str, Any]) -> tuple[Release, ...]:
+        """The same with other variables. Dead hosts count, so that a repair changes no preset."""
+        groups = {name: {*self._with_dead.get(name, ()), *hosts} for name, hosts in self.groups.items()}
+        return presets.releases({**cluster, **self.applied}, cluster[_CHARTS], groups, self.folder)
 
     @cached_property
     def runtimes(self) -> dict[str, dict[str, Any]]:

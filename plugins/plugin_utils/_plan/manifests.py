@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import wr
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import documents, limits
 
+from .._bundle import artifacts
 from . import pod_network, subnets
 
 TIMEOUT_SECONDS = 30
@@ -34,21 +35,29 @@ def load(variables: Mapping[str, Any], folder: str | None) -> tuple[list[pod_net
         The objects to apply, and every problem.
     """
     network = variables.get("cluster_network") or pod_network.BRIDGE
-    if network not in pod_network.FROM_MANIFESTS:
+    if network not in pod_network.FROM_MANIFESTS or pod_network.is_chart(variables):
         return [], []
-    manifests = variables.get("cluster_network_manifests") or []
-    wanted = pod_network.sources(network, manifests, str(variables["cluster_kubernetes_version"]))
-    read, problems = read_all(wanted, folder)
+    read, problems = read_all(sources(variables), folder, variables.get("cluster_bundle"))
     pods = subnets.parse(variables["cluster_pod_subnet"])
     bin_dir = variables.get("cluster_cni_bin_dir")
     objects, more = pod_network.prepare(network, read, pods, bin_dir, complete=not problems)
     return objects, problems + more
 
 
+def sources(variables: Mapping[str, Any]) -> list[pod_network.Source]:
+    """Those of the pod network."""
+    given, version = variables.get("cluster_network_manifests") or [], str(variables["cluster_kubernetes_version"])
+    return (
+        []
+        if pod_network.is_chart(variables)
+        else pod_network.sources(variables.get("cluster_network") or "", given, version)
+    )
+
+
 def read_all(
-    wanted: Iterable[pod_network.Source], folder: str | None
+    wanted: Iterable[pod_network.Source], folder: str | None, bundle: str | None = None
 ) -> tuple[list[tuple[str, list[Any]]], list[Problem]]:
-    """Read manifests.
+    """Read manifests. A bundle has those with a URL.
 
     Returns:
         For each readable manifest its path or URL and its documents, and a problem for each of the others.
@@ -56,14 +65,18 @@ def read_all(
     read, problems = [], []
     for source in wanted:
         try:
-            loaded = documents.load(fetch(source, folder), limits.MANIFEST)
+            local = os.path.join(bundle, artifacts.manifest(source.place).path) if bundle and source.is_url else ""
+            content = fetch(pod_network.Source(local or source.place, source.checksum), folder)
+            loaded = documents.load(content, limits.MANIFEST)
         except limits.TooLarge as error:
             problems.append(error.problem(CLUSTER, source.place))
         except (OSError, ValueError, http.client.HTTPException) as error:
             found = " ".join(str(error).split())
             expected = f"a readable manifest{f' with checksum {source.checksum}' if source.checksum else ''}"
             action = "Correct cluster_network_manifests, or the file."
-            if source.is_url:
+            if source.is_url and bundle:
+                action = "Copy the bundle again, or run bundle.yml with this inventory."
+            elif source.is_url:
                 action = (
                     "Set https_proxy on the controller. Or download the file, and set cluster_network_manifests to it."
                 )

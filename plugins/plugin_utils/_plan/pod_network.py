@@ -41,13 +41,10 @@ _CALICO_RELEASES = (
 )
 _FLANNEL_RELEASES = ((20, "v0.28.9", "e875824be2f552b45711dbda91af81b17eb961d00025d914d9fef18fad8f09c0"),)
 
-_CILIUM_COMMAND = (
-    "helm template cilium cilium --repo https://helm.cilium.io --version 1.19.5 --namespace kube-system"
-    " --set ipam.mode=kubernetes"
-)
-
 _NET_CONF = "net-conf.json "
 _FLANNEL_CHOICE = re.compile(r"-iface|-public-ip|FLANNELD_(IFACE|PUBLIC_IP)")
+_CALICO_CHOICE = "IP_AUTODETECTION_METHOD"
+_OLD_CALICO = re.compile(r":v3\.(1?[0-9]|2[01])\.")  # it cannot use the address of the node
 _CHECKSUM = re.compile(r"^sha256:[0-9a-f]{64}$")
 # Kinds with a pod template.
 _POD_TEMPLATES = ("DaemonSet", "Deployment", "StatefulSet", "Job")
@@ -90,6 +87,48 @@ def sources(network: str, manifests: Any, kubernetes: str) -> list[Source]:
     return [Source(url.format(release=found[1]), f"sha256:{found[2]}")] if found else []
 
 
+def is_chart(variables: Mapping[str, Any]) -> bool:
+    """Whether the pod network is a release of Helm: Cilium's preset, or an entry with the name of the network."""
+    network, entries = variables.get("cluster_network"), variables.get("cluster_charts")
+    if entries is None or variables.get("cluster_network_manifests") or network not in (CALICO, CILIUM, FLANNEL):
+        return False
+    return network == CILIUM or any(find(entry, "name") == network for entry in entries)
+
+
+def kept_for(variables: Mapping[str, Any], found: Mapping[str, Any]) -> str:
+    """A version of Kubernetes whose default manifest the cluster runs, if that of its own version is another one.
+
+    Args:
+        variables: values of ``cluster_*`` variables, by name.
+        found: see ``facts.cluster_network``.
+    """
+    kept = next((f"1.{minor}.0" for minor, tag, _sum in _CALICO_RELEASES if tag == found.get("release")), "")
+    if (
+        not kept
+        or variables["cluster_network"] != CALICO
+        or variables["cluster_network_manifests"]
+        or is_chart(variables)
+    ):
+        return ""
+    return kept if sources(CALICO, (), kept) != sources(CALICO, (), variables["cluster_kubernetes_version"]) else ""
+
+
+def outdated(variables: Mapping[str, Any], found: Mapping[str, Any]) -> list[Problem]:
+    """The warning for ``kept_for``."""
+    version = variables["cluster_kubernetes_version"]
+    return [
+        Problem(
+            host=CLUSTER,
+            subject="pod network",
+            found=f"Calico {found['release']}",
+            expected=f"the release for Kubernetes {version}",
+            action=f"No run changes it by itself. To upgrade it, set cluster_network_manifests to [{source.place}].",
+            code="ChartVersion",
+        )
+        for source in (sources(CALICO, (), version) if kept_for(variables, found) else ())
+    ]
+
+
 def _source(entry: Mapping[str, Any]) -> Source:
     return Source(str(entry["source"]), entry.get("checksum"))
 
@@ -116,12 +155,12 @@ def check_choice(variables: Mapping[str, Any]) -> list[Problem]:
                 code="UnusedVariable",
             )
         )
-    problems += _no_manifest(network, manifests, variables)
+    problems += [] if is_chart(variables) else _no_manifest(network, manifests, variables)
     try:
         pods = subnets.parse(variables["cluster_pod_subnet"])
     except ValueError:
         return problems
-    if network in _IPV4_ONLY and [pod.version for pod in pods] != [4]:
+    if network in _IPV4_ONLY and not is_chart(variables) and [pod.version for pod in pods] != [4]:
         problems.append(
             Problem(
                 host=CLUSTER,
@@ -170,7 +209,7 @@ def _no_manifest(network: str, manifests: Sequence[Any], variables: Mapping[str,
     except ValueError:
         return []  # input.py refuses the version
     hint = {
-        CILIUM: f" To create one, run `{_CILIUM_COMMAND}`. For IPv6, add `--set ipv6.enabled=true`.",
+        CILIUM: " Or run site.yml, which installs Cilium's chart.",
         CALICO: f" No release of Calico with a manifest supports Kubernetes {version}.",
     }.get(network, "")
     return [
@@ -410,15 +449,19 @@ def _disabled_families(document: Mapping[str, Any], place: str, pods: Sequence[s
 
 
 def use_node_address(objects: Iterable[Document]) -> None:
-    """Let Flannel use the address of its node, unless the manifest chooses one.
+    """Let Flannel and Calico use the address of their node, unless the manifest chooses one.
 
-    It prefers a permanent address to one from DHCP, and so would take keepalived's virtual IP (pkg/ip/iface.go).
+    Flannel would take the interface of the default route, and prefer keepalived's virtual IP to an address from DHCP
+    (pkg/ip/iface.go). Calico would take the first interface.
     """
-    for document in objects:
-        for container in _containers(document, ("containers",)):
-            if container.get("name") == "kube-flannel" and not _FLANNEL_CHOICE.search(str(container)):
-                own = {"name": "FLANNELD_IFACE", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}}
-                container["env"] = [*_mappings(container.get("env")), own]
+    for container in (one for document in objects for one in _containers(document, ("containers",))):
+        given = _mappings(container.get("env"))
+        if container.get("name") == "kube-flannel" and not _FLANNEL_CHOICE.search(str(container)):
+            own = {"name": "FLANNELD_IFACE", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}}
+            container["env"] = [*given, own]
+        is_calico = container.get("name") == "calico-node" and not _OLD_CALICO.search(str(container.get("image")))
+        if is_calico and all(one.get("name") != _CALICO_CHOICE for one in given):
+            container["env"] = [*given, {"name": _CALICO_CHOICE, "value": "kubernetes-internal-ip"}]
 
 
 def _agrees(key: str, text: str, pods: Sequence[subnets.Network]) -> bool:

@@ -180,6 +180,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]
     lines += open_firewalls.lines(plan.firewalls)
     lines += ["Security:", *plan.security_lines] if plan.security_lines else []
+    lines += plan.supply_lines
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
@@ -212,6 +213,7 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
         "given": plan.given,
         "settings": {name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
         "security": plan.security,
+        "charts": plan.charts,
         "changed_settings": plan.settings.lines(),
         "warnings_found": [str(problem) for problem in plan.warnings],
         "hosts": {host: _host(wanted, seen, plan, host) for host in plan.steps},
@@ -239,6 +241,7 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "settings_parts": plan.settings.parts(host),
         "firewall": _firewall(wanted, seen, plan, host),
+        "images": plan.images.get(host, []),
         "etcd_folder": _etcd_folder(wanted, seen, plan, host),
     }
 

@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
 
+from .._charts.release import Release
 from .._profile.parts import Profile
 from .etcd_settings import EtcdSettings
 from .installation import Installation
@@ -153,6 +154,8 @@ class Observation:
         stray_manifests: see ``static_pods.strays``.
         servers: see ``facts.published_servers``.
         security: see there.
+        releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
+        offline: what it has of a bundle; see ``_offline.state.look``. Empty without one.
         health: what runs on the host; None if it was not asked for.
         cluster_health: what its API server shows; None if it was not asked for, or without an answer.
         cluster_health_error: why there was no answer.
@@ -206,6 +209,8 @@ class Observation:
     stray_manifests: Mapping[str, str] = field(default_factory=dict)
     servers: Mapping[str, str] = field(default_factory=dict)
     security: Security = field(default_factory=Security)
+    releases: Mapping[str, Any] = field(default_factory=dict)
+    offline: Mapping[str, Any] = field(default_factory=dict)
     health: Host | None = None
     cluster_health: Cluster | None = None
     cluster_health_error: str = ""
@@ -348,6 +353,7 @@ class Wanted:
         virtual_ip: the virtual IP of the endpoint.
         node_names: node names from the inventory, by host.
         profile: the security profile, and the files of the control planes.
+        charts: the releases of Helm.
         details: see ``Inventory.details``. ``site.make`` needs them.
     """
 
@@ -374,6 +380,7 @@ class Wanted:
     virtual_ip: VirtualIp | None = None
     node_names: Mapping[str, str] = field(default_factory=dict)
     profile: Profile = field(default_factory=Profile)
+    charts: tuple[Release, ...] = ()
     details: Details = field(default_factory=Details)
 
     def node_name(self, host: str) -> str:

@@ -28,6 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._bundle import software
 from .._health import checks as health
 from .._health import drift, restarts
 from .._health.finding import State
@@ -49,7 +50,7 @@ MOST_ROUNDS = 3
 
 # By the first Kubernetes minor with a new minor of etcd: the release that the members must have before (etcd's upgrade
 # guides to 3.6 and 3.7). With an older 3.5, members that were removed can come back.
-_ETCD_BEFORE = {34: (3, 5, 26), 37: (3, 6, 11)}
+ETCD_BEFORE = {34: (3, 5, 26), 37: (3, 6, 11)}
 # The image of etcd's own releases. Kubernetes 1.31 to 1.33 have no newer one than 3.5.24.
 _ETCD_IMAGE = "quay.io/coreos/etcd"
 # Only these machine checks can fail because of an upgrade.
@@ -149,7 +150,7 @@ def _plan_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         if runtime.differs(found):
             made.runtimes[host] = found or "unknown"
             made.refusals += runtimes.check_change(host, runtime, found)
-            path = downloads.containerd_path(runtime.version)
+            path = software.containerd_path(runtime.version)
             lacking = replace(look, unavailable={name: why for name, why in look.unavailable.items() if name == path})
             errors, warnings = machine_checks.sort_out(downloads.unavailable({host: lacking}), {host}, wanted.needs)
             made.refusals += errors
@@ -329,7 +330,7 @@ def _plan_old_members(
         own = wanted.etcd_of(hosts.get(member.name, "")).image_tag if wanted.external_etcd else tag
         if etcd_pod.numbers(str(own or ""))[:2] == running[:2]:
             continue  # the user's tag keeps it at its minor version
-        for minor, release in _ETCD_BEFORE.items():
+        for minor, release in ETCD_BEFORE.items():
             if wanted.version.minor < minor or not release[:2] <= running < release:
                 continue
             needed = ".".join(map(str, release))
@@ -339,9 +340,13 @@ def _plan_old_members(
             if not errors or member.name not in hosts:
                 made.refusals += errors
                 continue
-            made.etcd_images[hosts[member.name]] = image or f"{_ETCD_IMAGE}:v{needed}"
+            made.etcd_images[hosts[member.name]] = image or etcd_image(release)
             if image and not release <= etcd_pod.numbers(etcd_pod.version_of(image)) < (release[0], release[1] + 1):
                 made.refusals.append(_wrong_image(image, needed))
+
+
+def etcd_image(release: tuple[int, ...]) -> str:
+    return f"{_ETCD_IMAGE}:v{'.'.join(map(str, release))}"
 
 
 def _old_etcd(member: Member, needed: str) -> Problem:

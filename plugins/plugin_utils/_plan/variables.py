@@ -42,7 +42,7 @@ _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "
 _URL = re.compile(r"[a-z]+://[^\s@]+")
 _LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
 _NOTHING = ("None", "null", "~")
-_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files")
+_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts")
 _UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
 _SERVER = Type(
     "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
@@ -56,6 +56,12 @@ _KEY = Type(
     action="Correct it. A file on the hosts needs file://. The server must not require a password.",
 )
 _RELEASE = Type("a version such as v1.36.0", like(re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+\S*")), action="Start it with v.")
+_HELM = Type("a release of Helm 4, such as v4.2.0", like(re.compile(r"v4\.[0-9]+\.[0-9]+")))
+_BUNDLE = Type(
+    "an absolute path of a folder on the controller",
+    lambda value: value.startswith(("/", "~")),
+    action="Write one, such as {{ inventory_dir }}/../bundle.",
+)
 _RUNTIME_RELEASE = Type(
     "a release such as 2.3.4",
     like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}")),
@@ -115,8 +121,11 @@ VARIABLES: dict[str, Variable] = {
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_audit_log": Variable(bool, shared=True),
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
+    "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
+    "cluster_bundle_images": Variable(list, shared=True),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
+    "cluster_charts": Variable(list, secret=True, groups=_CONTROL_PLANE),
     "cluster_checksums": Variable(dict),
     "cluster_cis_benchmark": Variable(bool, shared=True),
     "cluster_cni_bin_dir": Variable(str, "/opt/cni/bin", form=TYPES["path"]),
@@ -157,6 +166,8 @@ VARIABLES: dict[str, Variable] = {
     "cluster_etcd_peer_port": Variable(int, 2380, form=TYPES["port"], groups=_ETCD),
     "cluster_etcd_topology": Variable(str, "stacked", ("stacked", "external"), shared=True),
     "cluster_firewall": Variable(str, "keep", ("keep", "open")),
+    "cluster_helm_url": Variable(str, "https://get.helm.sh", form=_SERVER, shared=True),
+    "cluster_helm_version": Variable(str, "v4.2.0", form=_HELM, shared=True),
     "cluster_hosts_entries": Variable(bool, False),
     "cluster_image_repository": Variable(str, form=TYPES["images"], shared=True),
     "cluster_init_configuration": Variable(dict, groups=_CONTROL_PLANE),
@@ -175,6 +186,8 @@ VARIABLES: dict[str, Variable] = {
     "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
     "cluster_load_balancer_monitor_port": Variable(int, 8405, form=TYPES["port"], groups=_BALANCERS),
     "cluster_load_balancer_port": Variable(int, form=TYPES["port"], groups=_BALANCERS),
+    "cluster_metallb_addresses": Variable(list, shared=True),
+    "cluster_metrics_server": Variable(bool, False, shared=True),
     "cluster_name": Variable(str, "kubernetes", form=_NAME, shared=True),
     "cluster_network": Variable(str, "bridge", tuple(pod_network.NETWORKS), shared=True),
     "cluster_network_manifests": Variable(list, shared=True),

@@ -111,7 +111,8 @@ class Profile:
         """From variables that ``_input.security`` accepts."""
         on, is_hardened = dict[str, Any](), cluster["cluster_security_profile"] == "hardened"
         for part, (variable, off, hardened, _since) in VARIABLES.items():
-            value = (hardened if is_hardened else off) if cluster[variable] is None else cluster[variable]
+            is_needed = part == KUBELET_CERTIFICATES and cluster["cluster_metrics_server"]  # it verifies kubelets
+            value = (hardened if is_hardened or is_needed else off) if cluster[variable] is None else cluster[variable]
             on |= {part: value} if value != off else {}
         named = frozenset(part for part in on if cluster[VARIABLES[part][0]] is not None)
         listed = (

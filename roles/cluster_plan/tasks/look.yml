@@ -34,6 +34,8 @@
     settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
     packages: "{{ cluster_plan_check.downloads[inventory_hostname].packages }}"
     programs: "{{ cluster_plan_check.downloads[inventory_hostname].programs }}"
+    bundle: "{{ cluster_bundle | default('', true) is truthy }}"
+    releases: "{{ cluster_plan_check.releases }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for package repositories
   vars:
     ansible_pipelining: true # otherwise Ansible writes the settings, with passwords, to a temporary file on the host
@@ -56,6 +58,7 @@
     virtual_ip_interface: "{{ hostvars[item].cluster_virtual_ip_interface | default(omit, true) }}"
     rolling: "{{ __cluster_plan_rolling | default(true) }}"
     health: "{{ __cluster_plan_rolling | default(true) }}"
+    releases: "{{ cluster_plan_check.releases }}"
   loop: "{{ cluster_plan_check.outside }}"
   loop_control:
     break_when: # a run for workers needs only one working control plane

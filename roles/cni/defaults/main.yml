@@ -5,4 +5,4 @@ cni_kubernetes_version: "{{ cluster_kubernetes_version }}"
 cni_node_name: "{{ inventory_hostname | lower }}"
 cni_endpoint: "{{ cluster_control_plane_endpoint }}"
 cni_pod_subnet: "{{ cluster_pod_subnet | default('10.244.0.0/16', true) }}"
-cni_node_address: false
+cni_node_address: true

@@ -47,9 +47,9 @@ argument_specs:
         type: str
       cni_node_address:
         description:
-          - Whether V(flannel) uses the address of each node. Otherwise it chooses one, which can be a virtual IP.
+          - Whether V(flannel) and V(calico) use the address of each node. Otherwise they choose one, which can be a virtual IP.
         type: bool
-        default: false
+        default: true
       cni_kubernetes_version:
         description:
           - The Kubernetes version, which selects the release of V(calico) or V(flannel).
@@ -92,9 +92,9 @@ argument_specs:
         type: str
       cni_node_address:
         description:
-          - Whether V(flannel) uses the address of each node. Otherwise it chooses one, which can be a virtual IP.
+          - Whether V(flannel) and V(calico) use the address of each node. Otherwise they choose one, which can be a virtual IP.
         type: bool
-        default: false
+        default: true
       cni_kubernetes_version:
         description:
           - The Kubernetes version, which selects the release of V(calico) or V(flannel).

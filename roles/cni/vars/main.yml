@@ -3,5 +3,7 @@ __cni_manifests:
   network: "{{ cni_network }}"
   manifests: "{{ cni_manifests }}"
   pod_subnet: "{{ cni_pod_subnet }}"
-  kubernetes_version: "{{ cni_kubernetes_version }}"
+  kubernetes_version: "{{ __cni_plan.kept_for | default(cni_kubernetes_version, true) }}"
+  chart: "{{ __cni_plan.is_chart | default(false) }}"
+  bundle: "{{ cluster_bundle | default('', true) }}"
   node_address: "{{ cni_node_address | bool }}"

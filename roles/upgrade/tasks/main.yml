@@ -20,7 +20,7 @@
     url: "{{ upgrade_release_url }}/stable-1.{{ item }}.txt"
     return_content: true
     timeout: 10
-  loop: "{{ __upgrade_way.between }}"
+  loop: "{{ [] if cluster_bundle | default('', true) else __upgrade_way.between }}"
   delegate_to: "{{ __upgrade_way.api_host | default(inventory_hostname, true) }}"
   environment: >-
     {{ hostvars[__upgrade_way.api_host | default(inventory_hostname, true)].cluster_proxy

@@ -24,6 +24,8 @@ from .shapes import Known
 
 MARK = "KUBEADM_HA_CANARY"
 WAYS = CHECKED, REAL, FAILING = "in check mode", "for real", "failing"
+WITHOUT_HOSTS = ("artifacts.yml", "bundle.yml")
+"""These playbooks never see a secret of the cluster. tests/offline searches their output for a password."""
 
 
 class Canary:

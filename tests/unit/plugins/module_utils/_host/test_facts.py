@@ -459,6 +459,8 @@ class FakeApi:
         }
 
     def find(self, path: str) -> dict[str, Any] | None:
+        if path.endswith("/daemonsets/calico-node"):
+            return {"spec": {"template": {"spec": {"containers": [{"image": "example.com:5000/calico/node:v3.31.7"}]}}}}
         found = self._objects[path]
         return None if found is None else {"data": found}
 
@@ -550,4 +552,4 @@ def test_pod_network_is_read_from_its_record() -> None:
     for record in (None, {}):
         assert facts.cluster_network(FakeApi(record=record)) == {}  # type: ignore[arg-type]
     found = facts.cluster_network(FakeApi(record={"network": "calico"}))  # type: ignore[arg-type]
-    assert found == {"network": "calico", "objects": []}
+    assert found == {"network": "calico", "objects": [], "release": "v3.31.7"}

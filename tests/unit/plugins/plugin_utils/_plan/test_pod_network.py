@@ -323,3 +323,14 @@ def test_flannel_gets_the_address_of_its_node_unless_the_user_chooses(arguments:
     container = {"name": "kube-flannel", "args": arguments, "env": []}
     pod_network.use_node_address([{"spec": {"template": {"spec": {"containers": [container]}}}}])
     assert [entry["name"] for entry in container["env"]] == names
+
+
+@pytest.mark.parametrize(
+    ("tag", "chosen", "methods"),
+    [("v3.31.7", "", ["kubernetes-internal-ip"]), ("v3.31.7", "first-found", ["first-found"]), ("v3.20.6", "", [])],
+)
+def test_calico_gets_the_address_of_its_node_unless_the_user_chooses(tag, chosen, methods):
+    given = [{"name": "IP_AUTODETECTION_METHOD", "value": chosen}] * bool(chosen)
+    container = {"name": "calico-node", "image": f"calico/node:{tag}", "env": given}
+    pod_network.use_node_address([{"spec": {"template": {"spec": {"containers": [container]}}}}])
+    assert [entry["value"] for entry in container["env"]] == methods

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.action import upgrade_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import downloads, runtimes, upgrade, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import runtimes, upgrade, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.runtimes import VERSION, Runtime
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._plan.test_downloads import needed
@@ -135,7 +135,7 @@ def test_goes_back_only_to_a_patch_release(found: str, refused: set[str]) -> Non
 
 
 def test_refuses_a_release_that_the_server_lacks() -> None:
-    lacking = {downloads.containerd_path("2.3.4"): "http://m (status 404)"}
+    lacking = {"/opt/containerd-releases/2.3.4/bin/containerd": "http://m (status 404)"}
     made = plan(Cluster.of("1.36.2"), "1.36.2", TWO, "1.6.20", unavailable=lacking)[0]
     assert codes(made.refusals) == {"PackageRepository"}
 

@@ -1,0 +1,70 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Takes a planned release from the inventory, so that no variable of the run has its values."""
+
+from __future__ import annotations
+
+import base64
+import json
+import posixpath
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import artifacts
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._charts import presets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._charts.helm import Helm
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._charts.release import ABSENT
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+
+FOLDER = "/opt/kubeadm-ha/helm"
+
+
+class ActionModule(Delivering):
+    """See plugins/modules/helm_release.py for the options and results."""
+
+    def deliver(self) -> dict[str, Any]:
+        step = self._task.args.get("planned")
+        if not step:
+            return self.call("helm_release", self._task.args)
+        host = self._task.delegate_to or self.variables["inventory_hostname"]
+        inventory = Inventory.of_run([host], self.variables, self._templar)
+        release = next(one for one in inventory.charts if one.key == f"{step['namespace']}/{step['name']}")
+        release = presets.with_version(release, step["version"]) if release.follows else release
+        helm = Helm(inventory.cluster, self.store)
+        if self._task.check_mode and step["is_new_cluster"]:
+            objects = helm.objects(release, inventory.cluster["cluster_kubernetes_version"], hooks=False)
+            return {"changed": True, "action": "installed", "diff": rendered.differences([], objects, release.values)}
+        program = self._helm(inventory, host)
+        if program.get("failed"):
+            return program
+        options = {name: getattr(release, name) for name in ("name", "namespace", "state", "adopt", "timeout_seconds")}
+        if release.state != ABSENT:
+            options |= {
+                "chart": self.send(helm.chart(release)),
+                "packed_values": base64.b64encode(json.dumps(release.values).encode()).decode(),
+                "digest": step["digest"],
+                "namespace_labels": release.namespace_labels,
+            }
+        return self.call("helm_release", {**options, "helm": program["path"]})
+
+    def _helm(self, inventory: Inventory, host: str) -> dict[str, Any]:
+        """Install Helm, and return its ``path``. Check mode uses a temporary one."""
+        wanted = artifacts.helm(inventory.cluster, ARCHITECTURE)
+        binary: Mapping[str, Any] = {
+            "url": wanted.source,
+            "sha256": (inventory.value(host, "cluster_checksums") or {}).get("helm"),
+            "checksum_suffix": ".sha256sum",
+            "dest": FOLDER,
+            "members": ["helm"],
+            "version": wanted.version,
+            "version_command": ["version", "--short"],
+        }
+        result = self.install({"binaries": [binary]})
+        if self._task.check_mode and result.get("changed"):
+            binary = {**binary, "dest": posixpath.join(self.folder(), "program")}
+            result = self.install({"binaries": [binary]}, check_mode=False)
+        return {**result, "path": f"{binary['dest']}/helm"}

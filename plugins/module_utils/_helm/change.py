@@ -1,0 +1,208 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Installs, upgrades or uninstalls one release with Helm, on a control plane."""
+
+from __future__ import annotations
+
+import json
+import socket
+import time
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+from .._common import constants, wait
+from .._common.https_json import Document
+from .._common.problems import CLUSTER, Problem, Refusal
+from .._common.proxy import without_proxy
+from .._kubernetes import apply
+from .._kubernetes.client import KubeApi
+from . import releases, rendered
+
+LOCK = "/run/kubeadm-ha-helm.lock"
+_LABEL = "kubeadm-ha-run"
+# The pods of a webhook are Ready some seconds before the API server reaches them and trusts their certificate.
+_WEBHOOK_SECONDS = 90
+_ADVICE = {
+    "invalid ownership metadata": "To let the release take over existing objects, set adopt: true in its entry.",
+    "conflict occurred while applying": "Another program has changed these fields. To overwrite them, set adopt: true.",
+    "deadline exceeded": "See the pods in its namespace. If they need more time, set timeout_seconds in its entry.",
+}
+
+
+class Change:
+    """One release. The options are those of the module ``helm_release``.
+
+    Args:
+        module: has the options, and runs commands.
+        api: the API server of this host.
+        values: for the chart.
+        lock: the descriptor of ``LOCK``. Helm inherits it, and so keeps it after the run was killed.
+    """
+
+    def __init__(self, module: AnsibleModule, api: KubeApi, values: Document, lock: int | None) -> None:
+        self._module, self._api, self._values, self._lock = module, api, values, lock
+        self._options = module.params
+        self._name, self._namespace = self._options["name"], self._options["namespace"]
+        self.diffs: list[dict[str, str]] = []
+
+    def make(self) -> str:
+        """Bring the release to the wanted state. Return what was done, or nothing.
+
+        Raises:
+            Refusal: Helm has failed, or another one works on the release.
+            RequestFailed: the API server does not answer.
+        """
+        last = self._last() if self._module.check_mode else self._settled()
+        content = releases.stored(self._api, last) if last else {}
+        found = releases.revision(last, content) if last else None
+        exists = found is not None and found.status != releases.UNINSTALLED
+        if self._options["state"] == "absent":
+            return self._uninstall(content) if exists else ""
+        if found and (found.status, found.digest) == (releases.DEPLOYED, self._options["digest"]):
+            return ""
+        self._apply_first()
+        if self._module._diff or self._module.check_mode:
+            self._compare(content if exists else {}, self._render())
+        if not self._module.check_mode:
+            if last and found and found.status in releases.UNFINISHED:
+                releases.mark_failed(self._api, last)
+            self._upgrade(found.number + 1 if found else 1)
+        return "upgraded" if exists else "installed"
+
+    def _last(self) -> Document | None:
+        return releases.last_secrets(self._api, self._namespace).get(f"{self._namespace}/{self._name}")
+
+    def _settled(self) -> Document | None:
+        """The last revision, after a Helm elsewhere has had the time to finish it. One on this host had the lock."""
+        patience = self._options["timeout_seconds"]
+
+        def is_free() -> bool:
+            last = self._last()
+            if last is None or (found := releases.revision(last, {})).status not in releases.UNFINISHED:
+                return True
+            return bool(last["labels"].get(_LABEL) == _mark(found.number) or found.seconds > patience)
+
+        if not wait.until(is_free, patience + 10, pause=2):
+            found, action = "another Helm that changes it again and again", "Let only one program manage it."
+            raise Refusal([Problem(CLUSTER, self._subject(), found, "none", action, "AnotherRun")])
+        return self._last()
+
+    def _uninstall(self, content: Document) -> str:
+        if rendered.is_pod_network(content.get("manifest", "")):
+            found, action = "state: absent for a pod network", "If you are sure, uninstall it with Helm yourself."
+            raise Refusal([Problem(CLUSTER, self._subject(), found, "that it stays", action, "FixedSetting")])
+        if self._module._diff:
+            self._compare(content, "")
+        if not self._module.check_mode:
+            self._helm("uninstall", self._name, "--wait", f"--timeout={self._options['timeout_seconds']}s")
+        return "uninstalled"
+
+    def _apply_first(self) -> None:
+        """Apply the namespace, and the folder crds of the chart. Helm would create these, but never change them."""
+        found = self._api.find(f"/api/v1/namespaces/{self._namespace}")
+        labels = found["metadata"].get("labels", {}) if found else {}  # also those of other releases stay
+        metadata = {"name": self._namespace, "labels": {**labels, **self._options["namespace_labels"]}}
+        is_right = found and metadata["labels"] == labels
+        wanted = [] if is_right else [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}]
+        definitions = self._objects(self._helm("show", "crds", self._options["chart"]))
+        if definitions:
+            # They include those of subcharts that the values turn off.
+            code, text, _error = self._run(*self._template(), "--include-crds")
+            used = {apply.title(one) for one in (definitions if code else self._objects(text))}
+            wanted += [one for one in definitions if apply.title(one) in used]
+        first = apply.Objects(self._api, wanted, check_mode=self._module.check_mode)
+        first.keep()
+        self.diffs += first.diffs
+        if first.refused:
+            raise self._failed("; ".join(first.refused))
+
+    def _template(self) -> list[str]:
+        version = self._api.get("/version")["gitVersion"]
+        return ["template", self._name, self._options["chart"], "--values=-", f"--kube-version={version}", "--no-hooks"]
+
+    def _install(self) -> list[str]:
+        adopt = ["--take-ownership", "--force-conflicts"] if self._options["adopt"] else []
+        chart = self._options["chart"]
+        return ["upgrade", "--install", self._name, chart, "--values=-", "--reset-values", "--skip-crds", *adopt]
+
+    def _render(self) -> str:
+        code, output, error = self._run(*self._install(), "--dry-run=server", "--output=json")
+        if code == 0:
+            return str(json.loads(output).get("manifest", ""))
+        # An earlier chart of this run defines the kind, or the real run repairs the release first.
+        if "no matches for kind" in error or "another operation" in error or "no deployed releases" in error:
+            return self._helm(*self._template())
+        raise self._failed(error)
+
+    def _compare(self, content: Document, manifest: str) -> None:
+        before, after = self._objects(content.get("manifest", "")), self._objects(manifest)
+        self.diffs += rendered.differences(before, after, self._values, content.get("config"))
+
+    def _upgrade(self, number: int) -> None:
+        deadline = time.monotonic() + _WEBHOOK_SECONDS
+        while True:
+            code, _output, error = self._run(
+                *self._install(),
+                *("--wait", f"--timeout={self._options['timeout_seconds']}s"),
+                f"--description={releases.OURS}{self._options['digest']}",
+                f"--labels={_LABEL}={_mark(number)}",
+            )
+            if code == 0:
+                return
+            if "failed calling webhook" not in error or time.monotonic() > deadline:
+                raise self._failed(error)
+            time.sleep(5)
+            number += 1
+
+    def _objects(self, manifest: str) -> list[Document]:
+        """Hosts have no library for YAML. kubectl converts it without a server."""
+        if "kind" not in manifest:
+            return []
+        kubectl = self._module.get_bin_path("kubectl", required=True, opt_dirs=["/usr/local/bin", "/opt/bin"])
+        argv = [kubectl, "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json"]
+        code, text, _error = self._module.run_command(argv, data=manifest)
+        if code != 0:  # its message can quote a Secret
+            raise self._failed("objects that kubectl cannot read")
+        found, end, decoder, text = [], 0, json.JSONDecoder(), text.strip()
+        while end < len(text):
+            document, end = decoder.raw_decode(text, text.index("{", end))
+            found.append(document)
+        return [*rendered.objects(found)]
+
+    def _helm(self, *argv: str) -> str:
+        code, output, error = self._run(*argv)
+        if code != 0:
+            raise self._failed(error)
+        return output
+
+    def _run(self, *argv: str) -> tuple[int, str, str]:
+        folders = {f"HELM_{name}_HOME": self._module.tmpdir for name in ("CACHE", "CONFIG", "DATA")}
+        more: dict[str, Any] = {"data": json.dumps(self._values, ensure_ascii=False)} if "--values=-" in argv else {}
+        code, output, error = self._module.run_command(
+            [self._options["helm"], *argv, f"--namespace={self._namespace}", f"--kubeconfig={constants.ADMIN_CONF}"],
+            environ_update={**folders, "HELM_DRIVER": "secret", "KUBECACHEDIR": self._module.tmpdir, **without_proxy()},
+            pass_fds=() if self._lock is None else (self._lock,),
+            expand_user_and_vars=False,
+            **more,
+        )
+        return code, output, error
+
+    def _subject(self) -> str:
+        return f"release {self._namespace}/{self._name}"
+
+    def _failed(self, error: str) -> Refusal:
+        text = (
+            " ".join(rendered.hidden(error.rpartition("Error: ")[2], self._values).split())[:1500] or "Helm has ended"
+        )
+        action = next(
+            (advice for words, advice in _ADVICE.items() if words in error), "Correct its entry or the cause."
+        )
+        found, action = f"an error ({text})", f"{action} Then run the same command again."
+        return Refusal([Problem(CLUSTER, self._subject(), found, "a deployed release", action, "ReleaseFailed")])
+
+
+def _mark(number: int) -> str:
+    """Later revisions inherit labels, so it has the number of its revision."""
+    return f"{number}.{socket.gethostname()}"[:63].rstrip(".-_")

@@ -1,0 +1,82 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What Helm has rendered or printed, in a form that shows no secret. Pure."""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from .._common.constants import CNI_CONFIGURATIONS
+from .._common.https_json import Document
+from .._common.problems import without_secrets
+from .._kubeadm.values import find
+from .._kubernetes import apply
+
+_SECRET_NAME = re.compile(r"pass|pwd|secret|token|credential|[\w.-]key$", re.IGNORECASE)
+_PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----", re.DOTALL)
+_SHORTEST = 4
+_HIDDEN = "(not shown)"
+
+
+def secrets(values: Any, *, is_secret: bool = False) -> Iterator[str]:
+    """The values below names such as ``password``. Charts also write them to other objects than Secrets."""
+    if isinstance(values, Mapping):
+        for name, inner in values.items():
+            says = f"{values.get('name', '')}" if name == "value" else str(name)  # as in a list of variables
+            yield from secrets(inner, is_secret=is_secret or _SECRET_NAME.search(says) is not None)
+    elif isinstance(values, list):
+        for inner in values:
+            yield from secrets(inner, is_secret=is_secret)
+    elif isinstance(values, (str, int)) and not isinstance(values, bool):
+        text = str(values)
+        if len(text) >= _SHORTEST and (is_secret or "PRIVATE KEY" in text):
+            lines = [line.strip() for line in text.splitlines() if len(line.strip()) >= 16]
+            yield from (text, json.dumps(text)[1:-1], base64.b64encode(text.encode()).decode(), *lines)
+
+
+def hidden(text: str, values: Any, former: Any = None) -> str:
+    """A text without private keys, logins in URLs, and the secrets in these values and the former ones."""
+    text, old = _PRIVATE_KEY.sub(_HIDDEN, text), {*secrets(former)}
+    found = sorted({*secrets(values), *old}, key=len, reverse=True)
+    if found:
+        changed = "(not shown, changed)" if old else _HIDDEN
+        text = re.sub("|".join(map(re.escape, found)), lambda one: _HIDDEN if one[0] in old else changed, text)
+    return without_secrets(text)
+
+
+def differences(
+    before: Iterable[Document], after: Iterable[Document], values: Any, former: Any = None
+) -> list[dict[str, str]]:
+    """The objects that differ, for Ansible's diff mode."""
+    old, new = ({_key(one): one for one in objects} for objects in (before, after))
+    found = []
+    for key in [*new, *(key for key in old if key not in new)]:
+        if key not in new:
+            gone = apply.difference(None, old[key])
+            found.append({**gone, "before": gone["after"], "after": ""})
+        elif old.get(key) != new[key]:
+            found.append(apply.difference(old.get(key), new[key]))
+    return [{**one, **{side: hidden(one[side], values, former) for side in ("before", "after")}} for one in found]
+
+
+def objects(documents: Iterable[Any]) -> Iterator[Document]:
+    """The objects with a name, also those in a List."""
+    for document in documents:
+        if isinstance(document, dict) and isinstance(document.get("items"), list):
+            yield from objects(document["items"])
+        elif isinstance(find(document, "kind"), str) and isinstance(find(document, "metadata.name"), str):
+            yield document
+
+
+def is_pod_network(manifest: str) -> bool:
+    """Whether a release writes the configuration of CNI on the nodes."""
+    return "DaemonSet" in manifest and CNI_CONFIGURATIONS in manifest
+
+
+def _key(document: Document) -> tuple[str, str]:
+    return document["metadata"].get("namespace") or "", apply.title(document)

@@ -1,0 +1,131 @@
+#!/usr/bin/python
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: helm_release
+short_description: Install, upgrade or uninstall a release of Helm
+version_added: 1.0.0
+description:
+  - Runs Helm 4 on a control plane, and waits until the objects of the release are ready.
+  - Changes nothing if the last revision is deployed, and has O(digest).
+  - Applies the namespace and the chart's folder C(crds) first. Helm itself never upgrades these definitions.
+  - Marks an interrupted revision as failed, and upgrades the release. It first waits for a Helm that may still run.
+  - Refuses to uninstall a pod network.
+  - A diff shows no data of Secrets, and no values below names such as C(password) and C(token).
+author:
+  - The kubeadm.ha developers (@kubeadm-ha)
+extends_documentation_fragment:
+  - kubeadm.ha._attributes
+  - kubeadm.ha._attributes.actor
+options:
+  name:
+    description: The name of the release.
+    type: str
+    required: true
+  namespace:
+    description: Its namespace.
+    type: str
+    default: default
+  planned:
+    description:
+      - One of RV(kubeadm.ha.cluster_plan#module:charts). The module then takes all other options from the inventory,
+        and copies Helm and the chart from the controller.
+    type: dict
+  state:
+    description: Whether the release exists.
+    type: str
+    choices: [present, absent]
+    default: present
+  helm:
+    description: The program on this host.
+    type: path
+    default: helm
+  chart:
+    description: The chart's archive on this host.
+    type: path
+  packed_values:
+    description: The values, as a JSON object in base64. Use pipelining, or Ansible writes them to a temporary file.
+    type: str
+  digest:
+    description: A text that changes with the chart and the values. The default is a digest of both.
+    type: str
+  namespace_labels:
+    description: Labels for the namespace.
+    type: dict
+    default: {}
+  adopt:
+    description: Whether to take over existing objects, and to overwrite fields that other programs have changed.
+    type: bool
+    default: false
+  timeout_seconds:
+    description: How long to wait for the objects.
+    type: int
+    default: 300
+"""
+
+EXAMPLES = r"""
+- name: Install a chart that is on this host
+  kubeadm.ha.helm_release:
+    name: web
+    chart: /srv/web-1.0.0.tgz
+    packed_values: "{{ {'replicas': 2} | to_json | b64encode }}"
+"""
+
+RETURN = r"""
+action:
+  description: What the module did, or in check mode would do. Empty if nothing.
+  returned: success
+  type: str
+  sample: upgraded
+"""
+
+import base64
+import json
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "name": {"type": "str", "required": True},
+            "namespace": {"type": "str", "default": "default"},
+            "planned": {"type": "dict"},
+            "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+            "helm": {"type": "path", "default": "helm"},
+            "chart": {"type": "path"},
+            "packed_values": {"type": "str", "no_log": True},
+            "digest": {"type": "str"},
+            "namespace_labels": {"type": "dict", "default": {}},
+            "adopt": {"type": "bool", "default": False},
+            "timeout_seconds": {"type": "int", "default": 300},
+        },
+        required_if=[("state", "present", ["chart"])],
+        supports_check_mode=True,
+    )
+    options = module.params
+    try:
+        values = json.loads(base64.b64decode(options["packed_values"])) if options["packed_values"] else {}
+    except ValueError:
+        module.fail_json(
+            msg="packed_values: found another value, expected a JSON object in base64 [InvalidVariable]. Correct it."
+        )
+    with reported(module), alone(module.check_mode, path=change.LOCK) as lock:
+        if options["state"] == "present" and not options["digest"]:
+            options["digest"] = releases.digest(module.sha256(options["chart"]), values)
+        release = change.Change(module, kube_api.local_admin(), values, lock)
+        action = release.make()
+    module.exit_json(changed=bool(action), action=action, diff=release.diffs)
+
+
+if __name__ == "__main__":
+    main()

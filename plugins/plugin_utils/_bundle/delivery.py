@@ -1,0 +1,98 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What action plugins need to give a host files of the controller."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from typing import Any
+from urllib.parse import quote
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
+
+from . import artifacts
+from .store import Store
+
+
+class Delivering(ActionBase):
+    """An action plugin that sends files. They are streamed, and Ansible deletes them after the task."""
+
+    TRANSFERS_FILES = False
+    _supports_check_mode = True
+    _folder = ""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        self.variables = task_vars or {}
+        try:
+            return {**result, **self.deliver()}
+        except Refusal as refusal:
+            raise AnsibleActionFail(str(refusal)) from None
+        finally:
+            if self._folder:
+                self._remove_tmp_path(self._folder)
+
+    def deliver(self) -> dict[str, Any]:
+        """Do the work, and return the result."""
+        raise NotImplementedError
+
+    @property
+    def bundle(self) -> str:
+        """The folder in the inventory, or empty. A host that lacks nothing does not need it to exist."""
+        return str(self._templar.template(self.variables.get("cluster_bundle") or "") or "")
+
+    @cached_property
+    def store(self) -> Store:
+        """The bundle, or the cache of the controller."""
+        return Store.of({"cluster_bundle": self.bundle})
+
+    def call(self, module: str, arguments: Mapping[str, Any], *, check_mode: bool | None = None) -> dict[str, Any]:
+        """Run a module of the collection on the host. By default, in the mode of the task."""
+        before = self._task.check_mode
+        self._task.check_mode = before if check_mode is None else check_mode
+        try:
+            return dict(self._execute_module(f"kubeadm.ha.{module}", dict(arguments), task_vars=self.variables))
+        finally:
+            self._task.check_mode = before
+
+    def folder(self) -> str:
+        """The temporary folder on the host."""
+        self._folder = str(self._connection._shell.tmpdir or self._make_tmp_path())
+        return self._folder
+
+    def send(self, path: str) -> str:
+        """Copy a file to this folder, and return its path there."""
+        remote = os.path.join(self.folder(), os.path.basename(path))
+        self._transfer_file(path, remote)
+        return remote
+
+    def install(self, arguments: Mapping[str, Any], *, check_mode: bool | None = None) -> dict[str, Any]:
+        """Run the module ``verified_binaries`` with the files of the store. The host gets only those that it lacks."""
+        asked = self.call("verified_binaries", arguments, check_mode=True)
+        if asked.get("failed") or not asked["changed"] or (self._task.check_mode if check_mode is None else check_mode):
+            return asked
+        binaries: Sequence[Mapping[str, Any]] = [
+            one for one in arguments["binaries"] if one["dest"] in asked["installed"]
+        ]
+        sent = []
+        for one in binaries:
+            url = one["url"].strip().replace(ARCHITECTURE, asked["architecture"])
+            name = os.path.basename(url).partition("-")[0]
+            wanted = artifacts.program(
+                name,
+                one.get("version") or "",
+                asked["architecture"],
+                url,
+                one.get("sha256") or "",
+                one.get("checksum_suffix") or ".sha256",
+            )
+            remote = self.send(self.store.file(wanted))
+            sent.append({**one, "url": f"file://{quote(remote)}", "sha256": self.store.files[wanted.path]["sha256"]})
+        return self.call("verified_binaries", {**arguments, "binaries": sent}, check_mode=False)

@@ -1,0 +1,66 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One entry of ``cluster_charts``."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+PRESENT, ABSENT = "present", "absent"
+
+
+@dataclass(frozen=True)
+class Release:
+    """A wanted release. docs/charts.md explains the attributes that an entry has.
+
+    Attributes:
+        folder: the base of a relative path in ``chart``.
+        is_network: it is the pod network.
+        preset: the name of its preset; empty without one.
+        follows: the user has not chosen its version, so it keeps the installed one.
+    """
+
+    name: str
+    namespace: str = "default"
+    chart: str = ""
+    repository: str = ""
+    version: str = ""
+    checksum: str = ""
+    values: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    state: str = PRESENT
+    namespace_labels: Mapping[str, str] = field(default_factory=dict)
+    adopt: bool = False
+    timeout_seconds: int = 300
+    ca: str = field(default="", repr=False)
+    folder: str = ""
+    is_network: bool = False
+    preset: str = ""
+    follows: bool = False
+
+    @property
+    def key(self) -> str:
+        return f"{self.namespace}/{self.name}"
+
+    @property
+    def subject(self) -> str:
+        return f"release {self.key}"
+
+    @property
+    def path(self) -> str:
+        """The file or folder of its chart on the controller; empty if the chart is on a server."""
+        is_local = not self.repository and "://" not in self.chart
+        return os.path.join(self.folder, os.path.expanduser(self.chart)) if is_local else ""
+
+    @property
+    def address(self) -> str:
+        """Of a chart on a server, without the version."""
+        return f"{self.repository.rstrip('/')}/{self.chart}" if self.repository else self.chart
+
+    @property
+    def chart_name(self) -> str:
+        return posixpath.basename(self.chart.rstrip("/"))

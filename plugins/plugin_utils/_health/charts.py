@@ -1,0 +1,35 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The check of Helm's releases. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import DEPLOYED, UNFINISHED
+
+from .._charts import steps
+from .._charts.release import ABSENT
+from .finding import FAIL, WARN, Finding, NotObserved, State, check
+
+_CODE = "ReleaseFailed"
+
+
+@check(_CODE, "releases of Helm", "none that has failed or is missing")
+def releases(state: State) -> Iterator[Finding]:
+    if error := state.api.releases.get("error"):
+        raise NotObserved(error)
+    found, ours = steps.installed(state.api), {one.key: one for one in state.wanted.charts if one.state != ABSENT}
+    for key in sorted(ours.keys() - found.keys()):
+        yield Finding(WARN, Problem(CLUSTER, f"release {key}", "none", "that of the inventory", "Run site.yml.", _CODE))
+    for key, last in found.items():
+        if last.status == DEPLOYED:
+            continue
+        namespace, _slash, name = key.partition("/")
+        action = f"`helm history {name} --namespace {namespace}` shows why." + " site.yml repairs it." * (key in ours)
+        shown = f"revision {last.number} with the status {last.status}, {last.seconds // 60} min old"
+        may_end = last.status in UNFINISHED and key in ours and last.seconds < ours[key].timeout_seconds
+        status = FAIL if key in ours and not may_end else WARN
+        yield Finding(status, Problem(CLUSTER, f"release {key}", shown, "a deployed one", action, _CODE))

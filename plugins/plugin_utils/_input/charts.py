@@ -1,0 +1,113 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of the form of ``cluster_charts``, of MetalLB's addresses, and of more images. No message shows values."""
+
+from __future__ import annotations
+
+import ipaddress
+import json
+import re
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
+
+from . import security
+
+Address = ipaddress.IPv4Address | ipaddress.IPv6Address
+IMAGE = re.compile(
+    r"[a-zA-Z0-9\[][\w.:\]-]*(/[a-z0-9][a-z0-9._-]*)*(:\w[\w.-]{0,127})?(@sha256:[0-9a-f]{64})?", re.ASCII
+)
+_NAME = "[a-z0-9]([a-z0-9-]{0,%d}[a-z0-9])?"
+_LABEL = "[a-zA-Z0-9]([a-zA-Z0-9._-]{0,61}[a-zA-Z0-9])?"
+_URL = r"(https?|oci)://[^\s@?#]+"
+
+
+def _like(pattern: str) -> Callable[[Any], bool]:
+    return lambda value: isinstance(value, str) and re.fullmatch(pattern, value) is not None
+
+
+def _is_json(value: Any) -> bool:
+    try:
+        return isinstance(value, Mapping) and bool(json.dumps(value, allow_nan=False, sort_keys=True))
+    except (TypeError, ValueError):
+        return False
+
+
+# By field: what it accepts, and its description.
+_FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
+    "name": (_like(_NAME % 51), "at most 53 lower-case letters, digits and hyphens"),
+    "namespace": (_like(_NAME % 61), "at most 63 lower-case letters, digits and hyphens"),
+    "chart": (_like(rf"{_URL}|(?!-|.*://)[^\x00-\x1f]+"), "a name, a path, or an address without a password"),
+    "repository": (_like(_URL), "a URL without a password, with https://, http:// or oci://"),
+    "version": (_like(r"v?\d+\.\d+\.\d+([-+][\w.+-]+)?"), "one exact version, such as 1.2.3"),
+    "checksum": (_like("sha256:[0-9a-f]{64}"), "sha256: and 64 hexadecimal digits in lower case"),
+    "values": (_is_json, "a mapping, in which dates and names of mixed types are in quotes"),
+    "state": (_like("present|absent"), "present or absent"),
+    "namespace_labels": (
+        lambda value: (
+            isinstance(value, Mapping)
+            and all(map(_like(rf"([a-z0-9.-]{{1,253}}/)?{_LABEL}"), value))
+            and all(map(_like(f"({_LABEL})?"), value.values()))
+        ),
+        "a mapping of labels, whose values are texts",
+    ),
+    "adopt": (lambda value: isinstance(value, bool), "true or false"),
+    "timeout_seconds": (
+        lambda value: isinstance(value, int) and not isinstance(value, bool) and 0 < value <= 86400,
+        "a whole number from 1 to 86400",
+    ),
+    "ca": (_like(r"(?s)(?!.*PRIVATE KEY).*-----BEGIN CERTIFICATE-----.*"), "PEM certificates, without a key"),
+}
+
+
+def _wrong(subject: str, found: str, expected: str, action: str = "Correct it.") -> Problem:
+    return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")
+
+
+def entries(variable: str, listed: list[Any]) -> Iterator[Problem]:
+    for index, entry in enumerate(listed):
+        here = f"{variable}[{index}]"
+        if not isinstance(entry, Mapping) or entry.get("name") is None:
+            yield _wrong(here, "no name", "a mapping with name and chart", "See the example in docs/charts.md.")
+            continue
+        yield from security.unknown_keys(here, entry, _FIELDS)
+        for name, (accepts, expected) in _FIELDS.items():
+            if entry.get(name) is not None and not accepts(entry[name]):
+                found = "another form" if name in ("values", "ca") else show(entry[name])
+                yield _wrong(f"{here}.{name}", found, expected)
+        if entry.get("repository") and entry.get("chart") and not _like(r"\w[\w.-]*")(entry["chart"]):
+            yield _wrong(f"{here}.chart", show(entry["chart"]), "only the name, because the entry has a repository")
+
+
+def address_range(text: Any) -> tuple[Address, Address]:
+    """The first and the last address of a subnet, of a range, or of one address.
+
+    Raises:
+        ValueError: it has another form.
+    """
+    if not isinstance(text, str) or "%" in text:
+        raise ValueError(text)
+    if "-" not in text:
+        network = ipaddress.ip_network(text)
+        return network[0], network[-1]
+    first, last = (ipaddress.ip_address(part.strip()) for part in text.split("-"))
+    if first.version != last.version or int(first) > int(last):
+        raise ValueError(text)
+    return first, last
+
+
+def addresses(variable: str, listed: list[Any]) -> Iterator[Problem]:
+    for text in listed:
+        try:
+            address_range(text)
+        except ValueError:
+            yield _wrong(variable, show(text), "a subnet, or a range such as 192.0.2.100-192.0.2.120")
+
+
+def images(variable: str, listed: list[Any]) -> Iterator[Problem]:
+    for name in listed:
+        if not isinstance(name, str) or not IMAGE.fullmatch(name):
+            yield _wrong(variable, show(name), "the name of an image, such as registry.example.com/web:1.2")

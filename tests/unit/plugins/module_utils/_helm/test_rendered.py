@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Differences of charts show changes, and no secret."""
+
+from __future__ import annotations
+
+import base64
+
+import pytest
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
+
+KEY = "-----BEGIN PRIVATE KEY-----\ngeheimgeheimgeheimgeheim\n-----END PRIVATE KEY-----\n"
+IMAGE = f"quay.io/cilium/cilium:v1.19.6@sha256:{'0' * 64}"
+
+
+def config(**data):
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "web"}, "data": data}
+
+
+@pytest.mark.parametrize(
+    ("values", "text"),
+    [
+        ({"auth": {"password": "geheim"}}, "user=me pw=geheim"),
+        ({"apiKey": 'ge"heim-geheim'}, 'ge"heim-geheim'),
+        ({"env": [{"name": "API_TOKEN", "value": "geheim"}]}, "geheim"),
+        ({"secrets": {"any": ["geheim"]}}, base64.b64encode(b"geheim").decode()),
+        ({"url": "postgres://me:geheim@db"}, "postgres://me:geheim@db"),
+        ({}, KEY),
+    ],
+)
+def test_secret_in_another_object_than_a_secret_is_hidden(values, text):
+    (shown,) = rendered.differences([], [config(value=text, image=IMAGE)], values)
+    assert "geheim" not in shown["after"]
+    assert text not in shown["after"]
+    assert IMAGE in shown["after"]
+
+
+def test_changed_password_is_a_difference_and_a_removed_secret_is_hidden():
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "old"}, "data": {"a": "Z2VoZWlt"}}
+    changed, removed = rendered.differences(
+        [config(pw="geheim1"), secret], [config(pw="geheim2")], {"password": "geheim2"}, {"password": "geheim1"}
+    )
+    assert changed["before"] != changed["after"]
+    assert (removed["before_header"], removed["after"]) == ("Secret old", "")
+    assert not any(word in str([changed, removed]) for word in ("geheim", "Z2VoZWlt"))
