@@ -31,7 +31,13 @@ POD_NAME: Fields = {1: ("name", str), 2: ("uid", str), 3: ("namespace", str), 4:
 POD: Fields = {1: ("id", str), 2: ("metadata", POD_NAME), 3: ("state", POD_STATES)}
 CONTAINER: Fields = {1: ("id", str), 2: ("podSandboxId", str), 3: ("metadata", NAME), 6: ("state", STATES)}
 STATUS: Fields = {1: ("id", str), 2: ("metadata", NAME), 3: ("state", STATES), 7: ("exitCode", int)}
-IMAGE: Fields = {1: ("id", str), 2: ("repoTags", [str]), 3: ("repoDigests", [str]), 4: ("size", int)}
+IMAGE: Fields = {
+    1: ("id", str),
+    2: ("repoTags", [str]),
+    3: ("repoDigests", [str]),
+    4: ("size", int),
+    8: ("pinned", bool),
+}
 CONDITION: Fields = {1: ("type", str), 2: ("status", bool), 3: ("reason", str), 4: ("message", str)}
 INFO = ("info", [{1: ("key", str), 2: ("value", str)}])
 ANSWERS: dict[str, Fields] = {

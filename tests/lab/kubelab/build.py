@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from . import packages, releases
-from .artifacts import disk, docker, images, kubernetes, mirror, parts, vagrant_box
+from .artifacts import disk, docker, helm, images, kubernetes, mirror, parts, vagrant_box
 from .artifacts.base import PACKAGES, base
 from .cache import Cache
 from .errors import LabError
@@ -53,7 +53,7 @@ def choose(cache: Cache, log: Path, folders: str | None, version: str | None) ->
 def build(cache: Cache, log: Path, offered: Sequence[Release], suites: Collection[str] = (SUITE,)) -> Build:
     """Return everything that hosts with these Debian releases need. Build what the cache does not have."""
     roots = {suite: base(log, suite) for suite in {SUITE, *suites}}
-    first = [*(release.programs for release in offered), *roots.values(), parts.parts(log)]
+    first = [*(release.programs for release in offered), *roots.values(), parts.parts(log), helm.helm()]
     with ThreadPoolExecutor(len(first)) as pool:
         for work in [pool.submit(cache.get, artifact) for artifact in first]:
             work.result()

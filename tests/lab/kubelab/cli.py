@@ -11,7 +11,8 @@ import sys
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-from . import imitations, network, progress
+from . import imitations, network, progress, registry
+from .artifacts import images
 from .build import Build, build, build_disk, build_vagrant_box, choose
 from .cache import Cache
 from .errors import LabError, UsageError
@@ -107,6 +108,10 @@ def parser() -> argparse.ArgumentParser:
     add = command("imitate", _imitate, "Make hosts more like those of users", "tests/lab/README.md has the kinds.")
     add.add_argument("kind", choices=imitations.KINDS)
     add.add_argument("hosts", nargs="+", metavar="HOST")
+
+    add = command("registry", _registry, "Start a registry with all images", "It prints the variables to use it.")
+    add.add_argument("archives", nargs="*", type=Path, metavar="ARCHIVE", help="push these from docker save instead")
+    _add_version(add)
 
     add = command("freeze", _freeze, "Stop all processes of hosts", "The kernel still answers pings.")
     add.add_argument("hosts", nargs="+", metavar="HOST")
@@ -275,6 +280,15 @@ def _reinstall(options: argparse.Namespace) -> None:
 def _imitate(options: argparse.Namespace) -> None:
     with progress.step(f"{options.kind} on {' '.join(options.hosts)}"):
         imitations.imitate(Lab.active(), options.kind, _hosts(options))
+
+
+def _registry(options: argparse.Namespace) -> None:
+    lab = Lab.active()
+    cache, log, offered = _chosen(options, lab)
+    archives = options.archives or sorted(cache.get(images.archives(cache, log, offered)).glob("*.tar"))
+    with progress.step(f"push {len(archives)} images to {registry.ADDRESS}"):
+        found = registry.serve(cache, lab.state / "hosts/registry", lab.logs / "registry.log", archives)
+    print(json.dumps(found, indent=2))
 
 
 def _freeze(options: argparse.Namespace) -> None:

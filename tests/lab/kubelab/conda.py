@@ -34,19 +34,25 @@ def versions() -> list[str]:
     return sorted({package["version"] for package in answer["result"]["pkgs"]})
 
 
+def create(folder: Path, packages: list[str], log: Path) -> Path:
+    """Install packages below a folder, and return their prefix."""
+    # With its own root, micromamba leaves no packages behind. The programs need no library of the channel.
+    command: list[str | Path] = [PROGRAM, "create", "--yes", "--root-prefix", folder / "root"]
+    shell.run([*command, "--prefix", folder / "prefix", *_OPTIONS, "--no-deps", *packages], log)
+    return folder / "prefix"
+
+
 @contextlib.contextmanager
 def installed(version: str, cache: Cache, log: Path) -> Iterator[Path]:
     """A temporary folder with the programs of a version, and with CoreDNS and etcd."""
     cache.root.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=".download-", dir=cache.root) as scratch:
-        folder, prefix = Path(scratch), Path(scratch) / "prefix"
+        folder = Path(scratch)
         wanted = [f"kubernetes-{part}=={version}" for part in ("server", "node", "client")]
-        # With its own root, micromamba leaves no packages behind. The programs need no library of the channel.
-        command: list[str | Path] = [PROGRAM, "create", "--yes", "--root-prefix", folder / "root", "--prefix", prefix]
         with ThreadPoolExecutor(1) as pool:
             etcd = pool.submit(cache.get, parts.etcd(ETCD_SUITE))
             with progress.step(f"install Kubernetes {version} from {CHANNEL}"):
-                shell.run([*command, *_OPTIONS, "--no-deps", *wanted, "coredns"], log)
+                prefix = create(folder, [*wanted, "coredns"], log)
         for name in (*PROGRAMS, "coredns"):
             (prefix / "bin" / name).rename(folder / name)
         # Without an etcd in the folder, the images get etcd 3.4 of the lab's own Debian release.

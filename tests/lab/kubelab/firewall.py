@@ -18,6 +18,8 @@ from . import packages, shell
 from .settings import BRIDGE, PREFIX6, SUBNET
 
 CHAIN = "KUBELAB-OUTSIDE"
+GAP = "KUBELAB-GAP"
+"""Has the hosts that reach nothing but each other."""
 DEFAULT_MIRRORS = "http://deb.debian.org http://security.debian.org"
 """mmdebstrap uses these if this machine has no sources of the lab's Debian release."""
 
@@ -30,6 +32,8 @@ _RULES = (
     # Other rules of this machine may deny forwarding.
     ("filter", "FORWARD", ("-o", BRIDGE, *_TAG, "-j", "ACCEPT")),
     ("filter", "FORWARD", ("-i", BRIDGE, "!", "-o", BRIDGE, *_TAG, "-j", CHAIN)),
+    ("filter", "FORWARD", ("-i", BRIDGE, "!", "-o", BRIDGE, *_TAG, "-j", GAP)),
+    ("filter", "INPUT", ("-i", BRIDGE, "-m", "conntrack", "--ctstate", "NEW", *_TAG, "-j", GAP)),
     # This machine has no route to pods, so its answer would leave it.
     ("filter", "INPUT", ("-i", BRIDGE, "!", "-s", SUBNET, *_TAG, "-j", "DROP")),
 )
@@ -84,13 +88,20 @@ def exceptions(resolv_conf: str, servers: Mapping[tuple[str, int], Sequence[str]
 
 def up() -> None:
     """Create the rules, unless they exist."""
-    shell.succeeds([*_IPTABLES, "-N", CHAIN])
+    for chain in (CHAIN, GAP):
+        shell.succeeds([*_IPTABLES, "-N", chain])
     for rule in _REFUSALS:
         _ensure("filter", CHAIN, rule, "-A")
     for rule in exceptions(resolvers(), mirrors()):
         _ensure("filter", CHAIN, rule)
     for table, chain, rule in _RULES:
         _ensure(table, chain, rule)
+
+
+def isolate(addresses: Iterable[str]) -> None:
+    """Refuse all connections from these addresses to this machine and beyond it, until ``down``."""
+    for address in addresses:
+        _ensure("filter", GAP, ("-s", address, "-j", "REJECT"))
 
 
 def up6() -> None:
@@ -106,8 +117,9 @@ def down() -> None:
     for table, chain, rule in _RULES:
         while _has(table, chain, rule):
             shell.output([*_IPTABLES, "-t", table, "-D", chain, *rule])
-    if shell.succeeds([*_IPTABLES, "-F", CHAIN]):
-        shell.output([*_IPTABLES, "-X", CHAIN])
+    for chain in (CHAIN, GAP):
+        if shell.succeeds([*_IPTABLES, "-F", chain]):
+            shell.output([*_IPTABLES, "-X", chain])
 
 
 def _ensure(table: str, chain: str, rule: Sequence[str], where: str = "-I") -> None:

@@ -7,19 +7,22 @@ import shlex
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from . import network, shell, variables
+from . import firewall, network, shell, variables
 from .lab import Lab
 from .settings import CONTROLLER_ADDRESS6, LAB_SOURCES, Host
 
 SCRIPTS = LAB_SOURCES / "imitations"
-CLOUD_NETWORK, IPV6 = "cloud-network", "ipv6"
-KINDS = (*sorted(script.name for script in SCRIPTS.iterdir()), CLOUD_NETWORK)
+AIR_GAP, CLOUD_NETWORK, IPV6 = "air-gap", "cloud-network", "ipv6"
+KINDS = (*sorted(script.name for script in SCRIPTS.iterdir()), AIR_GAP, CLOUD_NETWORK)
 
 
 def imitate(lab: Lab, kind: str, hosts: Sequence[Host]) -> None:
     """Change these hosts. tests/lab/README.md says how long each change lasts."""
     for host in hosts:
         lab.require(host, running=True)
+    if kind == AIR_GAP:
+        firewall.isolate(address for host in hosts for address in (host.address, host.uplink_address))
+        return
     if kind == IPV6:
         network.add_ipv6()
     with ThreadPoolExecutor(len(hosts)) as pool:

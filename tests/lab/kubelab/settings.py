@@ -17,6 +17,8 @@ SUITE = "bookworm"
 CNI_VERSION = "1.1.1"
 """The version of the CNI plugins in Debian 12."""
 
+HELM_VERSION = "4.2.0"
+
 BRIDGE = "kubelab0"
 SUBNET = "10.210.0.0/24"
 PREFIX_LENGTH = 24
@@ -27,6 +29,7 @@ PREFIX6 = "fd00:210::"
 """Of the network of `lab imitate ipv6`, which is a /64."""
 CONTROLLER_ADDRESS6 = f"{PREFIX6}1"
 MIRROR_PORT = 8080
+REGISTRY_PORT = 5000
 
 VIRTUAL_MACHINE = "vm1"
 """The only host with its own kernel."""

@@ -36,6 +36,7 @@ class Servers:
     etcd: str = "https://github.com/etcd-io/etcd/releases/download"
     coredns: str = "https://github.com/coredns/coredns/releases/download"
     crictl: str = "https://github.com/kubernetes-sigs/cri-tools/releases/download"
+    helm: str = "https://get.helm.sh"
 
 
 def newest(wanted: str | None = None, servers: Servers | None = None) -> str | None:
@@ -79,6 +80,11 @@ def downloaded(version: str, parent: Path, servers: Servers | None = None) -> It
             archive = f"{servers.crictl}/{tools}/crictl-{tools}-linux-amd64.tar.gz"
             _members(archive, f"{archive}.sha256", folder, ("crictl",))
         yield folder
+
+
+def helm(archive: str, folder: Path) -> None:
+    """Put Helm from the archive with this name into a folder."""
+    _members(f"{Servers().helm}/{archive}", f"{Servers().helm}/{archive}.sha256sum", folder, ("helm",))
 
 
 def _etcd(servers: Servers, tag: str, folder: Path, names: tuple[str, ...]) -> None:

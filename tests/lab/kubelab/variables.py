@@ -14,7 +14,7 @@ from .artifacts.kubernetes import list_images
 from .artifacts.mirror import crictl_version
 from .cache import Cache
 from .releases import Release, etcd_tag
-from .settings import CLONE, CNI_VERSION, CONTROLLER_ADDRESS, MIRROR_PORT
+from .settings import CLONE, CNI_VERSION, CONTROLLER_ADDRESS, HELM_VERSION, MIRROR_PORT
 
 MIRROR = f"http://{CONTROLLER_ADDRESS}:{MIRROR_PORT}"
 
@@ -31,6 +31,8 @@ def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
         "cluster_crictl_version": f"v{crictl_version(programs)}",
         "cluster_cni_plugins_url": f"{MIRROR}/cni-plugins",
         "cluster_cni_plugins_version": f"v{CNI_VERSION}",
+        "cluster_helm_url": f"{MIRROR}/helm",
+        "cluster_helm_version": f"v{HELM_VERSION}",
         "cluster_kubeadm_skip_phases": [],
         "cluster_kubeadm_ignore_preflight_errors": [],
         # By default, a kubelet reports its status every 10 s. Then a new node becomes Ready up to 10 s later.

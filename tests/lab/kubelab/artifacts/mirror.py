@@ -15,6 +15,7 @@ from ..cache import Artifact, Cache
 from ..releases import Release, order
 from ..settings import CNI_VERSION, LAB_SOURCES
 from . import apt_repository
+from .helm import helm
 from .parts import parts
 
 PLATFORM = "linux-amd64"
@@ -26,6 +27,7 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
     debian = parts(log)
 
     def build(target: Path, log: Path) -> None:
+        shutil.copytree(cache.get(helm()) / "served", target, dirs_exist_ok=True)
         network = cache.get(debian) / "root/usr/lib/cni"
         plugins = target / "cni-plugins" / f"v{CNI_VERSION}" / f"cni-plugins-{PLATFORM}-v{CNI_VERSION}.tgz"
         _pack(plugins, {f"./{file.name}": file for file in sorted(network.iterdir())})
@@ -56,6 +58,7 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
     ingredients = {
         "programs": " ".join(release.programs.key for release in releases),
         "parts": debian.key,
+        "helm": helm().key,
     }
     recipe = (Path(__file__), Path(apt_repository.__file__), OWN_CRICTL)
     return Artifact("mirror", "the mirror's tree", build, ingredients, recipe)

@@ -1,0 +1,5 @@
+---
+apiVersion: v2
+name: sample
+description: A pod, a Secret and a custom resource, for the tests of charts
+version: 1.0.0

@@ -1,0 +1,18 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: greetings.lab.example.com
+spec:
+  group: lab.example.com
+  scope: Namespaced
+  names: {kind: Greeting, plural: greetings}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          properties:
+            text: {type: string}

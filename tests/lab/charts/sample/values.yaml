@@ -1,0 +1,5 @@
+---
+greeting: hello
+password: none
+ready: true # false keeps Helm waiting
+pullPolicy: IfNotPresent
