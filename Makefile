@@ -130,6 +130,10 @@ systems: $(VENV)/installed age ## test the first run on hosts and networks like 
 security: $(VENV)/installed age ## test the hardened profile, files of the control plane, and encryption at rest
 	pytest tests/security
 
+.PHONY: offline
+offline: $(VENV)/installed ## test a private registry, charts and bundles; real add-ons need their files in ADDONS=DIR
+	pytest tests/offline
+
 .PHONY: networks
 networks: $(VENV)/installed ## test common pod networks; needs their images in NETWORK_IMAGES=DIR
 	pytest tests/networks
@@ -164,7 +168,7 @@ test-all: $(VENV)/installed age ## run all tests of all suites; takes hours
 	tests/run all
 
 .PHONY: bench
-bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade or encryption
+bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption or bundle
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/bench/bench.py $(BENCH)
 
 .PHONY: docs

@@ -8,6 +8,7 @@ any, all run.
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import importlib
 import json
@@ -25,6 +26,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+import sites
+from kubelab.artifacts.images import Image
 from kubelab.settings import TOPOLOGIES
 from release import RELEASE, newest
 from support import INVENTORY, ROOT, STATE, api, executions, extended, host, rewritten
@@ -273,6 +276,51 @@ def encryption() -> list[Figure]:
     ]
 
 
+def largest_process(work):
+    """The seconds of some work, and the most memory that an Ansible process has had meanwhile, in MB."""
+    most = 0
+    with ThreadPoolExecutor(1) as pool:
+        running = pool.submit(seconds, work)
+        while not running.done():
+            for pid in subprocess.run(
+                ["pgrep", "-x", "ansible-playboo"], capture_output=True, check=False
+            ).stdout.split():
+                with contextlib.suppress(OSError, TypeError):  # it has ended
+                    status = Path(f"/proc/{int(pid)}/status").read_text()
+                    most = max(most, int(re.search(r"VmHWM:\s+(\d+)", status)[1]) * 1024 / 1e6)
+            time.sleep(0.5)
+    return running.result(), most
+
+
+def bundle() -> list[Figure]:
+    """A build from a bundle, divided by one that pulls from the lab's registry. Hosts have no images."""
+    hosts = TOPOLOGIES["stacked"]
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
+        mirrors, given = Path(folder, "registry.json"), f"cluster_bundle={folder}/bundle"
+        say("building with images from the registry ...")
+        sites.new_lab(*hosts)
+        variables = sites.registry()
+        mirrors.write_text(json.dumps(variables))
+        pulled = seconds(lambda: site("-e", f"@{mirrors}"))
+        say(f"  {pulled:.1f} s; making a bundle, and building from it ...")
+        book = ["ansible-playbook", "playbooks/bundle.yml", "-i", INVENTORY, "-e", f"{given} bundle_systems=debian-12"]
+        making = largest_process(lambda: run(*book, "-e", f"@{mirrors}"))[1]
+        sites.new_lab(*hosts)
+        lab("imitate", "air-gap", *hosts)
+        ours, building = largest_process(lambda: site("-e", given))
+        say(f"  {ours:.1f} s; adding an image of 1 GB ...")
+        large = Path(folder, "large")
+        run("dd", "if=/dev/urandom", f"of={large}", "bs=1M", "count=1000")
+        Image("registry.k8s.io/large:1", {"large": large}).write(Path(folder, "large.tar"))
+        mirrors.write_text(json.dumps(sites.registry(Path(folder, "large.tar"))))
+        more = ["-e", json.dumps({"cluster_bundle_images": ["registry.k8s.io/large:1"]})]
+        making_large = largest_process(lambda: run(*book, *more, "-e", f"@{mirrors}"))[1]
+        with_large = largest_process(lambda: site("-e", given, *more, "--limit", "w1"))[1]
+    sizes = (making, building, making_large, with_large)
+    how = "bundle.yml {:.0f}, site.yml {:.0f}; with an image of 1 GB {:.0f} and {:.0f}".format(*sizes)
+    return [ratio("bundle_over_registry", 1.3, ours, pulled), Figure("bundle_process_mb", 300, max(sizes), how)]
+
+
 def table(figures: list[Figure]) -> str:
     """Format the figures as a table."""
     lines = [f"{'figure':<34}{'measured':>10}{'at most':>10}  {'':<4}from"]
@@ -282,7 +330,7 @@ def table(figures: list[Figure]) -> str:
     return "\n".join(lines)
 
 
-PARTS = {"stacked": stacked, "external_etcd": external, "upgrade": upgrade, "encryption": encryption}
+PARTS = {"stacked": stacked, "external_etcd": external, "upgrade": upgrade, "encryption": encryption, "bundle": bundle}
 
 
 def main() -> None:

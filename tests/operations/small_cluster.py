@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from charts import history, killed, kubectl, sample
 from kubelab.releases import order
 from lookups import look_up
 from release import RELEASE, has_coredns, variables
@@ -61,9 +62,10 @@ def runner(downloads: str, folder: Path) -> Callable[..., Run]:
     if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
         ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]
 
-    def play(version: str, book: str) -> Run:
+    def play(version: str, book: str, *argv: str, **chart: object) -> Run:
         given = {"cluster_kubernetes_version": version, "cluster_kubeadm_ignore_preflight_errors": ignored}
-        return playbook("-e", json.dumps(given), inventory=inventory, book=book)
+        (folder / "group_vars/all/charts.yml").write_text(json.dumps({"cluster_charts": [sample(**chart)]}))
+        return playbook("-e", json.dumps(given), *argv, inventory=inventory, book=book)
 
     return play
 
@@ -79,17 +81,33 @@ def versions() -> dict[str, str]:
     return {**found, "kube-apiserver": image.rpartition(":")[2]}
 
 
-def build_and_upgrade(tree: Path, folder: Path) -> tuple[dict[str, str], dict[str, str], Run, Run, Run, list[float]]:
-    """Return the versions after the build and after the upgrade, a second run of both, the health, and DNS times."""
+def change_chart(run):
+    """By step, its run, and the chart's objects and revisions after it."""
+    objects = "get deployments,greetings --namespace demo --output jsonpath='{.items[*].kind} {.items[*].text}'"
+    steps = {"built": (None, kubectl(CONTROL_PLANE, objects), history(CONTROL_PLANE))}
+    stopped = killed(CONTROL_PLANE, lambda: run(OLDER, "site.yml", values={"ready": False}))
+    steps["killed"] = (stopped, kubectl(CONTROL_PLANE, objects), history(CONTROL_PLANE))
+    changed = run(OLDER, "site.yml", "--diff", values={"greeting": "welcome", "password": "Another-Kanarienvogel"})
+    steps["changed"] = (changed, kubectl(CONTROL_PLANE, objects), history(CONTROL_PLANE))
+    removed = run(OLDER, "site.yml", state="absent")
+    return {**steps, "removed": (removed, kubectl(CONTROL_PLANE, objects), None)}
+
+
+def build_and_upgrade(tree: Path, folder: Path) -> tuple:
+    """Return the versions after the build and after the upgrade, a second run of both, the health, and DNS times.
+
+    The last value is the result of ``change_chart``.
+    """
     with serve(tree) as downloads:
         run = runner(downloads, folder)
         succeed(run(OLDER, "site.yml"))
         before, unchanged = versions(), succeed(run(OLDER, "site.yml"))
+        chart = change_chart(run)
         succeed(run(NEWER, "playbooks/upgrade.yml"))
         again = succeed(run(NEWER, "playbooks/upgrade.yml"))
-        after, health = versions(), run(NEWER, "playbooks/health.yml")
+        after, health = versions(), run(NEWER, "playbooks/health.yml", state="absent")
     lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
     # The hosts stay for the search for secrets. Their programs would take processor time from the other tests.
     for name in MACHINES:
         host(name).run("systemctl stop kubelet bridge-network; pkill -KILL '^(kube-|etcd|coredns)'")
-    return before, after, unchanged, again, health, lookups
+    return before, after, unchanged, again, health, lookups, chart
