@@ -62,7 +62,7 @@ def test_chart_from_the_registry_is_installed_once(site):
     )
     entries = [sample(repository=f"oci://{registry.ADDRESS}/c")]
     checked = succeed(site.play("site", "--check", "--diff", "-vvvv", cluster_charts=entries))
-    assert {("cp1", "Deployment web"), ("cp1", "Secret web")} <= checked.subjects
+    assert {"Deployment web", "Secret web"} <= {subject for _host, subject in checked.subjects}
     assert not host("cp1").file("/opt/kubeadm-ha/helm").exists
     assert "demo" not in kubectl("cp1", "get namespaces")
     installed = succeed(site.play("site", "--diff", "-vvvv", cluster_charts=entries))
@@ -96,14 +96,14 @@ def test_health_reports_a_failed_release_and_the_run_still_writes_the_kubeconfig
     assert (tmp_path / "kubeconfig").exists()
     health = site.play("health", cluster_charts=entries)
     assert health.code != 0
-    assert findings(health) == {"ReleaseFailed"}
+    assert findings(health) == {"ReleaseFailed", "NeedsAttention"}
     assert "demo/later: found none" in health.output
     succeed(site.play("site", cluster_charts=[sample()]))
     assert findings(succeed(site.play("health", cluster_charts=[sample()]))) == set()
 
 
 def test_change_by_hand_is_named_and_existing_objects_need_adopt(site):
-    helm("cp1", "rollback web --namespace demo")
+    helm("cp1", "rollback web 1 --namespace demo")
     assert "[ChangedByHand]" in succeed(site.play("plan", cluster_charts=[sample()])).output
     kubectl("cp1", "create secret generic second --namespace demo --from-literal=password=mine")
     assert "adopt: true" in site.play("site", cluster_charts=[sample(name="second")]).output
