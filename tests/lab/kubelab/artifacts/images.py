@@ -52,8 +52,8 @@ class Image:
     """Maps the path of each link in the image to its target."""
     entrypoint: Sequence[str] = ()
 
-    def write(self, archive: Path) -> None:
-        """Write the image as a docker-archive."""
+    def write(self, archive: Path, names: Sequence[str] = ()) -> None:
+        """Write the image as a docker-archive, with ``names`` if it has several."""
         layer = archive.with_suffix(".layer")
         with tarfile.open(layer, "w") as tar:
             for folder in ("tmp", "run", *_parents([*self.files, *self.links])):
@@ -78,7 +78,7 @@ class Image:
             }
         ).encode()
         config_name = f"{hashlib.sha256(config).hexdigest()}.json"
-        manifest = [{"Config": config_name, "RepoTags": [self.reference], "Layers": ["layer.tar"]}]
+        manifest = [{"Config": config_name, "RepoTags": names or [self.reference], "Layers": ["layer.tar"]}]
         with tarfile.open(archive, "w") as tar:
             tar.add(layer, "layer.tar")
             for name, content in ((config_name, config), ("manifest.json", json.dumps(manifest).encode())):
@@ -157,11 +157,14 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
     def build(target: Path, log: Path) -> None:
         root = cache.get(debian) / "root"
         tag = etcd_tag(cache, releases)
+        names: dict[str, set[str]] = {}  # old releases use the same image from another registry
         for release in releases:
             programs = cache.get(release.programs) / "bin"
             for reference in list_images(programs, release.version, tag):
                 if image := _image(reference, programs, root):
-                    image.write(target / f"{reference.rpartition('/')[2]}.tar")
+                    name = reference.rpartition("/")[2]
+                    names.setdefault(name, set()).add(reference)
+                    image.write(target / f"{name}.tar", sorted(names[name]))
             for program in programs.glob(OTHER_ETCD):
                 name = program.name.replace("-", ":", 1)
                 Image(f"quay.io/coreos/{name}", {"usr/local/bin/etcd": program}).write(target / f"{name}.tar")
