@@ -45,13 +45,13 @@ def serve(cache: Cache, folder: Path, log: Path, archives: Iterable[Path]) -> di
     known = folder / "registries.json"
     registries = {*json.loads(known.read_text())} if known.exists() else set()
     for archive in archives:
-        name = json.loads(shell.output(["tar", "-xOf", archive, "manifest.json"]))[0]["RepoTags"][0]
-        registries.add(name.partition("/")[0])
         flags = [f"--dest-cert-dir={folder}/trust", f"--dest-authfile={folder}/logins.json", "--dest-compress-level=1"]
         link = folder / "archive"  # skopeo accepts no colon in the path
         link.unlink(missing_ok=True)
         link.symlink_to(archive.absolute())
-        shell.run(["skopeo", "copy", *flags, f"docker-archive:{link}", f"docker://{ADDRESS}/{name}"], log)
+        for name in json.loads(shell.output(["tar", "-xOf", archive, "manifest.json"]))[0]["RepoTags"]:
+            registries.add(name.partition("/")[0])
+            shell.run(["skopeo", "copy", *flags, f"docker-archive:{link}", f"docker://{ADDRESS}/{name}"], log)
     known.write_text(json.dumps(sorted(registries)))
     ca = (folder / "trust/ca.crt").read_text()
     return {
