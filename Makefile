@@ -130,6 +130,10 @@ systems: $(VENV)/installed age ## test the first run on hosts and networks like 
 security: $(VENV)/installed age ## test the hardened profile, files of the control plane, and encryption at rest
 	pytest tests/security
 
+.PHONY: endpoint
+endpoint: $(VENV)/installed ## test a proxy on each node as the control plane endpoint
+	pytest tests/endpoint
+
 .PHONY: offline
 offline: $(VENV)/installed ## test a private registry, charts and bundles; real add-ons need their files in ADDONS=DIR
 	pytest tests/offline

@@ -55,6 +55,7 @@ action_groups:
     - kubelet_settings
     - kubelet_upgrade
     - kubernetes_objects
+    - local_proxy
     - node_drain
     - node_info
     - node_labels

@@ -17,7 +17,7 @@
   tasks:
     - name: Look at the host
       kubeadm.ha.node_info:
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
         version: "{{ cluster_kubernetes_version }}"
         node_name: "{{ cluster_node_name | default(omit, true) }}"
         etcd_client_port: "{{ cluster_etcd_client_port | default(omit, true) }}"

@@ -38,7 +38,7 @@
   tasks:
     - name: Wait until the rebooted hosts are healthy
       kubeadm.ha.cluster_health: &health
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
         nodes: "{{ reboot_made.nodes }}"
         members: "{{ reboot_made.members }}"
         external_etcd: "{{ reboot_made.external_etcd }}"
@@ -93,7 +93,7 @@
 
         - name: Wait until the node is Ready again
           kubeadm.ha.node_ready:
-            endpoint: "{{ cluster_control_plane_endpoint }}"
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
           when: reboot_made.names[inventory_hostname] | default('') in reboot_made.nodes
       always:
         - name: Uncordon the node, unless it was cordoned before
@@ -105,7 +105,7 @@
 
     - name: Wait until the workloads of the evicted pods are available again
       kubeadm.ha.cluster_health:
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
         workloads: "{{ __reboot_before.workloads }}"
         ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
         timeout_seconds: "{{ reboot_drain_timeout_seconds | default(300) }}"

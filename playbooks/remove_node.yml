@@ -29,6 +29,7 @@
     - name: Check control planes until one answers that stays
       kubeadm.ha.node_info: &look
         endpoint: "{{ item.endpoint }}"
+        local_proxy: "{{ item.local_proxy }}"
         version: "{{ item.version }}"
         external_etcd: "{{ item.external_etcd }}"
         rolling: "{{ remove_node_found is not defined }}" # only the first host has to show the workloads
@@ -237,6 +238,12 @@
       failed_when: >-
         remove_node_health is failed or (not ansible_check_mode and (remove_node_made.node in remove_node_health.nodes
         or remove_node_made.node in remove_node_health.members | map(attribute='name')))
+
+    - name: Let the kubeconfigs name a control plane that stays
+      ansible.builtin.include_role:
+        name: kubeadm.ha.certificates
+        tasks_from: kubeconfigs
+      when: remove_node_made.role == 'control plane' and lookup('kubeadm.ha.endpoint', external=true) == ''
 
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:

@@ -4,6 +4,8 @@
 #   plan_firewall                                  hosts whose firewall the run opens
 #   plan_prepare                                   hosts whose configuration differs from the wanted one
 #   plan_virtual_ip, plan_kube_vip                 hosts that can have the virtual IP, with keepalived or kube-vip
+#   plan_local_proxy                               nodes whose own proxy is new, has changed, or lacks a control plane
+#   plan_local_proxy_permissions                   all nodes, if they have such proxies
 #   plan_etcd_client                               control planes that need a client certificate for etcd
 #   plan_etcd_endpoints                            control planes whose API server uses old endpoints of etcd
 #   plan_node_address                              nodes with a wrong address
@@ -109,6 +111,18 @@
       container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # preflight installs the distribution's packages
     - role: kubeadm.ha.kubernetes_packages
       kubernetes_packages_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+
+- name: Run a proxy on each node
+  hosts: plan_local_proxy:!cluster_dead
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.local_proxy
+      local_proxy_state: present
+      local_proxy_servers: "{{ cluster_plan_made.local_proxy.servers }}"
+      local_proxy_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      local_proxy_packages: [] # preflight has installed them
 
 - name: Import the images of the bundle
   hosts: plan_images:!cluster_dead
@@ -227,7 +241,7 @@
       kubeadm.ha.kubelet_settings:
         configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
         patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 
 - name: Check the certificates of all kubelets
   hosts: plan_kubelets_first
@@ -348,6 +362,21 @@
     - name: Record the names and addresses that their certificates may have
       kubeadm.ha.kubernetes_objects: *names
       when: not ansible_check_mode
+
+- name: Let the proxies follow the cluster
+  hosts: plan_local_proxy_permissions
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Give them permissions from a control plane
+      ansible.builtin.import_role:
+        name: kubeadm.ha.local_proxy
+        tasks_from: cluster
+        rolespec_validate: false # it would run for each host
+      vars:
+        local_proxy_state: present
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
 
 - name: Apply the objects of the pod network
   hosts: plan_network

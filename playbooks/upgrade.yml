@@ -86,7 +86,7 @@
   tasks:
     - name: Wait until all control planes and etcd members are healthy
       kubeadm.ha.cluster_health: &health
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
         nodes: "{{ upgrade_made.control_planes }}"
         members: "{{ upgrade_made.members }}"
         external_etcd: "{{ upgrade_made.external_etcd }}"
@@ -224,7 +224,7 @@
 
         - name: Wait until the node is Ready with the new container runtime
           kubeadm.ha.node_ready:
-            endpoint: "{{ cluster_control_plane_endpoint }}"
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
             runtime_version: "{{ upgrade_made.runtimes[inventory_hostname] }}"
           # An old kubelet may not work with it. Then the wait for the new kubelet follows.
           when: >-
@@ -235,7 +235,7 @@
         - name: Configure the new kubelet
           kubeadm.ha.kubelet_upgrade:
             version: "{{ cluster_kubernetes_version }}"
-            endpoint: "{{ cluster_control_plane_endpoint }}"
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
             restart: false
 
         - name: Install kubelet and kubectl
@@ -247,7 +247,7 @@
         - name: Run the new kubelet
           kubeadm.ha.kubelet_upgrade:
             version: "{{ cluster_kubernetes_version }}"
-            endpoint: "{{ cluster_control_plane_endpoint }}"
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
       always:
         - name: Uncordon the node, unless it was cordoned before
           kubeadm.ha.node_drain:
@@ -257,7 +257,7 @@
 
     - name: Wait until the workloads of the evicted pods are available again
       kubeadm.ha.cluster_health:
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
         workloads: "{{ __upgrade_before.workloads }}"
         ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
         timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(300) }}"
@@ -314,7 +314,7 @@
 
     - name: Wait until everything is healthy that was healthy before
       kubeadm.ha.cluster_health:
-        endpoint: "{{ cluster_control_plane_endpoint }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
         nodes: "{{ upgrade_made.nodes }}"
         members: "{{ upgrade_made.members }}"
         external_etcd: "{{ upgrade_made.external_etcd }}"

@@ -88,6 +88,8 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
     )
     return {
         "checked_at": time.time(),
+        "endpoint": inventory.cluster["cluster_control_plane_endpoint"],
+        "local_proxy": inventory.local_proxy,
         "collection": collection_digest(),
         "external_etcd": external_etcd.question(inventory.cluster),
         "flags": settings.new_flags(inventory.applied["cluster_configuration"]),

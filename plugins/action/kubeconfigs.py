@@ -19,7 +19,9 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
@@ -69,6 +71,7 @@ class ActionModule(ActionBase):
             argument_spec={
                 "path": {"type": "path", "required": True},
                 "endpoint": {"type": "str", "required": True},
+                "nodes": {"type": "dict", "default": {}},
                 "ca_hash": {"type": "str"},
                 "trusted_ca": {"type": "str", "default": ""},
                 "cluster": {"type": "str", "default": "kubernetes"},
@@ -90,6 +93,7 @@ class ActionModule(ActionBase):
                 "oidc": {"type": "dict", "default": {}},
             },
         )
+        options["endpoint"] = options["endpoint"] or _one_control_plane(options["nodes"], options["path"])
         result = self._with_certificates(result, options, task_vars)
         path, admin = f"{options['path']}-oidc", _read(options["path"])
         if options["oidc"] and (admin or self._task.check_mode):
@@ -166,6 +170,17 @@ class ActionModule(ActionBase):
             rendered = kubeconfig.render(cluster=options["cluster"], user=owner.name, config=config)
             write_atomic(owner.path, rendered.encode(), 0o600)
         return result
+
+
+def _one_control_plane(nodes: Mapping[str, Any], path: str) -> str:
+    """The endpoint of an API server. That of the present kubeconfig stays while its node is Ready."""
+    present = _read(path)
+    ranked = [
+        (not node["ready"], not present or present.config.server != server, name, server)
+        for name, node in nodes.items()
+        if node["control_plane"] and node["address"] and (server := url(node["address"], API_PORT))
+    ]
+    return min(ranked)[-1].removeprefix("https://") if ranked else ""
 
 
 def _for_oidc(options: Mapping[str, Any], ca: str) -> str:

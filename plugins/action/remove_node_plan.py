@@ -110,6 +110,7 @@ def look(inventory: Inventory, host: str) -> dict[str, Any]:
     return {
         "host": host,
         "endpoint": cluster["cluster_control_plane_endpoint"],
+        "local_proxy": inventory.local_proxy,
         "version": cluster["cluster_kubernetes_version"],
         "external_etcd": external_etcd.question(cluster) if is_control_plane else {},
         **{option: value for option, value in values.items() if value},

@@ -40,13 +40,14 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import local_proxy
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Omitted
 
 ROLES = Path(__file__).resolve().parents[2] / "roles"
 _NODE = ("preflight", "container_runtime", "kubernetes_packages", "cni")
 _BY_GROUP = {
-    "control_plane": _NODE,
-    "workers": _NODE,
+    "control_plane": (*_NODE, "local_proxy"),
+    "workers": (*_NODE, "local_proxy"),
     "etcd": (*_NODE, "etcd"),
     "load_balancers": ("load_balancer", "virtual_ip"),
 }
@@ -76,5 +77,8 @@ def _read_by(role: str) -> frozenset[str]:
     """The users' variables in the files of a role."""
     folders = [ROLES / role / name for name in ("defaults", "tasks", "templates", "vars")]
     files = [path for folder in folders for path in folder.rglob("*") if path.is_file()]
-    names = {name for path in files for name in re.findall(r"\bcluster_[a-z_]+", path.read_text("utf-8"))}
+    text = "\n".join(path.read_text("utf-8") for path in files)
+    names = {*re.findall(r"\bcluster_[a-z_]+", text)}
+    if "kubeadm.ha.endpoint" in text:
+        names |= {local_proxy.MODE, local_proxy.ENDPOINT}
     return frozenset(names | _THROUGH_THE_PLAN.get(role, set()))

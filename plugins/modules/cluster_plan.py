@@ -72,6 +72,16 @@ downloads:
   description: The options C(packages) and C(programs) for M(kubeadm.ha.node_info), by host.
   returned: without O(observation)
   type: dict
+endpoint:
+  description: The control plane endpoint.
+  returned: without O(observation)
+  type: str
+local_proxy:
+  description:
+    - Without O(observation), the option C(local_proxy) for M(kubeadm.ha.node_info).
+    - With it, the C(servers) that the proxy of each node needs.
+  returned: success
+  type: dict
 releases:
   description: The option C(releases) for M(kubeadm.ha.node_info).
   returned: without O(observation)

@@ -53,7 +53,7 @@ options:
   additions:
     description:
       - More C(extraArgs) and C(extraVolumes) below C(apiServer), C(controllerManager) and C(scheduler), and more fields
-        below C(kubelet). O(cluster) and O(kubelet) have precedence.
+        below C(kubelet). O(cluster) and O(kubelet) have precedence. Also more C(apiServer.certSANs).
     type: dict
     default: {}
   skip_phases:

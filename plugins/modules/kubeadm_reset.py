@@ -101,6 +101,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     facts,
     iptables,
     leftovers,
+    local_proxy,
     mounts,
     static_pods,
     systemd,
@@ -171,6 +172,7 @@ class Reset:
             self._images,
             self._mounts,
             self._node,
+            lambda: local_proxy.removal(self._module.run_command),  # pod networks ask the API when pods end
             self._virtual_ip,
             self._rules,
             self._routes,

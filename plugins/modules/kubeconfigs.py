@@ -29,9 +29,15 @@ options:
     type: path
     required: true
   endpoint:
-    description: The control plane endpoint, C(host:port).
+    description: The control plane endpoint, C(host:port). If it is empty, the kubeconfigs name one of O(nodes).
     type: str
     required: true
+  nodes:
+    description:
+      - The nodes, as M(kubeadm.ha.cluster_health) returns them. Without O(endpoint), the module chooses a control
+        plane, and keeps it while it is Ready.
+    type: dict
+    default: {}
   ca_hash:
     description:
       - The public key hash of the cluster's CA. The module uses it to find kubeconfigs of other clusters.

@@ -35,6 +35,12 @@ options:
       - The host's address in the cluster. The default is the C(--node-ip) of the running kubelet, or else the source
         address of connections to O(endpoint).
     type: str
+  local_proxy:
+    description:
+      - What to find out if O(endpoint) is a proxy on each node. M(kubeadm.ha.cluster_plan) returns it. The default of
+        O(address) is then the source address of connections to a control plane.
+    type: dict
+    default: {}
   external_etcd:
     description:
       - An external etcd to check, with C(endpoints), C(ca_file), C(cert_file), C(key_file), and the C(prefix) of the
@@ -253,6 +259,11 @@ external_etcd:
       C(answers) by endpoint.
   returned: success
   type: dict
+proxy_servers:
+  description: The addresses of the servers of the node's own proxy. Empty without one.
+  returned: success
+  type: list
+  elements: str
 back_ends:
   description: The addresses of servers in the configuration of the host's HAProxy.
   returned: success
@@ -373,6 +384,7 @@ def main() -> None:
             "node_name": {"type": "str"},
             "address": {"type": "str"},
             "external_etcd": {"type": "dict", "default": {}},
+            "local_proxy": {"type": "dict", "default": {}},
             "flags": {"type": "dict", "default": {}},
             "security": {"type": "dict", "default": {}},
             "etcd_prefix": {"type": "str"},
@@ -433,6 +445,8 @@ def main() -> None:
             msg=f"{options['virtual_ip']}: found an error ({reason}), expected ARP or neighbor discovery to work "
             "[NetworkError]. Check the interface."
         )
+    if proxy := options["local_proxy"]:
+        found["address"] = facts.address_towards(proxy["towards"], ipv6=proxy["ipv6"])
     if found["virtual_ip"] and found["address"] == options["virtual_ip"]:
         # A host with the virtual IP uses it for connections to itself, but may lose it at any time.
         found["address"] = found["virtual_ip"]["address"]
@@ -453,6 +467,7 @@ def main() -> None:
     kind["interface"] = node_address.name(links, address)
     ports = {*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, options["etcd_client_port"]}
     ports.update(map(int, re.findall(r":(\d+)$", options["endpoint"])))
+    ports.update([proxy["balancer_port"]] if proxy else [])
     needed = [*(f"{port}/tcp" for port in sorted(ports)), "8472/udp"]
     kind["blocked"] = firewall.blocked(needed, kind["interface"], (found["virtual_ip"] or {}).get("interface", ""))
     kind["opened"] = opening.applied(module.run_command) if options["settings"] else None

@@ -513,6 +513,7 @@ ELSEWHERE = {
     "host_packages": "tests/unit/plugins/action/test_host_packages.py",
     **dict.fromkeys(("bundle_images", "bundle_packages", "offline_bundle"), "tests/offline/test_3_bundle.py"),
     "helm_release": "tests/operations/test_9_upgrade.py",
+    "local_proxy": "tests/endpoint/test_1_local.py",
     "etcd_image": "tests/etcd/test_image.py",
     "support_bundle": "tests/operations/test_1_bundle.py",
     "control_plane_files": "tests/security/test_2_files.py",

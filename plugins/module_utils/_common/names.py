@@ -39,3 +39,9 @@ def is_dns_name(value: Any, *, wildcard: bool = False) -> bool:
         return False
     name = value[2:] if wildcard and value.startswith("*.") else value
     return len(name) <= 253 and _DNS_NAME.fullmatch(name) is not None
+
+
+def is_loopback_endpoint(text: str) -> bool:
+    """Whether it is a loopback address with a port, such as ``127.0.0.1:7445`` or ``[::1]:7445``."""
+    match = re.fullmatch(r"(?:(127\.[0-9.]+)|\[(::1)]):([1-9][0-9]{0,4})", text)
+    return bool(match and find_address(match[1] or match[2]) and int(match[3]) < 65536)

@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import datetime
 import glob
+import ipaddress
 import os
 import re
 import shutil
@@ -34,7 +35,7 @@ from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
 from .._pki import files as pki
 from .._pki import x509
-from . import apt, certificates, container_runtimes, pod_routes, static_pods
+from . import apt, certificates, container_runtimes, local_proxy, local_proxy_servers, pod_routes, static_pods
 
 LOG_CUT = b"Was the raft log corrupted, truncated, or lost?"
 # Errors of bbolt, of etcd's log and of its snapshots. Those of permissions, locks and full disks are not among them.
@@ -104,6 +105,7 @@ def collect(
         - ``api``: see ``api_state``; None if the host has no API server.
         - ``etcd``: see ``etcd_state``; None if the host has no etcd member.
         - ``etcd_files``, ``back_ends``, ``kubelet``, ``control_plane``: see the functions with these names.
+        - ``proxy_servers``: the addresses that its own proxy forwards to.
         - ``etcd_servers``: the etcd endpoints in the manifest of its API server.
         - ``external_etcd``: see ``probe.look``; None if the argument is missing.
         - ``missing_routes``: see ``pod_routes.missing``.
@@ -133,6 +135,7 @@ def collect(
         "etcd": own_etcd,
         "etcd_files": etcd_files(etcd_data_dir, silent=own_etcd is not None and not own_etcd["answers"]),
         "back_ends": back_ends(read_text(constants.HAPROXY) or ""),
+        "proxy_servers": sorted(local_proxy_servers.load()) if local_proxy.installed() else [],
         "etcd_servers": servers,
         "external_etcd": _external_etcd(asked, servers, timeout) if asked else None,
         "missing_routes": pod_routes.missing(),
@@ -178,6 +181,21 @@ def _address(endpoint: str | None) -> str | None:
             return probe.getsockname()[0]
     except (OSError, ValueError):  # a name that does not resolve, or is invalid
         return None
+
+
+def address_towards(places: Sequence[str], *, ipv6: bool) -> str | None:
+    """The source address of connections to the first of these hosts that has a route, or else of the default route."""
+    for place in (*places, "2001:db8::1" if ipv6 else "192.0.2.1"):
+        try:
+            found = socket.getaddrinfo(place, None, socket.AF_INET6 if ipv6 else socket.AF_INET, socket.SOCK_DGRAM)
+        except (OSError, ValueError):
+            continue
+        target = found[0][4][0]
+        source = _address(f"[{target}]:9" if ipv6 else f"{target}:9")
+        # A host can resolve its own name to a loopback address.
+        if source and not ipaddress.ip_address(source).is_loopback:
+            return source
+    return None
 
 
 def _endpoint_addresses(endpoint: str | None) -> list[str]:

@@ -20,7 +20,7 @@ import subprocess
 from typing import Any
 
 from .._common.files import read_text, write_atomic
-from . import container_runtimes, settings
+from . import container_runtimes, local_proxy, settings
 
 RECORD = "/var/lib/kubeadm.ha/prepared.json"
 
@@ -133,7 +133,8 @@ def _sysctls() -> dict[str, str]:
 def _services() -> dict[str, str]:
     """Whether each service runs, starts at boot and has read its files."""
     properties = "--property=ActiveState,UnitFileState,NeedDaemonReload"
-    command = ["systemctl", "show", properties, *_SERVICES]
+    services = [*_SERVICES, *(f"{name}.service" for name in local_proxy.installed())]
+    command = ["systemctl", "show", properties, *services]
     # pylint: disable-next=ansible-bad-function  # run_command needs the module, which the facts do not have
     blocks = subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip().split("\n\n")
-    return dict(zip(_SERVICES, blocks))
+    return dict(zip(services, blocks))

@@ -30,7 +30,10 @@ SOURCE_SECONDS, HOST_SECONDS, JOURNAL_LINES = 10, 45, 5000
 MASK = "***"
 
 _PODS = (*constants.CONTROL_PLANE_PODS, "etcd", "kube-vip")
-_UNITS = ("kubelet", "containerd", "crio", "docker", "cri-docker", "haproxy", "keepalived", "bridge-network")
+_UNITS = (
+    *("kubelet", "containerd", "crio", "docker", "cri-docker", "haproxy", "keepalived", "bridge-network"),
+    *("local-proxy", "local-proxy-servers"),
+)
 _FILES = (
     *(f"{constants.MANIFESTS}/{pod}.yaml" for pod in _PODS),
     "/etc/systemd/system/kubelet.service.d/*.conf",
@@ -44,6 +47,8 @@ _FILES = (
     f"{constants.CNI_CONFIGURATIONS}/*.conflist",
     constants.HAPROXY,
     constants.KEEPALIVED,
+    "/etc/haproxy/local-proxy.cfg",
+    "/var/lib/kubeadm.ha/local-proxy.json",
     "/etc/hosts",
     "/etc/resolv.conf",
     "/run/systemd/resolve/resolv.conf",

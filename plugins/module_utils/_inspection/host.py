@@ -21,7 +21,7 @@ from typing import Any
 from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
-from .._host import certificates, commands, facts, reboot, runtime_releases, static_pods
+from .._host import certificates, commands, facts, local_proxy, reboot, runtime_releases, static_pods
 from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
@@ -109,6 +109,9 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
     for name, path in (("haproxy", constants.HAPROXY), ("keepalived", constants.KEEPALIVED)):
         if os.path.exists(path):
             found[name] = _service(name, "" if any(static_pods.processes(name)) else "no process")
+    for name in local_proxy.installed():
+        program = os.path.basename(local_proxy.PROGRAM if name == local_proxy.PROXY else local_proxy.SCRIPT)
+        found[name] = _service(name, "" if any(static_pods.processes(program)) else "no process")
     for name, service in _RUNTIMES.items():
         if runtime.endswith(f"/{name}.sock"):
             found[service] = _service(service, _listens(runtime, timeout))

@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, runtime_releases, static_pods
+from .._host import commands, local_proxy, runtime_releases, static_pods
 from .._kubernetes import kubeconfig
 from . import network
 
@@ -33,6 +33,8 @@ def obstacles(services: Collection[str], containerd: str) -> list[Problem]:
     found += (problem for service in sorted(services) for problem in _disabled(service))
     if "haproxy" in services:
         found += _refused(constants.HAPROXY, "haproxy", "-c", "-f", constants.HAPROXY)
+    if local_proxy.PROXY in services:
+        found += _refused(local_proxy.CONFIGURATION, "haproxy", "-c", "-f", local_proxy.CONFIGURATION)
     if "containerd" in services and not containerd:
         found += _refused("/etc/containerd/config.toml", runtime_releases.containerd(), "config", "dump")
     return found

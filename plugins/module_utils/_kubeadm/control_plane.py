@@ -107,7 +107,7 @@ def differences(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Dif
 
 
 def extended(cluster: Mapping[str, Any], added: Mapping[str, Any]) -> dict[str, Any]:
-    """A ClusterConfiguration with the flags and volumes of another one. Its own flags have precedence."""
+    """A ClusterConfiguration with the flags, volumes and names of another one. Its own flags have precedence."""
     result = dict(cluster)
     for section in added.keys() & {*SECTIONS.values()}:
         own = result[section] = dict(cluster.get(section) or {})
@@ -116,6 +116,8 @@ def extended(cluster: Mapping[str, Any], added: Mapping[str, Any]) -> dict[str, 
             own["extraArgs"] = [{"name": name, "value": value} for name, value in (*given, *more)]
         if added[section].get("extraVolumes"):
             own["extraVolumes"] = [*(own.get("extraVolumes") or ()), *added[section]["extraVolumes"]]
+        if added[section].get("certSANs"):
+            own["certSANs"] = [*(own.get("certSANs") or ()), *missing_names(added, own.get("certSANs") or ())]
     return result
 
 

@@ -8,22 +8,30 @@ From 1.32 on, kubelets need them to read the other nodes. Source: the feature ga
 
 from __future__ import annotations
 
+from typing import Any
+
 from .client import KubeApi
 
 _GROUP = "rbac.authorization.k8s.io"
 _NAME = "kubeadm-ha:bridge-network"
-_CONTENT = {
-    "ClusterRole": {"rules": [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get", "list", "watch"]}]},
-    "ClusterRoleBinding": {
-        "roleRef": {"apiGroup": _GROUP, "kind": "ClusterRole", "name": _NAME},
-        "subjects": [{"apiGroup": _GROUP, "kind": "Group", "name": "system:nodes"}],
-    },
-}
 
-OBJECTS = [
-    {"apiVersion": f"{_GROUP}/v1", "kind": kind, "metadata": {"name": _NAME}, **content}
-    for kind, content in _CONTENT.items()
-]
+
+def node_readers(name: str) -> list[dict[str, Any]]:
+    """A role with this name and its binding, with which kubelets read all nodes."""
+    content: dict[str, dict[str, Any]] = {
+        "ClusterRole": {"rules": [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get", "list", "watch"]}]},
+        "ClusterRoleBinding": {
+            "roleRef": {"apiGroup": _GROUP, "kind": "ClusterRole", "name": name},
+            "subjects": [{"apiGroup": _GROUP, "kind": "Group", "name": "system:nodes"}],
+        },
+    }
+    return [
+        {"apiVersion": f"{_GROUP}/v1", "kind": kind, "metadata": {"name": name}, **own} for kind, own in content.items()
+    ]
+
+
+OBJECTS = node_readers(_NAME)
+_CONTENT = {one["kind"]: {key: value for key, value in one.items() if key != "metadata"} for one in OBJECTS}
 
 
 def is_applied(api: KubeApi) -> bool:

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, RUNTIMES
 
-from .._plan import installation, runtimes, variables, virtual_ip
+from .._plan import installation, local_proxy, runtimes, variables, virtual_ip
 from .._plan.inventory import Inventory
 from . import artifacts
 from .artifacts import PACKAGE, Artifact, Platform
@@ -100,6 +100,8 @@ def packages(inventory: Inventory, host: str, platform: Platform, version: Versi
     names = [LATER] if host in groups["etcd"] | groups["control_plane"] else []
     if host in groups["load_balancers"]:
         names += ["haproxy", *(["keepalived"] if virtual and not virtual.in_pods else [])]
+    if local_proxy.is_on(inventory.cluster) and (host in groups["control_plane"] or host in groups["workers"]):
+        names.append("haproxy")
     found = dict.fromkeys(names, "")
     if host in inventory.with_kubelet:
         tools = setting(inventory, host, "preflight_packages")

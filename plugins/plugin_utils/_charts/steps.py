@@ -130,6 +130,8 @@ def postponed(steps: Sequence[Step], needed: str) -> list[Problem]:
 def pool_conflicts(pool: Iterable[str], wanted: Wanted, hosts: Mapping[str, str]) -> Iterator[Problem]:
     """Addresses that MetalLB would give to Services, although they are in use. ``hosts`` has addresses by name."""
     used = {**hosts, "the endpoint": https_json.split_endpoint(wanted.endpoint)[0]}
+    if wanted.external_endpoint:
+        used["the external endpoint"] = https_json.split_endpoint(wanted.external_endpoint)[0]
     used |= {"the virtual IP": wanted.virtual_ip.address} if wanted.virtual_ip else {}
     networks = {f"{name} ({text})": ipaddress.ip_network(text) for name, text in used.items() if is_address(text)}
     networks |= {f"the subnet {one}": one for one in (*wanted.pods, *wanted.services)}

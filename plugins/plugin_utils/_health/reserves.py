@@ -90,6 +90,13 @@ def load_balancers(state: State) -> Iterator[Finding]:
             found, expected, action = some(sorted(listed)) or "none", some(sorted(planes)), "Run site.yml."
             status = WARN if planes & listed else FAIL
             yield Finding(status, Problem(host, "servers of HAProxy", found, expected, action, "LoadBalancer"))
+    for host in sorted((wanted.control_plane | wanted.workers) & state.looks.keys()) if wanted.local_proxy else ():
+        listed = {*state.looks[host].proxy_servers}
+        if planes - listed and state.looks[host].has_run:
+            found, expected = some(sorted(listed)) or "none", some(sorted(planes))
+            action = "Run site.yml. See the journal of local-proxy-servers.service on this host."
+            status = WARN if planes & listed else FAIL
+            yield Finding(status, Problem(host, "servers of the proxy", found, expected, action, "LoadBalancer"))
     if wanted.virtual_ip:
         able = wanted.virtual_ip_hosts & state.looks.keys()
         holders = sorted(host for host in able if state.looks[host].virtual_ip["has_address"])

@@ -71,6 +71,8 @@ def endpoint(state: State) -> Iterator[Finding]:
         if not state.looks[host].endpoint_answers:
             subject, found = f"endpoint {state.wanted.endpoint}", state.looks[host].endpoint_error or "no API server"
             action = "Check the load balancers, and the network to them."
+            if state.wanted.local_proxy:
+                action = "Check local-proxy.service on this host, and the network to the control planes."
             yield Finding(FAIL, Problem(host, subject, found, "an API server", action, "EndpointUnreachable"))
 
 

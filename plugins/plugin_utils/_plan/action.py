@@ -21,7 +21,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node
 
 from .._charts import presets
 from .._profile import input as profile_input
-from . import etcd_settings, installation, machine_checks, old_plans, runtimes, subnets, variables, virtual_ip
+from . import (
+    etcd_settings,
+    installation,
+    local_proxy,
+    machine_checks,
+    old_plans,
+    runtimes,
+    subnets,
+    variables,
+    virtual_ip,
+)
 from . import input as cluster_input
 from .inventory import GROUPS, Inventory
 from .state import Observation, Wanted
@@ -130,6 +140,8 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
     return Wanted(
         version=version,
         endpoint=cluster["cluster_control_plane_endpoint"],
+        local_proxy=local_proxy.is_on(cluster),
+        external_endpoint=(local_proxy.external(cluster) or "") if local_proxy.is_on(cluster) else "",
         **inventory.groups,
         addresses=inventory.addresses(),
         node_names=inventory.node_names(),

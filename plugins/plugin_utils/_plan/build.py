@@ -36,6 +36,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from . import (
     conflicts,
     etcd_hosts,
+    local_proxy,
     node_registration,
     open_firewalls,
     pod_network,
@@ -135,6 +136,7 @@ class Plan:
         charts: the return value with this name.
         images: by host, the archives of its images in the bundle.
         supply_lines: what the run does with the bundle and with charts.
+        proxies: the decision on the nodes' own proxies.
         groups: by host, the groups by which the plays of site.yml select it.
     """
 
@@ -162,6 +164,7 @@ class Plan:
     charts: list[dict[str, Any]] = field(default_factory=list)
     images: dict[str, list[str]] = field(default_factory=dict)
     supply_lines: list[str] = field(default_factory=list)
+    proxies: local_proxy.Decision = field(default_factory=local_proxy.Decision)
     groups: dict[str, list[str]] = field(default_factory=dict)
 
 
@@ -169,7 +172,7 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
     """Fill in the steps, for hosts whose states do not contradict each other. See ``site.make`` for the arguments."""
     nodes = nodes_of(wanted, seen)
     for host in sorted(wanted.load_balancers & wanted.scope - wanted.control_plane - wanted.workers - wanted.etcd):
-        plan.steps[host] = Step(BALANCE, LOAD_BALANCER, f"it forwards {wanted.endpoint} to the control planes")
+        plan.steps[host] = Step(BALANCE, LOAD_BALANCER, f"it forwards {wanted.balanced_endpoint} to the control planes")
     plan.ca = next(iter(conflicts.authorities(nodes, seen)), None)
     plan.control_plane_addresses = _addresses(wanted, seen)
     plan.addresses = {**_registered(seen), **{look.node_name: look.address for look in seen.values() if look}}
@@ -197,6 +200,18 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
         plan.cordoned = [name for name in rolling.cordoned(nodes[plan.api_host]) if name in names]
         plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns)
     _pass_over_prepared(plan, seen)
+    if wanted.local_proxy and plan.api_host:
+        plan.proxies = _proxies(plan, nodes, nodes[plan.api_host])
+
+
+def _proxies(plan: Plan, nodes: Mapping[str, Observation], source: Observation) -> local_proxy.Decision:
+    """Not with control planes that only the inventory has: the proxies would forget them, and each run add them."""
+    new = (step for step in plan.steps.values() if step.role == CONTROL_PLANE and step.action != phases.NOTHING)
+    servers = [node["address"] for node in source.nodes.values() if node["control_plane"]]
+    servers += [source.address, *(step.address for step in new)]
+    unprepared = {host for host, step in plan.steps.items() if not step.prepared}
+    in_run = {host: nodes[host] for host in plan.steps if host in nodes}
+    return local_proxy.decide(in_run, unprepared, [*filter(None, servers)])
 
 
 def nodes_of(wanted: Wanted, seen: Mapping[str, Observation | None]) -> dict[str, Observation]:

@@ -38,6 +38,7 @@ from . import (
     host_changes,
     host_software,
     installation,
+    local_proxy,
     machine_checks,
     node_registration,
     open_firewalls,
@@ -436,6 +437,10 @@ def _endpoint_of_one_host(run: Run) -> Found:
     return [], endpoint.of_one_host(run.wanted, run.nodes)
 
 
+def _port_of_proxies(run: Run) -> Found:
+    return local_proxy.port_in_use(run.wanted, run.nodes) if run.wanted.local_proxy else [], []
+
+
 def _interrupted_packages(run: Run) -> Found:
     """Hosts with an interrupted installation of packages, which the run completes first."""
     found, action = "an interrupted installation of packages", "This run completes it: `dpkg --configure -a`."
@@ -588,6 +593,7 @@ OF_STEPS: tuple[Check, ...] = (
     _virtual_ip,
     _dns,
     _endpoint_of_one_host,
+    _port_of_proxies,
     _interrupted_packages,
     _expired_keys,
     _even_number,

@@ -41,6 +41,9 @@ def without_api_server(
         problem if this run configures the load balancers.
     """
     configures_balancers = bool(wanted.load_balancers & wanted.scope)
+    if wanted.local_proxy:  # the run configures those of all its nodes
+        nodes = {host: look for host, look in nodes.items() if look.endpoint_error or host not in joining}
+        configures_balancers = False
     errors = {
         host: look.endpoint_error or "no API server"
         for host, look in nodes.items()
@@ -49,7 +52,9 @@ def without_api_server(
         and not _gets_virtual_ip(wanted, look)
         and (look.endpoint_error or not configures_balancers)
     }
-    if wanted.load_balancers:
+    if wanted.local_proxy:
+        action = "See the journal of local-proxy.service there. The node has to reach port 6443 of the control planes."
+    elif wanted.load_balancers:
         action = "Include the load balancers in the run. See the journal of haproxy.service there."
     else:
         action = (
@@ -67,7 +72,7 @@ def without_api_server(
 def of_one_host(wanted: Wanted, nodes: Mapping[str, Observation]) -> list[Problem]:
     """The warning that the endpoint of several nodes is the address of one control plane, or of each node itself."""
     addresses = {address for look in nodes.values() for address in look.endpoint_addresses}
-    if len(addresses) != 1:
+    if len(addresses) != 1 or wanted.local_proxy:
         return []
     (address,) = addresses
     hosts = [host for host in sorted(wanted.control_plane) if host in nodes and nodes[host].address == address]

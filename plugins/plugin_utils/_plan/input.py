@@ -26,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import users
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, forms, look_alikes
 
-from . import etcd_settings, installation, kubeadm_input, pod_network, subnets, virtual_ip
+from . import etcd_settings, installation, kubeadm_input, local_proxy, machine_checks, pod_network, subnets, virtual_ip
 from .variables import DEFAULTS, as_role_reads, convert
 
 _PROXY = re.compile(r"https?://([\w.-]+|\[[0-9a-fA-F:]+\])(:[0-9]+)?/?")
@@ -63,10 +63,32 @@ def check(
         *etcd_settings.check_topology(variables, groups),
         *external_etcd.check_input(variables),
         *kubeadm_input.check_all(variables, of_hosts or {}),
-        *_balancers(variables, groups),
-        *virtual_ip.check(variables, groups),
+        *_for_clients(variables, groups),
         *users.check(variables.get("cluster_users", []), versions.find(variables["cluster_kubernetes_version"])),
         *_groups(groups),
+    ]
+
+
+def _for_clients(variables: Mapping[str, Any], groups: Mapping[str, frozenset[str]]) -> list[Problem]:
+    """Proxies, load balancers and the virtual IP. With proxies, the others serve the external endpoint."""
+    node_ports = machine_checks.Needs.of(variables, external_etcd=False).node_ports
+    problems = [*local_proxy.check(variables, groups, node_ports)]
+    if not local_proxy.is_on(variables):
+        return [*problems, *_balancers(variables, groups), *virtual_ip.check(variables, groups)]
+    external, name = local_proxy.external(variables) or "", local_proxy.EXTERNAL
+    if variables.get(name) and not _is_endpoint(external):
+        action = "Correct it, as in k8s.example.com:6443."
+        return [*problems, *(replace(one, subject=name, action=action) for one in _endpoint(external))]
+    # A router can translate the external address to the virtual IP, so only the port has to match.
+    served = {**variables, local_proxy.ENDPOINT: f"host:{external.rpartition(':')[2]}"}
+    subject = name if variables.get(name) else "cluster_load_balancer_port"
+    return problems + [
+        replace(
+            one,
+            subject=one.subject.replace(local_proxy.ENDPOINT, subject),
+            action=one.action.replace(local_proxy.ENDPOINT, subject),
+        )
+        for one in (*_balancers(served, groups), *virtual_ip.check(served, groups))
     ]
 
 

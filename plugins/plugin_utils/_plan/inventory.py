@@ -27,6 +27,7 @@ from . import (
     etcd_settings,
     installation,
     kubeadm_input,
+    local_proxy,
     old_plans,
     pod_network,
     proxied_registries,
@@ -247,9 +248,17 @@ class Inventory:
         for name, default in variables.DEFAULTS.items():
             values = (self.value(host, name) for host in self.scope)
             found[name] = next((value for value in values if value is not None), default)
+        found[local_proxy.ENDPOINT] = local_proxy.endpoint(found)
         return found | {
             _CHARTS: [one for host in self._first_control_plane() for one in self.value(host, _CHARTS) or ()]
         }
+
+    @cached_property
+    def local_proxy(self) -> dict[str, Any]:
+        """The option with this name of the module ``node_info``."""
+        names = ("ansible_host", "cluster_node_address")
+        planes = {host: self.values(host, names) for host in self.groups["control_plane"]}
+        return local_proxy.question(self.cluster, planes)
 
     def places(self) -> dict[str, dict[str, Any]]:
         """What must differ between hosts: names, addresses and connections, also of hosts outside this run."""

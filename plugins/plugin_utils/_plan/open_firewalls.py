@@ -32,7 +32,8 @@ def _active(look: Observation) -> list[str]:
 
 
 def balancer_port(wanted: Wanted, host: str) -> int:
-    return wanted.details.balancer_ports.get(host) or wanted.needs.balancer_port or split_endpoint(wanted.endpoint)[1]
+    given = wanted.details.balancer_ports.get(host) or wanted.needs.balancer_port
+    return given or split_endpoint(wanted.balanced_endpoint)[1]
 
 
 def vrrp_peers(wanted: Wanted, seen: Seen, host: str) -> list[str]:

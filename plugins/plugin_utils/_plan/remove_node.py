@@ -484,7 +484,10 @@ def _last_keys(
 def _check_endpoint(removal: Removal, request: Request, source: Observation) -> None:
     """The control plane endpoint must not be an address of the host."""
     virtual = {request.virtual_ip.address} if request.virtual_ip else set()
-    addresses = {*source.endpoint_addresses} - virtual
+    used = {*source.endpoint_addresses}
+    if request.wanted and request.wanted.local_proxy:
+        used = {request.wanted.external_endpoint.rpartition(":")[0].strip("[]")}
+    addresses = used - virtual
     target = removal.target
     if not addresses or not addresses <= target.addresses or not target.there:
         return

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
@@ -136,6 +136,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
+        "plan_local_proxy": host in plan.proxies.hosts,
+        "plan_local_proxy_permissions": is_node and wanted.local_proxy,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -165,6 +167,10 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         return "\n".join([*lines, *report(plan.warnings)])
     if wanted.network in network_policies.IGNORED_BY:
         lines.append(f"Pod network {wanted.network}, which ignores NetworkPolicy objects")
+    if wanted.local_proxy:
+        lines.append(f"A proxy on each node. Other clients use {wanted.external_endpoint or 'one control plane'}")
+    if behind := sorted(host for host in plan.proxies.hosts if plan.steps[host].prepared):
+        lines.append(f"  The run adds control planes to the proxies of {some(behind)}")
     if wanted.pods and not plan.ca:
         pods, services = (", ".join(map(str, networks)) for networks in (wanted.pods, wanted.services))
         lines.append(f"Subnets {pods} for pods and {services} for services, which cannot change later")
@@ -210,6 +216,7 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
         },
         "virtual_ip": virtual_ip.describe(wanted),
         "virtual_ip_hosts": plan.virtual_ip_hosts,
+        "local_proxy": {"servers": list(plan.proxies.servers)},
         "given": plan.given,
         "settings": {name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
         "security": plan.security,
@@ -279,4 +286,6 @@ def _packages(wanted: Wanted, plan: build.Plan, host: str) -> list[str]:
     packages = ["python3-cryptography"] if host in {*plan.etcd.clients, *wanted.etcd} else []
     if wanted.virtual_ip and not wanted.virtual_ip.in_pods and host in plan.virtual_ip_hosts:
         packages.append("keepalived")
+    if host in plan.proxies.hosts:
+        packages.append("haproxy")
     return packages

@@ -147,6 +147,7 @@ class Observation:
         kubelet_unit: the kubelet's systemd unit; see ``programs.collect``.
         virtual_ip: see ``virtual_ip_probe.look``; empty if it was not asked for.
         back_ends: addresses of the servers in its HAProxy configuration.
+        proxy_servers: addresses of the servers of its own proxy; none without one.
         missing_routes: nodes to which the bridge network has no route; see ``pod_routes.missing``.
         kubelet: see ``facts.kubelet``.
         preparation: what has changed since a run prepared it; see ``preparation.compare``.
@@ -202,6 +203,7 @@ class Observation:
     kubelet_unit: Mapping[str, Any] = field(default_factory=dict)
     virtual_ip: Mapping[str, Any] = field(default_factory=dict)
     back_ends: tuple[str, ...] = ()
+    proxy_servers: tuple[str, ...] = ()
     missing_routes: Sequence[str] | None = None
     kubelet: Mapping[str, Any] = field(default_factory=dict)
     preparation: Mapping[str, Any] | None = None
@@ -355,6 +357,8 @@ class Wanted:
         profile: the security profile, and the files of the control planes.
         charts: the releases of Helm.
         details: see ``Inventory.details``. ``site.make`` needs them.
+        local_proxy: the endpoint is a proxy on each node.
+        external_endpoint: with these proxies, ``host:port`` for other clients; empty if there is none.
     """
 
     version: Version
@@ -382,6 +386,13 @@ class Wanted:
     profile: Profile = field(default_factory=Profile)
     charts: tuple[Release, ...] = ()
     details: Details = field(default_factory=Details)
+    local_proxy: bool = False
+    external_endpoint: str = ""
+
+    @property
+    def balanced_endpoint(self) -> str:
+        """The endpoint that the load balancers serve."""
+        return self.external_endpoint or self.endpoint
 
     def node_name(self, host: str) -> str:
         """The node name of a host that did not answer, from the inventory."""

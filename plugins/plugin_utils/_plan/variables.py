@@ -165,6 +165,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_etcd_local": Variable(dict, groups=_ETCD),
     "cluster_etcd_peer_port": Variable(int, 2380, form=TYPES["port"], groups=_ETCD),
     "cluster_etcd_topology": Variable(str, "stacked", ("stacked", "external"), shared=True),
+    "cluster_external_endpoint": Variable(str, shared=True),
     "cluster_firewall": Variable(str, "keep", ("keep", "open")),
     "cluster_helm_url": Variable(str, "https://get.helm.sh", form=_SERVER, shared=True),
     "cluster_helm_version": Variable(str, "v4.2.0", form=_HELM, shared=True),
@@ -183,6 +184,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_kubelet_configuration": Variable(dict, groups=("control_plane", "etcd")),
     "cluster_kubernetes_version": Variable(str, shared=True),
     "cluster_limit_anonymous_access": Variable(bool, shared=True),
+    "cluster_load_balancer": Variable(str, None, ("local",), shared=True),
     "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
     "cluster_load_balancer_monitor_port": Variable(int, 8405, form=TYPES["port"], groups=_BALANCERS),
     "cluster_load_balancer_port": Variable(int, form=TYPES["port"], groups=_BALANCERS),
@@ -228,6 +230,7 @@ ROLES = (
     "kubernetes_packages_",
     "cni_",
     "load_balancer_",
+    "local_proxy_",
     "virtual_ip_",
     "etcd_",
 )

@@ -294,7 +294,7 @@ def place(wanted: Wanted, seen: Mapping[str, Observation | None]) -> Placement:
     placed.refusals += _outside(placed.hosts, probes)
     placed.refusals += _other_machines(virtual, wanted, looks, probes)
     placed.refusals += _other_routers(virtual, probes, placed.hosts)
-    placed.refusals += _other_name(wanted, virtual.address, looks)
+    placed.refusals += [] if wanted.local_proxy else _other_name(wanted, virtual.address, looks)
     if len(wanted.virtual_ip_hosts) == 1:
         placed.warnings.append(
             Problem(

@@ -13,6 +13,7 @@ from functools import cached_property
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS, extended
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
@@ -124,6 +125,10 @@ class Effective:
             flags = {name: value for part in parts for name, value in part.flags.get(pod, {}).items()}
             volumes = [volume for pods, volume in mounted if pod in pods and volume["mountPath"] not in taken]
             found |= {section: {"extraArgs": flags, "extraVolumes": volumes}} if flags or volumes else {}
+        if self.wanted.external_endpoint:
+            names = {split_endpoint(self.wanted.external_endpoint)[0]}
+            names |= {self.wanted.virtual_ip.address} if self.wanted.virtual_ip else set()
+            found["apiServer"] = {**found.get("apiServer", {}), "certSANs": sorted(names)}
         kubelet = {name: value for part in parts for name, value in part.kubelet.items()}
         return found | ({"kubelet": kubelet} if kubelet else {})
 

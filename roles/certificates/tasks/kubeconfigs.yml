@@ -7,7 +7,8 @@
 - name: kubeconfigs | Renew those of the administrator and of users
   kubeadm.ha.kubeconfigs:
     path: "{{ certificates_kubeconfig }}"
-    endpoint: "{{ certificates_endpoint }}"
+    endpoint: "{{ lookup('kubeadm.ha.endpoint', external=true) if cluster_load_balancer | default('', true) == 'local' else certificates_endpoint }}"
+    nodes: "{{ __certificates_health.nodes }}"
     ca_hash: "{{ __certificates_health.ca | default('', true) }}"
     trusted_ca: "{{ certificates_trusted.ca | default('') }}" # only while the cluster's CA is replaced
     cluster: "{{ certificates_cluster_name }}"

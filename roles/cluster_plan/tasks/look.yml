@@ -16,7 +16,8 @@
 
 - name: Look at every host
   kubeadm.ha.node_info:
-    endpoint: "{{ cluster_plan_variables.cluster_control_plane_endpoint | default(cluster_control_plane_endpoint) }}"
+    endpoint: "{{ cluster_plan_check.endpoint }}"
+    local_proxy: "{{ cluster_plan_check.local_proxy }}"
     version: "{{ cluster_plan_variables.cluster_kubernetes_version | default(cluster_kubernetes_version) }}"
     node_name: "{{ cluster_node_name | default(omit, true) }}"
     address: "{{ cluster_node_address | default(omit, true) }}"
@@ -44,7 +45,8 @@
 
 - name: Read the state of control planes and other hosts outside this run
   kubeadm.ha.node_info:
-    endpoint: "{{ cluster_plan_variables.cluster_control_plane_endpoint | default(cluster_control_plane_endpoint) }}"
+    endpoint: "{{ cluster_plan_check.endpoint }}"
+    local_proxy: "{{ cluster_plan_check.local_proxy }}"
     version: "{{ cluster_plan_variables.cluster_kubernetes_version | default(cluster_kubernetes_version) }}"
     node_name: "{{ hostvars[item].cluster_node_name | default(omit, true) }}"
     address: "{{ hostvars[item].cluster_node_address | default(omit, true) }}"

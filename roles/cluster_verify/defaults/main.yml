@@ -1,5 +1,5 @@
 ---
-cluster_verify_endpoint: "{{ cluster_control_plane_endpoint }}"
+cluster_verify_endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 cluster_verify_cluster_name: "{{ cluster_name | default('kubernetes', true) }}"
 cluster_verify_nodes: []
 cluster_verify_ready: "{{ cluster_network | default('bridge', true) != 'none' }}"

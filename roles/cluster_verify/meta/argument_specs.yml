@@ -12,7 +12,8 @@ argument_specs:
     options:
       cluster_verify_endpoint:
         description:
-          - The control plane endpoint, C(host:port). It is also the server in the kubeconfig.
+          - The control plane endpoint, C(host:port). It is also the server in the kubeconfig, unless
+            C(cluster_load_balancer) is V(local).
           - Defaults to C(cluster_control_plane_endpoint).
         type: str
       cluster_verify_cluster_name:

@@ -14,7 +14,8 @@
 - name: Write the kubeconfigs of the administrator and of users
   kubeadm.ha.kubeconfigs:
     path: "{{ cluster_verify_kubeconfig }}"
-    endpoint: "{{ cluster_verify_endpoint }}"
+    endpoint: "{{ lookup('kubeadm.ha.endpoint', external=true) if cluster_load_balancer | default('', true) == 'local' else cluster_verify_endpoint }}"
+    nodes: "{{ __cluster_verify_health.nodes }}"
     ca_hash: "{{ __cluster_verify_health.ca | default('', true) }}"
     cluster: "{{ cluster_verify_cluster_name }}"
     users: "{{ cluster_verify_users }}"

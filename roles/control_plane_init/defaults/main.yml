@@ -9,7 +9,7 @@ control_plane_init_cri_socket: >-
 control_plane_init_cluster: >-
   {{ {
     'clusterName': cluster_name | default('kubernetes', true),
-    'controlPlaneEndpoint': cluster_control_plane_endpoint,
+    'controlPlaneEndpoint': lookup('kubeadm.ha.endpoint'),
     'networking': {
       'podSubnet': cluster_pod_subnet | default('10.244.0.0/16', true),
       'serviceSubnet': cluster_service_subnet | default('10.96.0.0/12', true),

@@ -1,6 +1,6 @@
 ---
 control_plane_join_version: "{{ cluster_kubernetes_version }}"
-control_plane_join_endpoint: "{{ cluster_control_plane_endpoint }}"
+control_plane_join_endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 control_plane_join_node_name: "{{ inventory_hostname | lower }}"
 control_plane_join_cri_socket: >-
   {{ cluster_container_runtime | default('containerd', true)

@@ -8,4 +8,4 @@ etcd_restore_peer_url: ""
 etcd_restore_version: ""
 etcd_restore_timeout_seconds: 300
 etcd_restore_data_dir: "{{ cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
-etcd_restore_endpoint: "{{ cluster_control_plane_endpoint }}"
+etcd_restore_endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"

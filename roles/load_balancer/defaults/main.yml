@@ -5,9 +5,9 @@ load_balancer_backends: {}
 load_balancer_backend_port: 6443
 load_balancer_bind_address: >-
   {{ cluster_load_balancer_bind_address
-  | default((cluster_control_plane_endpoint.startswith('[') or ':' in cluster_virtual_ip | default('', true)
+  | default((__load_balancer_endpoint.startswith('[') or ':' in cluster_virtual_ip | default('', true)
   or cluster_service_subnet | default('', true) is match('[^,]*:')) | ternary('::', '*'), true) }}
-load_balancer_port: "{{ cluster_load_balancer_port | default(cluster_control_plane_endpoint.split(':')[-1], true) | int }}"
+load_balancer_port: "{{ cluster_load_balancer_port | default(__load_balancer_endpoint.split(':')[-1], true) | int }}"
 load_balancer_monitor_port: >-
   {{ (cluster_virtual_ip | default('', true) != '' and cluster_virtual_ip_provider | default('keepalived', true) == 'keepalived')
   | ternary(cluster_load_balancer_monitor_port | default(8405, true) | int, 0) }}

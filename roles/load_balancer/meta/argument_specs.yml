@@ -37,7 +37,8 @@ argument_specs:
       load_balancer_port:
         description:
           - The port to listen on.
-          - Defaults to C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint).
+          - Defaults to C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint). If
+            C(cluster_load_balancer) is V(local), to that of C(cluster_external_endpoint), or 6443.
         type: int
       load_balancer_monitor_port:
         description:

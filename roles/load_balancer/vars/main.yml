@@ -11,3 +11,7 @@ __load_balancer_address: >-
   {{ {'*': '127.0.0.1', '::': '[::1]', '[::]': '[::1]'}[load_balancer_bind_address]
   | default('[' ~ load_balancer_bind_address ~ ']' if load_balancer_bind_address is match('[^[].*:')
   else load_balancer_bind_address) }}
+# If nodes have their own proxies, only other clients come here.
+__load_balancer_endpoint: >-
+  {{ cluster_external_endpoint | default('', true) or ':6443' if cluster_load_balancer | default('', true) == 'local'
+  else cluster_control_plane_endpoint }}

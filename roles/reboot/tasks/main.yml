@@ -24,7 +24,7 @@
 
 - name: Check that the cluster can move the pods of a drained node
   kubeadm.ha.cluster_health:
-    endpoint: "{{ cluster_control_plane_endpoint }}"
+    endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
     ready: false
     leaders: true
   delegate_to: "{{ reboot_made.api_host }}"

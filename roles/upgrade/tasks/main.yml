@@ -37,7 +37,7 @@
 
 - name: Check that the cluster can move the pods of a drained node
   kubeadm.ha.cluster_health:
-    endpoint: "{{ cluster_control_plane_endpoint }}"
+    endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
     ready: false
     leaders: true
   delegate_to: "{{ upgrade_made.api_host }}"

@@ -60,7 +60,8 @@ argument_specs:
       virtual_ip_port:
         description:
           - The port of the API at the virtual IP.
-          - Defaults to C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint).
+          - Defaults to C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint). If
+            C(cluster_load_balancer) is V(local), to that of C(cluster_external_endpoint), or 6443.
         type: int
       virtual_ip_kubeconfig:
         description:
@@ -95,7 +96,8 @@ argument_specs:
       virtual_ip_port:
         description:
           - The port of the API at the virtual IP.
-          - Defaults to C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint).
+          - Defaults to C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint). If
+            C(cluster_load_balancer) is V(local), to that of C(cluster_external_endpoint), or 6443.
         type: int
       virtual_ip_kubeconfig:
         description:

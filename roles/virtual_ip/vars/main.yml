@@ -14,3 +14,7 @@ __virtual_ip_authentication: |
       auth_pass {{ virtual_ip_password }}
   }
 __virtual_ip_pod: "{{ lookup('ansible.builtin.template', 'kube-vip.yaml.j2') }}"
+# If nodes have their own proxies, only other clients come here.
+__virtual_ip_endpoint: >-
+  {{ cluster_external_endpoint | default('', true) or ':6443' if cluster_load_balancer | default('', true) == 'local'
+  else cluster_control_plane_endpoint }}

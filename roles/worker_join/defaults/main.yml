@@ -1,6 +1,6 @@
 ---
 worker_join_version: "{{ cluster_kubernetes_version }}"
-worker_join_endpoint: "{{ cluster_control_plane_endpoint }}"
+worker_join_endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 worker_join_node_name: "{{ inventory_hostname | lower }}"
 worker_join_node_ip: "{{ cluster_node_address | default('', true) }}"
 worker_join_resolv_conf: ""

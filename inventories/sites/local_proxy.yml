@@ -1,0 +1,16 @@
+---
+# No load balancer and no virtual IP: each node reaches the API servers through its own proxy. Addresses are examples.
+all:
+  vars:
+    cluster_kubernetes_version: 1.36.2
+    cluster_load_balancer: local
+  children:
+    control_plane:
+      hosts:
+        cp1: {ansible_host: 192.0.2.11}
+        cp2: {ansible_host: 192.0.2.12}
+        cp3: {ansible_host: 192.0.2.13}
+    workers:
+      hosts:
+        w1: {ansible_host: 192.0.2.21}
+        w2: {ansible_host: 192.0.2.22}
