@@ -142,10 +142,14 @@ def permit(module: AnsibleModule) -> Done:
 
 def revocation() -> Iterable[Change]:
     api = kube_api.local_admin()
+
+    def delete(path: str) -> None:
+        api.request("DELETE", path)
+
     for one in PERMISSIONS:
         path = f"/apis/{one['apiVersion']}/{one['kind'].lower()}s/{one['metadata']['name']}"
         if api.find(path):
-            yield Change(kube_objects.title(one), "there", "removed", partial(api.request, "DELETE", path))
+            yield Change(kube_objects.title(one), "there", "removed", partial(delete, path))
 
 
 def remove(module: AnsibleModule) -> Done:
