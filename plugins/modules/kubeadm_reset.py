@@ -172,7 +172,7 @@ class Reset:
             self._images,
             self._mounts,
             self._node,
-            lambda: local_proxy.removal(self._module.run_command),  # pod networks ask the API when pods end
+            self._local_proxy,
             self._virtual_ip,
             self._rules,
             self._routes,
@@ -320,6 +320,10 @@ class Reset:
         if code != 0:
             return [], (error.strip().splitlines() or [f"{argv[0]} failed with code {code}"])[-1]
         return [f"pod {identifier[:13]}" for identifier in output.split()], ""
+
+    def _local_proxy(self) -> Iterator[Change]:
+        """After the pods, because some pod networks ask the API when a pod ends."""
+        yield from local_proxy.removal(self._module.run_command)
 
     def _virtual_ip(self) -> Iterator[Change]:
         """The address of kube-vip, which stays on the interface if kube-vip is killed."""

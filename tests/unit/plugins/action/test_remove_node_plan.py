@@ -51,6 +51,7 @@ def test_options_for_node_info() -> None:
     assert remove_node_plan.look(inventory, "cp2") == {
         "host": "cp2",
         "endpoint": "192.0.2.10:6443",
+        "local_proxy": {},
         "version": "1.20.2",
         "node_name": "b",
         "etcd_data_dir": "/srv/etcd",
