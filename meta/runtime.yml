@@ -14,6 +14,7 @@ action_groups:
     - cluster_ca
     - cluster_ca_published
     - cluster_dns
+    - cluster_endpoint
     - cluster_health
     - cluster_node
     - cluster_plan
@@ -57,6 +58,7 @@ action_groups:
     - kubernetes_objects
     - local_proxy
     - node_drain
+    - node_endpoint
     - node_info
     - node_labels
     - node_ready

@@ -10,6 +10,8 @@
 #   plan_etcd_endpoints                            control planes whose API server uses old endpoints of etcd
 #   plan_node_address                              nodes with a wrong address
 #   plan_control_plane_settings, plan_kubelet_settings, plan_cluster_settings   where settings change
+#   plan_node_endpoint, plan_cluster_endpoint      nodes with another endpoint; all hosts, if ConfigMaps have one
+#   plan_former_endpoint                           load balancers that serve the former endpoint until the others have moved
 #   plan_cryptography, plan_files                  control planes that get sealed data, and files of the inventory
 #   plan_security, plan_security_end               hosts whose modes, owners or services change for the profile
 #   plan_kubelet_names, plan_kubelets_first        all nodes, if their kubelets get names or certificates
@@ -73,8 +75,11 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    __load_balancer_former_ports: "{{ cluster_plan_made.hosts[inventory_hostname].former_endpoint.ports | default([]) }}"
   roles:
-    - role: kubeadm.ha.load_balancer
+    - &load_balancer
+      role: kubeadm.ha.load_balancer
       load_balancer_backends: "{{ cluster_plan_made.control_plane_addresses }}"
       load_balancer_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
       load_balancer_packages: "{{ ['haproxy'] + cluster_plan_made.hosts[inventory_hostname].packages }}"
@@ -83,8 +88,11 @@
   hosts: plan_virtual_ip:&plan_prepare
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    __virtual_ip_former: "{{ cluster_plan_made.hosts[inventory_hostname].former_endpoint.addresses | default([]) }}"
   roles:
-    - role: kubeadm.ha.virtual_ip
+    - &virtual_ip
+      role: kubeadm.ha.virtual_ip
       virtual_ip_packages: [] # load_balancer has installed them
       virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
       virtual_ip_router_id: "{{ cluster_plan_made.virtual_ip.router_id }}"
@@ -286,6 +294,30 @@
         cluster: "{{ cluster_plan_made.settings.cluster }}"
         parts: "{{ cluster_plan_made.hosts[inventory_hostname].settings_parts }}"
 
+- name: Serve the new endpoint with kube-vip
+  hosts: plan_node_endpoint:&plan_kube_vip
+  gather_facts: false
+  any_errors_fatal: true
+  tasks: &kube_vip
+    - name: Add the kube-vip pod
+      ansible.builtin.import_role:
+        name: kubeadm.ha.virtual_ip
+        tasks_from: kube_vip
+      vars:
+        virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
+        virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
+
+- name: Change the endpoint of nodes, one at a time
+  hosts: plan_node_endpoint
+  gather_facts: false
+  order: sorted
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Change the kubeconfigs, and restart the kubelet
+      kubeadm.ha.node_endpoint:
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+
 - name: Change the settings of kubelets, one at a time
   hosts: plan_kubelet_settings:!plan_kubelets_first
   gather_facts: false
@@ -311,6 +343,17 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
       when: cluster_plan_made.settings.kube_proxy | length > 0
+
+- name: Change the endpoint in the cluster, after that of all nodes
+  hosts: plan_cluster_endpoint
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Change kube-proxy, cluster-info and kubeadm-config
+      kubeadm.ha.cluster_endpoint:
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
 
 - name: Configure the virtual IP on the first control plane
   hosts: plan_initialise:&plan_kube_vip
@@ -498,14 +541,7 @@
 - name: Configure the virtual IP on all control planes
   hosts: plan_kube_vip
   gather_facts: false
-  tasks:
-    - name: Add the kube-vip pod
-      ansible.builtin.import_role:
-        name: kubeadm.ha.virtual_ip
-        tasks_from: kube_vip
-      vars:
-        virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
-        virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
+  tasks: *kube_vip
 
 - name: Set labels and taints of nodes
   hosts: plan_initialise:plan_join:plan_labels
@@ -599,6 +635,17 @@
         <<: *images
         exclusive: true
       when: __site_charts | default({}) is not failed
+
+# After the charts, because a pod network can use the endpoint.
+- name: Stop serving the former endpoint
+  hosts: plan_former_endpoint
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - *load_balancer
+    - <<: *virtual_ip
+      when: "'plan_virtual_ip' in group_names"
 
 - name: Record which hosts are prepared
   hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record

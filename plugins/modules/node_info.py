@@ -222,6 +222,10 @@ cri_socket:
   description: The container runtime that the kubelet uses.
   returned: success
   type: str
+endpoint_use:
+  description: The C(servers) in the host's kubeconfigs, and the C(ports) and virtual C(addresses) that it serves.
+  returned: success
+  type: dict
 endpoint:
   description: Whether an API server answers at the endpoint (C(answers)), and its CA (C(ca)).
   returned: success

@@ -512,6 +512,7 @@ ELSEWHERE = {
     "host_firewall": "tests/variants/test_firewall_open.py",
     "host_packages": "tests/unit/plugins/action/test_host_packages.py",
     **dict.fromkeys(("bundle_images", "bundle_packages", "offline_bundle"), "tests/offline/test_3_bundle.py"),
+    **dict.fromkeys(("node_endpoint", "cluster_endpoint"), "tests/endpoint/test_2_change.py"),
     "helm_release": "tests/operations/test_9_upgrade.py",
     "local_proxy": "tests/endpoint/test_1_local.py",
     "etcd_image": "tests/etcd/test_image.py",

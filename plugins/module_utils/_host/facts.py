@@ -30,12 +30,21 @@ from .._etcd import probe as etcd_probe
 from .._etcd import static_pod
 from .._etcd.external import FILES
 from .._kubeadm import patches, phases
-from .._kubernetes import bridge, components, disruptions, kubeconfig, network_policies, node_labels
+from .._kubernetes import bridge, components, disruptions, kubeconfig, network_policies, node_labels, published_endpoint
 from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
 from .._pki import files as pki
 from .._pki import x509
-from . import apt, certificates, container_runtimes, local_proxy, local_proxy_servers, pod_routes, static_pods
+from . import (
+    apt,
+    certificates,
+    container_runtimes,
+    endpoint_use,
+    local_proxy,
+    local_proxy_servers,
+    pod_routes,
+    static_pods,
+)
 
 LOG_CUT = b"Was the raft log corrupted, truncated, or lost?"
 # Errors of bbolt, of etcd's log and of its snapshots. Those of permissions, locks and full disks are not among them.
@@ -109,6 +118,7 @@ def collect(
         - ``etcd_servers``: the etcd endpoints in the manifest of its API server.
         - ``external_etcd``: see ``probe.look``; None if the argument is missing.
         - ``missing_routes``: see ``pod_routes.missing``.
+        - ``endpoint_use``: see ``endpoint_use.look``.
         - ``stray_manifests``: see ``static_pods.strays``.
     """
     asked = external_etcd or {}
@@ -131,6 +141,7 @@ def collect(
         "endpoint_addresses": _endpoint_addresses(endpoint),
         "cri_socket": cri_socket(version),
         "endpoint": _endpoint(endpoint, timeout),
+        "endpoint_use": endpoint_use.look(),
         "api": api_state(version, timeout, budgets=rolling) if constants.ADMIN_CONF in found else None,
         "etcd": own_etcd,
         "etcd_files": etcd_files(etcd_data_dir, silent=own_etcd is not None and not own_etcd["answers"]),
@@ -350,9 +361,8 @@ def published_servers(api: kube_api.KubeApi, *, kube_proxy: bool) -> dict[str, s
     """
     paths = {"kube-public/cluster-info": kube_api.CLUSTER_INFO}
     paths |= {"kube-system/kube-proxy": f"{constants.CONFIG_MAPS}/kube-proxy"} if kube_proxy else {}
-    texts = {name: "\n".join(((api.find(path) or {}).get("data") or {}).values()) for name, path in paths.items()}
-    found = {name: re.search(r"^ *server: ['\"]?([^\s'\"]+)", text, re.MULTILINE) for name, text in texts.items()}
-    return {name: server[1] for name, server in found.items() if server}
+    found = {name: published_endpoint.server(api.find(path) or {}) for name, path in paths.items()}
+    return {name: server for name, server in found.items() if server}
 
 
 def has_lost_data(timeout: float) -> bool:

@@ -63,6 +63,11 @@ def with_ca(text: str, ca: str) -> str:
     return _CA.sub(lambda found: found[1] + encoded, text)
 
 
+def with_server(text: str, server: str) -> str:
+    """A kubeconfig with this server instead of its own."""
+    return re.sub(r"(?m)^( +server: *)\S+", lambda found: found[1] + server, text)
+
+
 def render(*, cluster: str, user: str, config: Kubeconfig) -> str:
     """A kubeconfig as YAML in the form of ``parse``."""
 

@@ -10,8 +10,10 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
 
 from .._plan import settings
 from .._plan.state import Observation
@@ -152,21 +154,21 @@ def role_labels(state: State) -> Iterator[Finding]:
 @check("StaleEndpoint", "servers that components use", "the control plane endpoint, or their own host")
 def endpoints(state: State) -> Iterator[Finding]:
     wanted = f"https://{state.wanted.endpoint}"
-    for name, server in state.api.servers.items():
+    action = f"If the inventory is right, run site.yml with -e cluster_endpoint_confirm={state.wanted.endpoint}."
+    recorded = published_endpoint.recorded(state.api.settings.get("cluster", ""))
+    servers = {**state.api.servers, **({"kube-system/kubeadm-config": f"https://{recorded}"} if recorded else {})}
+    for name, server in servers.items():
         if server != wanted:
-            namespace, _slash, own = name.partition("/")
-            action = f"Correct it with `kubectl --namespace {namespace} edit configmap {own}`."
-            action += " Then delete the pods of kube-proxy." if own == "kube-proxy" else ""
             yield Finding(
                 WARN, Problem(CLUSTER, f"server in the ConfigMap {name}", server, wanted, action, "StaleEndpoint")
             )
-    for host, found in state.hosts.items():
+    for host, look in state.looks.items():
+        found = {**(look.health.servers if look.health else {}), **look.endpoint_use.get("servers", {})}
         # kubeadm gives the kubelet of a control plane the address of its own API server.
-        local = state.looks[host].control_plane.get("server")
-        for path, server in found.servers.items():
-            if server not in (wanted, local):
-                action = "Correct the file." + (" Then restart the kubelet." if path == constants.KUBELET_CONF else "")
-                yield Finding(WARN, Problem(host, f"server in {path}", server, wanted, action, "StaleEndpoint"))
+        own = look.control_plane.get("server", "")
+        for path in endpoint_use.targets(found, state.wanted.endpoint, own):
+            if found[path] != own:
+                yield Finding(WARN, Problem(host, f"server in {path}", found[path], wanted, action, "StaleEndpoint"))
 
 
 @check("StaleKubeconfig", "kubeconfigs of users on control planes", "valid for this cluster")

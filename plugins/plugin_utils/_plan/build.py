@@ -45,6 +45,7 @@ from . import (
     virtual_ip,
 )
 from . import endpoint as endpoint_checks
+from .endpoint_move import Move
 from .settings import Decision as ChangedSettings
 from .state import Observation, Wanted
 
@@ -129,6 +130,7 @@ class Plan:
         cordoned: names of joining nodes that an interrupted run left cordoned.
         unlisted: the addresses of control planes outside of the inventory, by node name.
         settings: the settings of existing nodes that change.
+        move: what has another control plane endpoint.
         labels: the labels and taints of existing nodes that change, by host.
         firewalls: what the run opens, by host whose firewall has to change.
         security: the return value with this name.
@@ -157,6 +159,7 @@ class Plan:
     cordoned: list[str] = field(default_factory=list)
     unlisted: dict[str, str] = field(default_factory=dict)
     settings: ChangedSettings = field(default_factory=ChangedSettings)
+    move: Move = field(default_factory=Move)
     labels: dict[str, node_labels.Change] = field(default_factory=dict)
     firewalls: dict[str, Request] = field(default_factory=dict)
     security: dict[str, Any] = field(default_factory=dict)

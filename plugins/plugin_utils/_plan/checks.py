@@ -34,6 +34,7 @@ from . import (
     conflicts,
     downloads,
     endpoint,
+    endpoint_move,
     etcd_hosts,
     host_changes,
     host_software,
@@ -235,11 +236,19 @@ def _endpoint(run: Run) -> Found:
     """The endpoint has to lead to the cluster."""
     joining = build.joining(run.plan)
     nodes = open_firewalls.not_waiting(run.wanted, run.seen, run.plan.firewalls, run.nodes)
-    errors, warnings = endpoint.without_api_server(run.wanted, nodes, joining)
+    moving = run.plan.move.nodes if run.plan.move.runs else ()
+    errors, warnings = endpoint.without_api_server(run.wanted, nodes, [*joining, *moving])
     warnings += endpoint.left_out(run.wanted, joining)
     if run.plan.unlisted and run.wanted.load_balancers & run.wanted.scope:
         warnings.append(endpoint.unlisted(run.plan.unlisted))
     return errors, warnings
+
+
+def _moved_endpoint(run: Run) -> Found:
+    made, wanted = run.plan.move, run.wanted
+    errors, warnings = endpoint_move.left_out(made, wanted, run.effective.absent(), run.source)
+    errors += endpoint_move.unconfirmed(made, wanted, build.joining(run.plan))
+    return [*errors, *endpoint_move.interruptions(made, wanted, run.seen)], warnings
 
 
 def _api_host(run: Run) -> Found:
@@ -532,6 +541,10 @@ def _changed_settings(run: Run) -> Found:
 
 def _profile(run: Run) -> Found:
     errors, warnings = profile_steps.check(run.effective, run.plan)
+    if run.plan.move.runs and run.plan.move.uncertified and run.plan.settings.kubelets and run.wanted.profile.on:
+        # The profile restarts kubelets before the certificates change, and checks them through the endpoint.
+        found, action = "also changed settings of kubelets", "Change the endpoint in a run of its own."
+        errors.append(Problem(CLUSTER, endpoint_move.SUBJECT, found, "none", action, "ConflictingVariables"))
     return variables.merge(errors, run.wanted.control_plane), warnings
 
 
@@ -545,7 +558,7 @@ def _drift(run: Run) -> Found:
         restarts.missing_files,
         restarts.configurations,
         drift.config_maps,
-        drift.endpoints,
+        *([] if run.plan.move.runs else [drift.endpoints]),
     ]
     found = health.problems(state, checks, run.wanted.scope)
     changes = any(
@@ -577,6 +590,7 @@ OF_MEMBERS: tuple[Check, ...] = (
     _shared_keys,
     _rejoins,
     _endpoint,
+    _moved_endpoint,
     _api_host,
     _unlisted_nodes,
 )

@@ -82,7 +82,7 @@ def of_one_host(wanted: Wanted, nodes: Mapping[str, Observation]) -> list[Proble
         found = f"{address}, which is {hosts[0]}. If it fails, no node reaches the API"
     else:
         return []
-    action = "Use a virtual IP or a load balancer. You cannot change the endpoint later."
+    action = "Use a virtual IP or a load balancer. A later change of the endpoint restarts all kubelets."
     expected = "an address that leads to all control planes"
     subject = f"control plane endpoint {wanted.endpoint}"
     return [Problem(CLUSTER, subject, found, expected, action, "SingleEndpoint")]

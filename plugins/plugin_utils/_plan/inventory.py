@@ -393,6 +393,7 @@ class Inventory:
             dns_domain=cluster["cluster_dns_domain"] if "cluster_dns_domain" in named else "",
             image_repository=cluster["cluster_image_repository"] or "",
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
+            confirmed_endpoint=cluster["cluster_endpoint_confirm"] or "",
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),

@@ -23,6 +23,7 @@ from . import (
     certificates,
     checks,
     conflicts,
+    endpoint_move,
     host_software,
     labels,
     node_registration,
@@ -63,6 +64,7 @@ def make(
     if not plan.refusals:
         build.decide(plan, wanted, seen)
         if run.source.api_answers:
+            plan.move = endpoint_move.decide(wanted, seen, build.joined(plan, run.nodes), run.source)
             _check(run, checks.OF_RECORDS)
             if not build.has_other_topology(wanted, run.source):
                 _check(run, checks.OF_MEMBERS)
@@ -106,7 +108,7 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
     complete = wanted.scope >= wanted.control_plane
     recorded = run.source.settings
     return settings.decide(
-        run.effective.applied,
+        endpoint_move.with_name(run.plan.move, wanted.endpoint, run.effective.applied),
         wanted.version,
         recorded,
         nodes,
@@ -144,6 +146,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_dns": is_node and plan.spreads_dns,
         "plan_kube_vip" if in_pods else "plan_virtual_ip": wanted.virtual_ip and host in plan.virtual_ip_hosts,
         **dict.fromkeys(plan.settings.groups(host), True),
+        **plan.move.groups(host),
         "plan_join": joins,
         f"plan_join_{step.role.replace(' ', '_')}": joins,
         "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
@@ -186,7 +189,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]
     lines += open_firewalls.lines(plan.firewalls)
     lines += ["Security:", *plan.security_lines] if plan.security_lines else []
-    lines += plan.supply_lines
+    lines += plan.supply_lines + plan.move.lines(wanted.endpoint)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
@@ -248,6 +251,7 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "settings_parts": plan.settings.parts(host),
         "firewall": _firewall(wanted, seen, plan, host),
+        "former_endpoint": plan.move.kept(host),
         "images": plan.images.get(host, []),
         "etcd_folder": _etcd_folder(wanted, seen, plan, host),
     }

@@ -123,6 +123,7 @@ class Observation:
         endpoint_answers: an API server answers at the control plane endpoint.
         endpoint_ca: public key hash of the CA that this API server publishes.
         endpoint_error: why there is no connection to the endpoint; None if it accepts or refuses connections.
+        endpoint_use: see ``endpoint_use.look``.
         api_answers: the host's own API server answers.
         api_error: why it does not answer; empty if it answers, or if there is none.
         api_forbids: it is ready, but the user of admin.conf has no permissions.
@@ -180,6 +181,7 @@ class Observation:
     endpoint_answers: bool = False
     endpoint_ca: str | None = None
     endpoint_error: str | None = None
+    endpoint_use: Mapping[str, Any] = field(default_factory=dict)
     api_answers: bool = False
     api_error: str = ""
     api_forbids: bool = False
@@ -308,6 +310,7 @@ class Details:
         dns_domain: empty if the inventory has none.
         image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
+        confirmed_endpoint: the one to which a running cluster may move.
         warnings: those that follow from the inventory alone.
     """
 
@@ -324,6 +327,7 @@ class Details:
     dns_domain: str = ""
     image_repository: str = ""
     sealed: bool = False
+    confirmed_endpoint: str = ""
     warnings: tuple[Problem, ...] = ()
 
 

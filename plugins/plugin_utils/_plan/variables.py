@@ -153,6 +153,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_dns_domain": Variable(str, "cluster.local", form=TYPES["domain"], shared=True),
     "cluster_docker_settings": Variable(dict),
     "cluster_encryption": Variable(str, None, ("none", "secretbox", "aescbc"), shared=True),
+    "cluster_endpoint_confirm": Variable(str, shared=True),
     "cluster_etcd_ca_file": Variable(str, form=TYPES["path"]),
     "cluster_etcd_certificate_file": Variable(str, form=TYPES["path"]),
     "cluster_etcd_client_port": Variable(int, 2379, form=TYPES["port"], groups=_ETCD),

@@ -140,6 +140,7 @@ def test_return_value_for_a_host() -> None:
         "settings_parts": [],
         "firewall": {},
         "etcd_folder": "",
+        "former_endpoint": {},
         "images": [],
     }
 

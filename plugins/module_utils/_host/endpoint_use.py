@@ -1,0 +1,61 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The API servers that the files of a host name, and the endpoints that it serves as a load balancer."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from .._common import constants
+from .._common.files import read_text
+from .._kubernetes import kubeconfig
+from .virtual_ip_probe import KUBE_VIP_MANIFEST
+
+OF_PEOPLE = (constants.ADMIN_CONF, constants.SUPER_ADMIN_CONF)
+OF_PODS = {constants.CONTROLLER_MANAGER_CONF: "kube-controller-manager", constants.SCHEDULER_CONF: "kube-scheduler"}
+FORMER = "/run/kubeadm-ha-former-server"
+"""Has the kubelet's server until the kubelet works with another one. A boot starts the kubelet, and deletes it."""
+
+
+def look() -> dict[str, Any]:
+    """``servers`` by kubeconfig, the ``ports`` of HAProxy, and the virtual ``addresses`` with their prefix lengths."""
+    haproxy, keepalived = read_text(constants.HAPROXY) or "", read_text(constants.KEEPALIVED) or ""
+    front_end = re.search(r"^frontend kube_apiserver\n((?: .*\n)+)", haproxy, re.MULTILINE)
+    ours = "".join(re.findall(r"virtual_ipaddress\w* \{([^}]*)", keepalived)) if "kube_apiserver" in keepalived else ""
+    in_pod = re.findall(r'name: address\s+value: "(\S+)"', read_text(KUBE_VIP_MANIFEST) or "")
+    found = {
+        "servers": servers(),
+        "ports": [*map(int, re.findall(r"bind \S+:(\d+)", front_end[1] if front_end else ""))],
+        "addresses": re.findall(r"^ +([\da-fA-F.:]+(?:/\d+)?)(?!\S)", ours, re.MULTILINE) or in_pod,
+    }
+    return {name: value for name, value in found.items() if value}
+
+
+def servers() -> dict[str, str]:
+    found = {}
+    for path in (*OF_PEOPLE, *OF_PODS, constants.KUBELET_CONF):
+        with contextlib.suppress(ValueError):
+            found[path] = kubeconfig.parse(read_text(path) or "").server
+    former = read_text(FORMER) if constants.KUBELET_CONF in found else None
+    return {**found, constants.KUBELET_CONF: former} if former else found
+
+
+def targets(found: Mapping[str, str], endpoint: str, own: str) -> dict[str, str]:
+    """The new server of each kubeconfig that needs one. Pure.
+
+    Args:
+        found: see ``servers``.
+        endpoint: ``host:port``.
+        own: the URL of the host's API server; empty on workers. Programs that use it need no endpoint.
+    """
+    wanted = f"https://{endpoint}"
+    local = {own, *(f"https://{name}:{own.rpartition(':')[2]}" for name in ("127.0.0.1", "localhost", "[::1]"))}
+    return {
+        path: own if own and path in OF_PODS else wanted
+        for path, server in found.items()
+        if server != wanted and (path in OF_PEOPLE or server not in local)
+    }

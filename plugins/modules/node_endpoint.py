@@ -1,0 +1,137 @@
+#!/usr/bin/python
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: node_endpoint
+short_description: Let the kubeconfigs and the kubelet of this node use another control plane endpoint
+version_added: 1.0.0
+description:
+  - First checks that an API server of this cluster answers there, with a certificate for this name.
+  - Changes the server in kubeadm's kubeconfigs. The kubelet, the controller manager and the scheduler of a control
+    plane keep their own API server.
+  - Restarts the kubelet, and waits until it reports to the cluster. Otherwise, restores its kubeconfig, and fails.
+    Containers continue to run.
+author:
+  - The kubeadm.ha developers (@kubeadm-ha)
+extends_documentation_fragment:
+  - kubeadm.ha._attributes
+  - kubeadm.ha._attributes.actor
+options:
+  endpoint:
+    description: The new control plane endpoint, C(host:port).
+    type: str
+    required: true
+  timeout_seconds:
+    description: How long to wait for the endpoint, and again for the kubelet.
+    type: int
+    default: 60
+seealso:
+  - module: kubeadm.ha.cluster_endpoint
+"""
+
+EXAMPLES = r"""
+- name: Use the virtual IP
+  kubeadm.ha.node_endpoint:
+    endpoint: 192.0.2.10:6443
+"""
+
+RETURN = r"""
+files:
+  description: The kubeconfigs that the module changed, or in check mode would change.
+  returned: success
+  type: list
+  elements: str
+  sample: [/etc/kubernetes/kubelet.conf]
+"""
+
+import contextlib
+import os
+import stat
+import time
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, split_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use, facts, pod_restart, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
+
+
+def write(path: str, server: str) -> None:
+    text = kubeconfig.with_server(read_text(path) or "", server)
+    write_atomic(path, text.encode(), stat.S_IMODE(os.stat(path).st_mode))
+
+
+def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) -> None:
+    """Give these kubeconfigs their new servers, and restart the programs that use them.
+
+    Raises:
+        Refusal: the endpoint does not answer, or a program does not work with it.
+    """
+    name, endpoint, seconds = facts.identity() or "", module.params["endpoint"], module.params["timeout_seconds"]
+    api, subject = kube_api.kubelet_api(endpoint, 5.0), f"control plane endpoint {endpoint}"
+    wait.until(lambda: bool(api.get("/version")), seconds)
+    try:
+        api.get("/version")
+    except RequestFailed as error:
+        action = "This host and the next ones keep their endpoint. Check load balancer and firewalls, and run again."
+        problem = Problem(name, subject, str(error), "an API server of this cluster", action, "EndpointUnreachable")
+        raise Refusal([problem]) from error
+    for path in targets.keys() - {constants.KUBELET_CONF}:
+        write(path, targets[path])
+    for pod in (pod for path, pod in endpoint_use.OF_PODS.items() if path in targets):
+        pod_restart.restart(pod, name, module.run_command, seconds)
+    if constants.KUBELET_CONF not in targets:
+        return
+    former = found[constants.KUBELET_CONF]
+    write_atomic(endpoint_use.FORMER, former.encode(), 0o644)
+    write(constants.KUBELET_CONF, targets[constants.KUBELET_CONF])
+    reports = False
+    with contextlib.suppress(Refusal):
+        stopped_pods.restart_kubelet(name, module.run_command)
+        # The kubelet writes the time of this host's clock. The condition Ready would outlast a kubelet that has failed.
+        since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
+        reports = wait.until(lambda: api.get(f"{LEASES}/{name}")["spec"]["renewTime"] >= since, seconds)
+    if not reports:
+        write(constants.KUBELET_CONF, former)
+    os.remove(endpoint_use.FORMER)
+    if not reports:
+        stopped_pods.restart_kubelet(name, module.run_command)
+        action = f"It uses {former} again, and so do the next hosts. See its journal, and run again."
+        shown = f"no report of the kubelet within {seconds} s"
+        raise Refusal([Problem(name, subject, shown, "a renewed lease", action, "SettingsRejected")])
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "endpoint": {"type": "str", "required": True},
+            "timeout_seconds": {"type": "int", "default": 60},
+        },
+        supports_check_mode=True,
+    )
+    with reported(module), alone(module.check_mode):
+        split_endpoint(module.params["endpoint"])
+        own = facts.control_plane()["server"] if os.path.exists(constants.POD_MANIFESTS[0]) else ""
+        found = endpoint_use.servers()
+        targets = endpoint_use.targets(found, module.params["endpoint"], own)
+        if targets and not module.check_mode:
+            move(module, found, targets)
+    diffs = [difference(path, f"server: {found[path]}", f"server: {server}") for path, server in targets.items()]
+    module.exit_json(changed=bool(targets), files=[*targets], diff=diffs)
+
+
+if __name__ == "__main__":
+    main()
