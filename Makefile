@@ -131,7 +131,7 @@ security: $(VENV)/installed age ## test the hardened profile, files of the contr
 	pytest tests/security
 
 .PHONY: endpoint
-endpoint: $(VENV)/installed ## test a proxy on each node as the control plane endpoint
+endpoint: $(VENV)/installed ## test a proxy on each node, and the change of the control plane endpoint
 	pytest tests/endpoint
 
 .PHONY: offline

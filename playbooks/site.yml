@@ -12,6 +12,7 @@
 #   plan_control_plane_settings, plan_kubelet_settings, plan_cluster_settings   where settings change
 #   plan_node_endpoint, plan_cluster_endpoint      nodes with another endpoint; all hosts, if ConfigMaps have one
 #   plan_former_endpoint                           load balancers that serve the former endpoint until the others have moved
+#   plan_former_proxy                              nodes whose own proxy was the former endpoint
 #   plan_cryptography, plan_files                  control planes that get sealed data, and files of the inventory
 #   plan_security, plan_security_end               hosts whose modes, owners or services change for the profile
 #   plan_kubelet_names, plan_kubelets_first        all nodes, if their kubelets get names or certificates
@@ -412,7 +413,7 @@
   any_errors_fatal: true
   tasks:
     - name: Give them permissions from a control plane
-      ansible.builtin.import_role:
+      ansible.builtin.import_role: &permissions
         name: kubeadm.ha.local_proxy
         tasks_from: cluster
         rolespec_validate: false # it would run for each host
@@ -646,6 +647,22 @@
     - *load_balancer
     - <<: *virtual_ip
       when: "'plan_virtual_ip' in group_names"
+
+- name: Remove the proxies of the former endpoint
+  hosts: plan_former_proxy
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    local_proxy_state: absent
+  tasks:
+    - name: Withdraw their permissions from a control plane
+      ansible.builtin.import_role: *permissions
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+
+    - name: Remove the proxy
+      ansible.builtin.import_role:
+        name: kubeadm.ha.local_proxy
 
 - name: Record which hosts are prepared
   hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record

@@ -18,7 +18,7 @@ from traffic import Writer, expect_service_across_nodes
 pytestmark = pytest.mark.on_demand
 
 FIRST, SECOND, THIRD, WORKER = NODES = ("cp1", "cp2", "cp3", "w1")
-VIRTUAL, OTHER_VIRTUAL = "10.210.0.98:8443", "10.210.0.99:9443"
+VIRTUAL, OTHER_VIRTUAL, LOCAL = "10.210.0.98:8443", "10.210.0.99:9443", "127.0.0.1:7445"
 SINGLE = {"control_plane": [FIRST], "workers": [WORKER]}
 THREE = {**SINGLE, "control_plane": [FIRST, SECOND, THIRD]}
 BALANCED = {**THREE, "load_balancers": [FIRST, SECOND]}
@@ -146,8 +146,24 @@ def test_former_virtual_ip_and_port_work_through_kills_until_the_end(play):
     assert succeed(play(BALANCED, OTHER_VIRTUAL, confirm=True)).changes == set()
 
 
-def test_cluster_leaves_an_endpoint_whose_host_is_dead(play):
+def test_nodes_move_to_their_own_proxies_and_back(play):
+    address, port = OTHER_VIRTUAL.split(":")
+    local = {"cluster_load_balancer": "local", "cluster_virtual_ip": address, "cluster_load_balancer_port": int(port)}
+    before = [*map(workloads, NODES)]
+    with Writer("load balancers", per_second=2) as writer:
+        succeed(play(BALANCED, LOCAL, confirm=True, **local))
+        writer.goes_on()
+    assert (writer.lost(), writer.wrong, [*map(workloads, NODES)]) == ([], [], before)
+    expect_endpoint(LOCAL, *NODES)
+    assert succeed(play(BALANCED, LOCAL, **local)).changes == set()
+    run = play(BALANCED, "127.0.0.1:7446", confirm=True, **local)
+    assert (run.changes, f"proxies at {LOCAL}" in run.output) == (set(), True)
     succeed(play(THREE, address_of(FIRST), confirm=True))
+    expect_endpoint(address_of(FIRST), *NODES)
+    assert not any(host(name).socket(f"tcp://{LOCAL}").is_listening for name in NODES)
+
+
+def test_cluster_leaves_an_endpoint_whose_host_is_dead(play):
     lab("power-off", FIRST)
     kubectl = f"{KUBECTL} --server https://{address_of(SECOND)} get node {FIRST} {WORKER}"
     eventually(lambda: host(SECOND).run(kubectl).stdout.count("NotReady") == 2, "both nodes are not Ready")

@@ -13,6 +13,7 @@ from typing import Any
 from .._common import constants
 from .._common.files import read_text
 from .._kubernetes import kubeconfig
+from . import local_proxy
 from .virtual_ip_probe import KUBE_VIP_MANIFEST
 
 OF_PEOPLE = (constants.ADMIN_CONF, constants.SUPER_ADMIN_CONF)
@@ -22,7 +23,7 @@ FORMER = "/run/kubeadm-ha-former-server"
 
 
 def look() -> dict[str, Any]:
-    """``servers`` by kubeconfig, the ``ports`` of HAProxy, and the virtual ``addresses`` with their prefix lengths."""
+    """``servers`` by kubeconfig, ``ports`` and virtual ``addresses`` of a load balancer, endpoints of a ``proxy``."""
     haproxy, keepalived = read_text(constants.HAPROXY) or "", read_text(constants.KEEPALIVED) or ""
     front_end = re.search(r"^frontend kube_apiserver\n((?: .*\n)+)", haproxy, re.MULTILINE)
     ours = "".join(re.findall(r"virtual_ipaddress\w* \{([^}]*)", keepalived)) if "kube_apiserver" in keepalived else ""
@@ -31,6 +32,7 @@ def look() -> dict[str, Any]:
         "servers": servers(),
         "ports": [*map(int, re.findall(r"bind \S+:(\d+)", front_end[1] if front_end else ""))],
         "addresses": re.findall(r"^ +([\da-fA-F.:]+(?:/\d+)?)(?!\S)", ours, re.MULTILINE) or in_pod,
+        "proxy": re.findall(r"^ +bind (\S+)", read_text(local_proxy.CONFIGURATION) or "", re.MULTILINE),
     }
     return {name: value for name, value in found.items() if value}
 

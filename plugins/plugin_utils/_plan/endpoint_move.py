@@ -35,6 +35,7 @@ class Move:
         config_maps: by name, their servers.
         uncertified: the control planes whose certificate lacks the name of the endpoint.
         former: by load balancer, the ``ports`` and ``addresses`` that it serves, and that the inventory no longer has.
+        proxies: the nodes with a proxy of their own that the inventory no longer has.
         runs: the user has confirmed it, and something is left to do.
     """
 
@@ -42,6 +43,7 @@ class Move:
     config_maps: dict[str, str] = field(default_factory=dict)
     uncertified: list[str] = field(default_factory=list)
     former: dict[str, dict[str, list[Any]]] = field(default_factory=dict)
+    proxies: list[str] = field(default_factory=list)
     runs: bool = False
 
     @property
@@ -57,6 +59,7 @@ class Move:
             "plan_node_endpoint": host in self.nodes,
             "plan_cluster_endpoint": bool(self.config_maps),
             "plan_former_endpoint": host in self.former,
+            "plan_former_proxy": host in self.proxies,
         }
         return found if self.runs else {}
 
@@ -68,6 +71,7 @@ class Move:
             "kubeconfigs and kubelets": sorted(self.nodes),
             "ConfigMaps, and the pods of kube-proxy if it is among them": [*self.config_maps],
             "the end of the former port or virtual IP": sorted(self.former),
+            "the removal of the proxy": self.proxies,
         }
         return [
             f"Endpoint to change, one host at a time: {some(self.servers) or _NONE} → {endpoint}",
@@ -95,7 +99,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], joined: Itera
         ports = [port for port in served.get("ports", ()) if port != open_firewalls.balancer_port(wanted, host)]
         addresses = [one for one in served.get("addresses", ()) if virtual and one.split("/")[0] != virtual.address]
         made.former |= {host: {"ports": ports, "addresses": addresses}} if ports or addresses else {}
-    is_left = bool(made.nodes or made.config_maps or made.former)
+    made.proxies = [host for host, look in looks.items() if look.endpoint_use.get("proxy") and not wanted.local_proxy]
+    is_left = bool(made.nodes or made.config_maps or made.former or made.proxies)
     made.runs = is_left and wanted.details.confirmed_endpoint == wanted.endpoint
     return made
 
@@ -142,7 +147,7 @@ def left_out(
     made: Move, wanted: Wanted, absent: Iterable[str], source: Observation
 ) -> tuple[list[Problem], list[Problem]]:
     """Errors and warnings for the nodes with these names, and for load balancers, that the run does not change."""
-    if not (made.runs and (made.config_maps or made.former)):
+    if not (made.runs and (made.config_maps or made.former or made.proxies)):
         return [], []
     down = [name for name in absent if not source.nodes[name]["ready"]]
     running = sorted({*absent} - {*down} | wanted.load_balancers - wanted.scope)
@@ -169,6 +174,10 @@ def interruptions(made: Move, wanted: Wanted, seen: Mapping[str, Observation | N
         others = {one for look in looks for one in look.endpoint_use.get("addresses", ())} - {wanted.virtual_ip.address}
         used = {server.rpartition(":")[0].strip("[]") for server in made.servers}
         found += [f"kube-vip at {one}" for one in sorted(others) if one in used or not all(map(is_address, used))]
+    found = found if made.runs else []
+    if wanted.local_proxy:  # a run configures the proxies also without a confirmation
+        served = {one for look in seen.values() if look for one in look.endpoint_use.get("proxy", ())}
+        found += [f"proxies at {one}" for one in made.servers if one in served]
     action = "Use two runs: first move to the address of a control plane, and then to this endpoint."
-    for what in found if made.runs else ():
+    for what in found:
         yield Problem(CLUSTER, SUBJECT, what, "a former endpoint that keeps working", action, "FixedSetting")

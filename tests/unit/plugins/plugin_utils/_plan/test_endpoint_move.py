@@ -20,7 +20,7 @@ OLD, NEW = "10.0.1.5:6443", "api.example.com:8443"
 NODES, MAPS = ("cp1", "cp2", "cp3", "w1"), ("kube-public/cluster-info", "kube-system/kube-proxy", "kubeadm-config")
 
 
-def planned(stale=(*NODES, *MAPS), *, confirm=NEW, names=(), served=None, down=(), details=None, **wanted):
+def planned(stale=(*NODES, *MAPS), *, confirm=NEW, names=(), served=None, down=(), details=None, proxy=(), **wanted):
     cluster = SimulatedCluster(3, 1).converge()
     balancers = frozenset(["lb1"] if served else [])
     scope = wanted.pop("scope", {*NODES, *balancers})
@@ -30,7 +30,7 @@ def planned(stale=(*NODES, *MAPS), *, confirm=NEW, names=(), served=None, down=(
     seen = {
         host: replace(
             look,
-            endpoint_use={"servers": {constants.KUBELET_CONF: f"https://{server[host]}"}},
+            endpoint_use={"servers": {constants.KUBELET_CONF: f"https://{server[host]}"}, "proxy": proxy},
             control_plane={**plane, "missing": {}} if host != "w1" else {},
             servers={name: f"https://{server[name]}" for name in MAPS[:2]},
             settings={"cluster": configuration, "kubelet": "", "kube_proxy": "", "restarts": False},
@@ -95,6 +95,20 @@ def test_load_balancers_keep_the_former_port_and_address_also_after_the_last_con
 def test_firewall_would_close_the_former_port():
     plan = planned(served={"ports": [6443]}, details={"open_firewalls": frozenset(["lb1"])})
     assert codes(plan.refusals) == {"FixedSetting"}
+
+
+@pytest.mark.parametrize("stale", [(*NODES, *MAPS), ()])
+def test_only_a_confirmed_run_removes_the_proxies(stale):
+    given = {"names": ["api.example.com"], "proxy": [OLD]}
+    assert members(planned(stale, **given), "plan_former_proxy") == {*NODES}
+    assert not members(planned(stale, **given, confirm=""), "plan_former_proxy")
+
+
+@pytest.mark.parametrize("confirm", ["", NEW])
+def test_proxies_would_close_the_port_that_nodes_use(confirm):
+    given = {"names": ["api.example.com"], "local_proxy": True, "confirm": confirm}
+    assert codes(planned(**given, proxy=[OLD]).refusals) == {"FixedSetting"}
+    assert not planned(**given, proxy=[NEW]).refusals
 
 
 def test_only_a_node_that_is_down_can_be_left_out():
