@@ -36,6 +36,8 @@ action_groups:
     - etcd_snapshot
     - etcd_static_pod
     - etcd_wipe
+    - export_info
+    - export_inventory
     - health_report
     - held_packages
     - helm_release
@@ -54,6 +56,7 @@ action_groups:
     - kubelet_certificate
     - kubelet_restart
     - kubelet_settings
+    - kubelet_take_over
     - kubelet_upgrade
     - kubernetes_objects
     - local_proxy

@@ -1,5 +1,6 @@
 ---
 # The plan puts the hosts into these groups, which exist only during the run:
+#   plan_kubespray                                 nodes whose kubelets move from kubespray's files to kubeadm's
 #   plan_interrupted_packages, plan_expired_keys   hosts whose package manager needs a repair first
 #   plan_firewall                                  hosts whose firewall the run opens
 #   plan_prepare                                   hosts whose configuration differs from the wanted one
@@ -31,6 +32,16 @@
 #   cluster_kept                                   healthy hosts that a repair does not prepare again
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
+
+- name: Take over the kubelets of kubespray, one at a time
+  hosts: plan_kubespray
+  gather_facts: false
+  order: sorted
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Move the kubelet to kubeadm's files
+      ansible.builtin.import_tasks: tasks/take_over_kubelet.yml
 
 - name: Finish interrupted installations of packages
   hosts: plan_interrupted_packages

@@ -71,7 +71,8 @@ class ActionModule(PlanAction):
             )
             refuse(problems)
             wanted = replace(wanted, network_objects=frozenset(map(pod_network.name, objects)))
-        made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring)
+        alone = "recover_made" not in task_vars
+        made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
         supplies.add_to_site(made, inventory, wanted, seen, repairs="recover_made" in task_vars)
         Display().display(site.text(wanted, made))
         refuse(made.refusals)

@@ -80,6 +80,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
 
 PATH = constants.KUBELET_CONFIGURATION
 _PORT = re.compile(r"^port: (\d+)$", re.MULTILINE)
+_ADDRESS = re.compile(r"^address: [\"']?([0-9a-fA-F.:]+)", re.MULTILINE)
 
 
 def serves(configuration: str) -> bool:
@@ -88,8 +89,9 @@ def serves(configuration: str) -> bool:
     Raises:
         RequestFailed: it does not answer.
     """
-    port = _PORT.search(configuration)
-    address = url("127.0.0.1", int(port[1]) if port else constants.KUBELET_PORTS[1])
+    port, bound = _PORT.search(configuration), _ADDRESS.search(configuration)
+    host = bound[1] if bound and bound[1] not in ("0.0.0.0", "::") else "127.0.0.1"
+    address = url(host, int(port[1]) if port else constants.KUBELET_PORTS[1])
     try:
         JsonClient(address, unverified_context(), 5.0).request("GET", "/healthz")
     except RequestFailed as error:

@@ -332,6 +332,7 @@ kubelet_unit:
   description:
     - The C(path) of the kubelet's unit, the unit files from this collection (C(own)), and whether the unit
       C(reads_flags) from kubeadm. The names of C(flags) that the user has added to the unit.
+    - Until the kubelet is taken over from kubespray, also its configuration there (C(kubespray)).
   returned: success
   type: dict
 virtual_ip:

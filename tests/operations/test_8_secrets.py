@@ -82,6 +82,7 @@ def options(cluster: None, tmp_path_factory: pytest.TempPathFactory) -> dict[str
     """Variables for the playbooks that need some."""
     folder = tmp_path_factory.mktemp("snapshots")
     return {
+        "export.yml": {"export_path": str(tmp_path_factory.mktemp("export"))},
         "remove_node.yml": {"remove_node_name": "w2"},
         "snapshot.yml": {"snapshot_public_key": create_owner(folder).public, "snapshot_directory": str(folder)},
     }
@@ -106,6 +107,12 @@ def test_playbook_refuses_missing_or_invalid_variables(cluster: None, book: str)
 def test_playbook_changes_nothing_if_everything_is_current(cluster: None, book: str) -> None:
     run = succeed(playbook(*VERBOSE, book=f"playbooks/{book}"))
     assert run.changes == set()
+
+
+def test_export_has_no_secret(cluster: None, tmp_path: Path) -> None:
+    """The diff has its files, so the search covers them."""
+    run = succeed(playbook(*VERBOSE, "-e", f"export_path={tmp_path}", book="playbooks/export.yml"))
+    assert "cluster_control_plane_endpoint" in run.output
 
 
 @contextlib.contextmanager

@@ -25,6 +25,10 @@ KUBELET_CERTIFICATE = f"{KUBELET}/pki/kubelet-client-current.pem"
 # The user name of a kubelet is this prefix and its node's name (Kubernetes' node authorization).
 NODE_USER = "system:node:"
 
+KUBESPRAY_FLAGS, KUBESPRAY_KUBELET = f"{KUBERNETES}/kubelet.env", f"{KUBERNETES}/kubelet-config.yaml"
+# A takeover copies kubespray's unit to this file before it changes the kubelet.
+KUBESPRAY_UNIT = f"{KUBERNETES}/kubelet.service.kubespray"
+
 CONTROL_PLANE_PODS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 POD_MANIFESTS = tuple(f"{MANIFESTS}/{pod}.yaml" for pod in CONTROL_PLANE_PODS)
 # Marks a node that node_drain has cordoned.

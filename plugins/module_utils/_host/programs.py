@@ -13,7 +13,7 @@ import subprocess
 from collections.abc import Mapping
 from typing import Any
 
-from .._common import versions
+from .._common import constants, versions
 from .._common.files import WRITTEN, read_text
 from . import apt, systemd
 
@@ -40,6 +40,7 @@ def collect() -> dict[str, Any]:
           ``own`` lists the unit's files that this collection has written.
           ``reads_flags`` is whether the unit reads the flags of kubeadm.
           ``flags`` names the flags that the user has added to the files that the collection would replace.
+          ``kubespray`` is only there for a kubelet that still has to be taken over; see ``_of_kubespray``.
     """
     paths = {name: path for name in _ASK if (path := find(name))}
     commands = {name: [path, *_ASK[name]] for name, path in paths.items()}
@@ -115,4 +116,17 @@ def _unit(output: str) -> dict[str, Any]:
         "own": [path for path, text in texts.items() if text.startswith(WRITTEN)],
         "reads_flags": FLAGS_FILE in unit.get("EnvironmentFiles", "").split(),
         "flags": sorted({*_FLAG.findall(arguments)} - _USUAL_FLAGS),
+        **_of_kubespray(fragment, unit.get("EnvironmentFiles", "").split()),
     }
+
+
+def _of_kubespray(fragment: str | None, environment_files: list[str]) -> dict[str, Any]:
+    """Its ``configuration``, and the names of the ``extras`` that would be lost with kubespray's unit."""
+    is_read = constants.KUBESPRAY_FLAGS in environment_files and FLAGS_FILE not in environment_files
+    configuration, copy = read_text(constants.KUBESPRAY_KUBELET), read_text(constants.KUBESPRAY_UNIT)
+    if not configuration or not (is_read or copy):
+        return {}
+    extras = re.findall(r"(?m)^(Exec(?!Start=)\w+|IPAddress\w+|Environment)=", copy or read_text(fragment or "") or "")
+    extras += re.findall(r"(?m)^(?!KUBE|PATH=)(\w+)=", read_text(constants.KUBESPRAY_FLAGS) or "")
+    shown = "" if "staticPodURLHeader" in configuration else configuration  # it can have a password
+    return {"kubespray": {"configuration": shown, "extras": sorted({*extras})}}

@@ -83,8 +83,8 @@ def _by_hand(manifest: str) -> Iterator[str]:
         has_others = is_below(constants.CLUSTER_CA, [path]) or any(is_below(log, [mount]) for log in logs)
         if not _VOLUMES_OF_KUBEADM.fullmatch(name) and not has_others and not is_below(path, _OF_EACH_HOST):
             paths += _in(path)
-    others = {*facts.kubeadm_files(), *of_etcd}
-    return (path for path in paths if path not in others and _is_small_file(path))
+    others = {*map(os.path.realpath, (*facts.kubeadm_files(), *of_etcd))}  # kubespray's pki is a link
+    return (path for path in paths if os.path.realpath(path) not in others and _is_small_file(path))
 
 
 def _in(path: str) -> list[str]:

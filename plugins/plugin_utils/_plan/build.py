@@ -127,6 +127,7 @@ class Plan:
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
+        of_kubespray: nodes whose kubelets the run moves to kubeadm's files.
         cordoned: names of joining nodes that an interrupted run left cordoned.
         unlisted: the addresses of control planes outside of the inventory, by node name.
         settings: the settings of existing nodes that change.
@@ -156,6 +157,7 @@ class Plan:
     spreads_dns: bool = False
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)
+    of_kubespray: list[str] = field(default_factory=list)
     cordoned: list[str] = field(default_factory=list)
     unlisted: dict[str, str] = field(default_factory=dict)
     settings: ChangedSettings = field(default_factory=ChangedSettings)

@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._export import kubespray
 from .._health import checks as health
 from .._health import drift, restarts
 from .._health.finding import State
@@ -63,6 +64,7 @@ class Run:
     plan: build.Plan
     looked_for_seconds: float
     expiring: Sequence[Problem]
+    takes_over: bool = False
 
     @cached_property
     def nodes(self) -> dict[str, Observation]:
@@ -76,6 +78,11 @@ class Run:
     @cached_property
     def effective(self) -> Effective:
         return Effective(self.wanted, self.seen)
+
+    @property
+    def of_kubespray(self) -> dict[str, Observation]:
+        """The nodes whose kubelets this run moves to kubeadm's files."""
+        return kubespray.pending(build.joined(self.plan, self.nodes)) if self.takes_over else {}
 
     @property
     def source(self) -> Observation:
@@ -421,12 +428,14 @@ def _cordoned(run: Run) -> Found:
 
 def _taken_over(run: Run) -> Found:
     """The run has to be able to prepare the nodes that the collection did not create."""
-    errors: list[Problem] = []
+    moved = run.of_kubespray
+    errors = kubespray.check(run.wanted, moved, run.source, run.plan.steps)
+    errors += kubespray.check_joins(run.wanted, run.source, run.doing(phases.JOIN, phases.REJOIN))
     warnings: list[Problem] = []
-    for host in run.plan.taken_over:
+    for host in {*run.plan.taken_over, *kubespray.pending(build.joined(run.plan, run.nodes))}:
         look = run.nodes[host]
         refused, known = installation.check_taken_over(
-            host, run.installation_of(host), look.programs, look.kubelet_unit
+            host, run.installation_of(host), look.programs, {} if host in moved else look.kubelet_unit
         )
         errors += refused + pod_network.check_taken_over(host, run.wanted.network, look.machine.get("cni", ()))
         warnings += known

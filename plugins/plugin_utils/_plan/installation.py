@@ -215,18 +215,22 @@ def check_taken_over(
 
 
 def check_kubelet_files(host: str, kubelet_unit: Mapping[str, Any]) -> list[Problem]:
-    """Refuse a node whose kubelet has other files than kubeadm's, as kubespray configures it.
+    """Refuse a node whose kubelet has other files than kubeadm's.
 
     With a unit of this collection, the kubelet would lose its settings. Without one, kubeadm could not change them.
     """
     unit = kubelet_unit.get("path")
+    if "kubespray" in kubelet_unit:
+        action = "Take the cluster over with site.yml first. See docs/kubespray.md."
+        found, expected = "the files of kubespray", f"a unit that reads {FLAGS_FILE}"
+        return [Problem(host, "kubelet.service", found, expected, action, "KubeletUnit")]
     if not unit or kubelet_unit.get("reads_flags") or kubelet_unit.get("own"):
         return []
     action = (
-        "Another tool, such as kubespray, manages this kubelet. Operate the cluster with that tool, or change its "
-        "kubelets to kubeadm's files first."
+        "Another tool manages this kubelet. Operate the cluster with that tool, or change its kubelets to kubeadm's "
+        "files first."
     )
-    found, expected = f"{unit}, which does not read it", f"a unit that reads {FLAGS_FILE}"
+    found, expected = f"{unit} without kubeadm's flags", f"a unit that reads {FLAGS_FILE}"
     return [Problem(host, "kubelet.service", found, expected, action, "KubeletUnit")]
 
 
@@ -309,7 +313,7 @@ def _unit(host: str, unit: Mapping[str, Any]) -> list[Problem]:
         Problem(
             host=host,
             subject="kubelet.service",
-            found=f"{unit['path']}, which does not read it" if unit.get("path") else "no unit",
+            found=f"{unit['path']} without kubeadm's flags" if unit.get("path") else "no unit",
             expected=f"a unit that reads {FLAGS_FILE}",
             action="Install kubeadm's drop-in 10-kubeadm.conf, as in the packages of Kubernetes, or choose another "
             "cluster_install_method.",

@@ -19,7 +19,7 @@ import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_DATA_DIR
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import (
     ETCD_FOLDER,
     FIXED_FOR_ETCD,
@@ -114,6 +114,7 @@ class Decision:
         members: hosts whose stacked etcd member changes.
         undone: by host, the changes by hand that kubeadm would undo in this run.
         kubelets: the new configuration of the kubelet, by host.
+        recorded: by host, fields that its kubelet already has, and that the run only records for upgrades.
         kube_proxy: the new configuration of kube-proxy; empty if it does not change.
         objects: parts of ConfigMaps to apply in the cluster.
         refusals: errors. With an error, the run changes nothing.
@@ -125,6 +126,7 @@ class Decision:
     members: list[str] = field(default_factory=list)
     undone: dict[str, list[Difference]] = field(default_factory=dict)
     kubelets: dict[str, str] = field(default_factory=dict)
+    recorded: dict[str, list[str]] = field(default_factory=dict)
     kube_proxy: str = ""
     objects: list[Document] = field(default_factory=list)
     refusals: list[Problem] = field(default_factory=list)
@@ -158,7 +160,10 @@ class Decision:
     def text(self) -> str:
         """The lines of the printed plan; empty without differences."""
         lines = self.lines()
-        return "\n  ".join(["Settings to change, one host at a time:", *lines]) if lines else ""
+        parts = ["\n  ".join(["Settings to change, one host at a time:", *lines])] if lines else []
+        for names, hosts in by_value({host: ", ".join(names) for host, names in self.recorded.items()}).items():
+            parts.append(f"Settings of kubelets that stay, and that upgrades then keep: {names} ({some(hosts)})")
+        return "\n".join(parts)
 
 
 def decide(
@@ -425,7 +430,9 @@ def _kubelets(
         dropped = (one for one in kubelet_changes(after, present, [*former, *removed]) if one.found == NONE)
         found += [Difference(f"kubelet {one.setting}", one.wanted, NONE) for one in dropped]
         wanted = dump(after) if found else text
-        if former != own and not found:
+        if former != own and not found and former.keys() <= own.keys():
+            made.recorded[host], made.kubelets[host] = [name for name in own if former.get(name) != own[name]], text
+        elif former != own and not found:
             found.append(Difference("kubelet settings that upgrades keep", _brief([*former]), _brief([*own])))
         if look.kubelet.get("restarts"):
             found.append(Difference("kubelet", "started before its configuration changed", "a restart"))

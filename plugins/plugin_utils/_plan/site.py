@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._export import kubespray
 from .._profile import steps as profile_steps
 from .._profile.effective import entry
 from . import (
@@ -46,6 +47,7 @@ def make(
     failed: Sequence[Problem] = (),
     expired: Sequence[Problem] = (),
     expiring: Sequence[Problem] = (),
+    takes_over: bool = False,
 ) -> build.Plan:
     """Make all decisions of a run.
 
@@ -57,9 +59,10 @@ def make(
         failed: the errors of hosts that answer, but on which ``node_info`` failed.
         expired: the errors of ``certificates.check``.
         expiring: its warnings.
+        takes_over: the run can move kubelets from the files of kubespray. Otherwise it refuses them.
     """
     plan = build.Plan()
-    run = checks.Run(wanted, seen, plan, looked_for_seconds, expiring)
+    run = checks.Run(wanted, seen, plan, looked_for_seconds, expiring, takes_over)
     _check(run, checks.CONFLICTS)
     if not plan.refusals:
         build.decide(plan, wanted, seen)
@@ -71,6 +74,7 @@ def make(
         _check(run, checks.OF_STEPS)
     if plan.refusals:
         plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
+    plan.of_kubespray = sorted(run.of_kubespray)
     plan.settings = _changed_settings(run)
     plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
     _check(run, checks.OF_EVERY_RUN)
@@ -103,7 +107,7 @@ def _with_failures(refusals: Iterable[Problem], failed: Sequence[Problem]) -> li
 
 def _changed_settings(run: checks.Run) -> settings.Decision:
     wanted, details = run.wanted, run.wanted.details
-    nodes = build.joined(run.plan, run.nodes)
+    nodes = build.joined(run.plan, run.nodes) | kubespray.moved(run.of_kubespray)
     endpoints = wanted.foreign_etcd.get("endpoints") or run.plan.etcd.endpoints
     complete = wanted.scope >= wanted.control_plane
     recorded = run.source.settings
@@ -140,6 +144,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_firewall": host in plan.firewalls,
         "plan_local_proxy": host in plan.proxies.hosts,
         "plan_local_proxy_permissions": is_node and wanted.local_proxy,
+        "plan_kubespray": host in plan.of_kubespray,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -183,6 +188,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
             "  It installs missing packages, and configures the kernel and the container runtime.",
             "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
         ]
+    lines += kubespray.lines(plan.of_kubespray, pki.cluster_id(plan.ca))
     lines += rolling.uncordon_lines(plan.cordoned)
     width = max((len(host) for host in plan.steps), default=0)
     act = max((len(str(step)) for step in plan.steps.values()), default=0)
@@ -282,7 +288,7 @@ def _kubelet(wanted: Wanted, step: build.Step, host: str, seen: Mapping[str, Obs
     node_ip = node_registration.node_ip(look, wanted.pods)
     flags = {"kubelet_flags": node_registration.flags(look.kubelet["flags"], node_ip)} if step.changes_address else {}
     resolv_conf = "" if wanted.needs.resolver else host_software.resolv_conf(look, seen)
-    return {"node_ip": node_ip, "resolv_conf": resolv_conf, **flags}
+    return {"node_ip": node_ip, "resolv_conf": resolv_conf, **flags, **kubespray.result(look)}
 
 
 def _packages(wanted: Wanted, plan: build.Plan, host: str) -> list[str]:

@@ -84,9 +84,9 @@ def test_unit_with_flags_is_not_replaced() -> None:
 
 
 @pytest.mark.parametrize("method", installation.METHODS)
-def test_kubelets_with_files_of_kubespray_are_refused(method: str) -> None:
+def test_kubelets_with_files_of_another_tool_are_refused(method: str) -> None:
     _wanted, made = plan(method, programs=kubelet("/usr/local/bin"), kubelet_unit=KUBESPRAY)
-    assert {("KubeletUnit", f"{KUBESPRAY['path']}, which does not read it")} <= refused(made)
+    assert {("KubeletUnit", f"{KUBESPRAY['path']} without kubeadm's flags")} <= refused(made)
 
 
 @pytest.mark.parametrize(

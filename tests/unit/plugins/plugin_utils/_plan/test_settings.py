@@ -335,7 +335,7 @@ def test_flags_with_which_a_member_would_lose_its_data_are_not_applied():
     [
         ("", "", {"maxPods": 50}, {}, ["kubelet maxPods: none → 50 (w1)"], 50),
         ("maxPods: 50\n", '{"maxPods": 50}', {"maxPods": 50}, {"maxPods": 9}, [], None),
-        ("maxPods: 50\n", "", {"maxPods": 50}, {}, ["kubelet settings that upgrades keep: none → maxPods (w1)"], 50),
+        ("maxPods: 50\n", "", {"maxPods": 50}, {}, [], 50),
         ("maxPods: 50\n", '{"maxPods": 50}', {}, {"maxPods": 9}, ["kubelet maxPods: 50 → 9 (w1)"], 9),
         ("maxPods: 50\n", '{"maxPods": 50}', {}, {}, ["kubelet maxPods: 50 → none (w1)"], None),
     ],
@@ -346,6 +346,15 @@ def test_kubelet_settings_of_one_node_have_precedence_and_can_be_removed(present
     made = settings.decide(variables, versions.parse("1.36.2"), RECORDED, {"w1": look}, {}, [], of_nodes={"w1": own})
     assert [line for line in made.lines() if "w1" in line] == lines
     assert settings.load(made.kubelets.get("w1", "")).get("maxPods") == after
+
+
+def test_value_that_a_kubelet_already_has_is_recorded_for_upgrades_and_is_no_changed_setting():
+    look = Observation("w1", "192.0.2.21", kubelet={"configuration": f"{KUBELET}maxPods: 50\n"})
+    own = {"w1": {"maxPods": 50}}
+    made = settings.decide(Details().applied, versions.parse("1.36.2"), RECORDED, {"w1": look}, {}, [], of_nodes=own)
+    assert (made.lines(), made.groups("w1")) == ([], ["plan_kubelet_settings"])
+    assert made.text().endswith("upgrades then keep: maxPods (w1)")
+    assert made.kubelets == {"w1": look.kubelet["configuration"]}
 
 
 def test_value_that_a_person_gave_to_a_flag_of_kubeadm_is_a_change_by_hand():

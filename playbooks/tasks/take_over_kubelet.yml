@@ -1,0 +1,52 @@
+---
+- name: Refuse a takeover without a confirmation
+  ansible.builtin.fail:
+    msg: >-
+      cluster: take_over_confirm: found {{ take_over_confirm | default('nothing', true) }},
+      expected {{ cluster_plan_made.cluster_id }} [Confirmation]. Nothing was changed. Afterwards, kubespray must not run on
+      this cluster again. To take it over, add -e take_over_confirm={{ cluster_plan_made.cluster_id }}.
+  when: not ansible_check_mode and take_over_confirm | default('') | string != cluster_plan_made.cluster_id
+
+- name: Undo the change of an interrupted run
+  kubeadm.ha.kubelet_take_over:
+    step: restore
+
+- name: Record the settings and the containers of the kubelet
+  kubeadm.ha.kubelet_take_over:
+    step: record
+    name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+  delegate_to: "{{ cluster_plan_made.api_host }}"
+  register: __site_kubelet
+
+- name: Change the kubelet, or else restore it
+  block:
+    - name: Restart the kubelet with kubeadm's files
+      kubeadm.ha.kubelet_take_over:
+        step: switch
+        drop_in: "{{ lookup('ansible.builtin.template', __templates ~ '10-kubeadm.conf.j2', template_vars=__names) }}"
+        unit: >-
+          {{ lookup('ansible.builtin.template', __templates ~ 'kubelet.service.j2', template_vars=__names)
+          if cluster_install_method | default('binaries', true) == 'binaries' else omit }}
+      vars:
+        __templates: "{{ playbook_dir }}/../roles/kubernetes_packages/templates/"
+        __names:
+          kubernetes_packages_bin_dir: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
+
+    - name: Compare its settings and its containers
+      kubeadm.ha.kubelet_take_over:
+        step: compare
+        name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+        recorded: "{{ __site_kubelet.recorded }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+  rescue:
+    - name: Restart the kubelet with the files of kubespray
+      kubeadm.ha.kubelet_take_over:
+        step: restore
+
+    - name: Fail with the reason
+      ansible.builtin.fail:
+        msg: "{{ ansible_failed_result.msg }} The kubelet runs with the files of kubespray again, and so do the next ones."
+
+- name: Stop the renewal timer of kubespray, and put its file aside
+  kubeadm.ha.kubelet_take_over:
+    step: finish

@@ -1,0 +1,77 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The settings of containerd that a run would replace, without passwords."""
+
+from __future__ import annotations
+
+import glob
+import os
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from .._common.files import find_program, read_text
+from .._host import runtime_files, runtime_releases, systemd, toml
+from .secrecy import has_secret
+
+_PRIVATE_TABLES = ("configs", "auths", "headers", "header")
+
+
+def look(run: systemd.Runner) -> dict[str, Any]:
+    """Empty without containerd.
+
+    Returns:
+        ``settings``: those in its file that are not its defaults; None if containerd cannot read the file.
+        ``withheld``: the names of those that can be secrets. ``mirrors``: as in ``cluster_registry_mirrors``, from the
+        files of this collection. ``has_proxy``: a run has set one.
+    """
+    program, text = find_program(runtime_releases.containerd()), read_text(runtime_files.CONTAINERD_CONFIG)
+    if not program or text is None:
+        return {}
+    withheld: list[str] = []
+    try:
+        (code, dump, _error), default = run([program, "config", "dump"]), run([program, "config", "default"])[1]
+        words = {*re.findall(r"[\w.-]+", re.sub(r"(?m)^\s*#.*", "", text))}
+        found = None if code else _named(toml.load(dump), toml.load(default), words, withheld)
+    except ValueError:
+        found = None
+    return {
+        "program": program,
+        "settings": found,
+        "withheld": withheld,
+        "mirrors": _mirrors(),
+        "has_proxy": os.path.exists(runtime_files.proxy_file("containerd.service", {}).path),
+    }
+
+
+def _named(table: Mapping[str, Any], default: Any, words: set[str], withheld: list[str]) -> dict[str, Any]:
+    """The dump also has an empty value for each setting that a table of the file lacks."""
+    found = {}
+    for name, value in table.items():
+        usual = default.get(name) if isinstance(default, Mapping) else None
+        if value == usual or (usual is None and not value):
+            continue
+        if name in _PRIVATE_TABLES or (not isinstance(value, Mapping) and has_secret(f"{name}={str(value).lower()}")):
+            withheld.append(name)
+        elif isinstance(value, Mapping):
+            found.update({name: inner} if (inner := _named(value, usual, words, withheld)) else {})
+        elif name in words:
+            found[name] = value
+    return found
+
+
+def _mirrors() -> dict[str, list[dict[str, Any]]]:
+    found = {}
+    for path in sorted(glob.glob(f"{runtime_files.CONTAINERD_HOSTS}/*/hosts.toml")):
+        text = read_text(path) or ""
+        if text.startswith(runtime_files.HEADER):  # runs leave the files of others as they are
+            found[os.path.basename(os.path.dirname(path))] = [
+                {
+                    "endpoint": url.replace("/v2/", "/", 1),
+                    **({"ca": (read_text(one["ca"]) or "").replace(runtime_files.HEADER, "")} if "ca" in one else {}),
+                    **({"skip_verify": True} if one.get("skip_verify") else {}),
+                }
+                for url, one in toml.load(text).get("host", {}).items()
+            ]
+    return found

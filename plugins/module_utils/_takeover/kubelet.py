@@ -1,0 +1,103 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Move a kubelet from kubespray's files to kubeadm's, and back.
+
+The copy of the unit is written first, and kubespray's configuration is put aside last. While both exist, a run was
+interrupted, and ``restore`` leads back to the start.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+from .._common import constants
+from .._common.changes import Change, file_change
+from .._common.files import read_text
+from .._common.problems import Problem, Refusal
+from .._host import facts, programs, static_pods, stopped_pods, systemd
+
+UNIT = "/etc/systemd/system/kubelet.service"
+DROP_IN = f"{UNIT}.d/10-kubeadm.conf"
+TIMER = "k8s-certs-renew.timer"
+
+_OF_THE_DROP_IN = ("--bootstrap-kubeconfig=", "--kubeconfig=", "--config=")
+_SOCKET = re.compile(r"--container-runtime-endpoint=[^\s\"]+")
+_USUAL = {"config": constants.KUBESPRAY_KUBELET, "kubeconfig": constants.KUBELET_CONF}
+
+
+def is_pending() -> bool:
+    return os.path.exists(constants.KUBESPRAY_KUBELET)
+
+
+def flags_file(arguments: Sequence[str], former: str) -> str:
+    """kubeadm's file with the arguments of the running kubelet. kubeadm finds the runtime's socket in it.
+
+    Raises:
+        Refusal: systemd would read another value from it.
+    """
+    kept = [one for one in arguments if not one.startswith(_OF_THE_DROP_IN)]
+    for one in kept:
+        if re.search(r"""[\s"'\\$`]""", one):
+            action = "Move it to the kubelet's configuration with kubespray first."
+            found, expected = f"spaces or quotes in {one.partition('=')[0]}", "flags without them"
+            raise Refusal([Problem(facts.identity() or "", "kubelet", found, expected, action, "KubeletUnit")])
+    socket = [] if _SOCKET.search(" ".join(kept)) else _SOCKET.findall(former)[:1]
+    return f'KUBELET_KUBEADM_ARGS="{" ".join([*socket, *kept])}"\n'
+
+
+def _arguments() -> list[str]:
+    for pid, flags in static_pods.processes("kubelet"):
+        if _USUAL.items() <= flags.items():
+            return (read_text(f"/proc/{pid}/cmdline") or "").split("\0")[1:-1]
+    expected = f"a process that reads {' and '.join(_USUAL.values())}"
+    raise Refusal([Problem(facts.identity() or "", "kubelet", "none", expected, "Start it.", "KubeletUnit")])
+
+
+def switch(run: systemd.Runner, drop_in: str, unit: str | None, *, check_mode: bool) -> Iterator[Change]:
+    """Without a new unit, that of kubespray stays."""
+    if check_mode and os.path.exists(constants.KUBESPRAY_UNIT):
+        return  # a real run restores the kubelet first
+    flags = flags_file(_arguments(), read_text(programs.FLAGS_FILE) or "")
+    yield from file_change(
+        constants.KUBESPRAY_UNIT, read_text(constants.KUBESPRAY_UNIT) or read_text(UNIT) or "", 0o600
+    )
+    yield from file_change(constants.KUBELET_CONFIGURATION, read_text(constants.KUBESPRAY_KUBELET) or "", 0o644)
+    yield from file_change(programs.FLAGS_FILE, flags, 0o644)
+    yield from file_change(DROP_IN, drop_in, 0o644)
+    yield from file_change(UNIT, unit, 0o644) if unit else ()
+    yield Change("kubelet.service", "kubespray's files", "kubeadm's files", partial(_restart, run))
+
+
+def restore(run: systemd.Runner) -> Iterator[Change]:
+    """The files in /var/lib/kubelet stay, because kubespray's kubelet does not read them."""
+    copy = read_text(constants.KUBESPRAY_UNIT)
+    if not copy:
+        return
+    yield from file_change(UNIT, copy, 0o644)
+    if os.path.exists(DROP_IN):
+        yield Change(DROP_IN, read_text(DROP_IN) or "", "", partial(os.unlink, DROP_IN))
+    yield Change("kubelet.service", "kubeadm's files", "kubespray's files", partial(_restart, run))
+    yield Change(constants.KUBESPRAY_UNIT, copy, "", partial(os.unlink, constants.KUBESPRAY_UNIT))
+
+
+def finish(run: systemd.Runner) -> Iterator[Change]:
+    timer, path = systemd.show(run, TIMER), constants.KUBESPRAY_KUBELET
+    if timer.active or timer.enabled:
+        yield Change(TIMER, "enabled", "disabled", partial(_systemctl, run, "disable", "--now", TIMER))
+    yield Change(path, "there", f"renamed to {path}.kubespray", partial(os.replace, path, f"{path}.kubespray"))
+
+
+def _restart(run: systemd.Runner) -> None:
+    _systemctl(run, "daemon-reload")
+    stopped_pods.restart_kubelet(facts.identity() or "", run)
+
+
+def _systemctl(run: systemd.Runner, *argv: str) -> None:
+    code, _output, error = run(["systemctl", *argv])
+    if code != 0:
+        subject, found = f"systemctl {' '.join(argv)}", f"an error ({error.strip()})"
+        raise Refusal([Problem(facts.identity() or "", subject, found, "success", "Correct it.", "ServiceFailed")])

@@ -1,0 +1,121 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What an export reads on a host. The content of a file leaves the host only if it has no secret."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import os
+import re
+import socket
+import stat
+from typing import Any
+
+from .._common import constants, versions
+from .._common.files import WRITTEN, read_text
+from .._common.https_json import RequestFailed
+from .._etcd import static_pod
+from .._host import facts, programs, runtime_releases, settings, static_pods, systemd
+from .._kubeadm import patches
+from .._kubernetes import client as kube_api
+from .._kubernetes import users
+from .._security import files, node
+from . import containerd
+from .secrecy import has_secret
+
+# Other formats can have a secret that no pattern finds, such as a list of tokens.
+_PUBLIC_KINDS = re.compile(
+    r"""(?m)(^|[{,]) *"?kind"?: *["']?(Policy|(KubeScheduler|Admission|Authentication|Authorization|Tracing"""
+    r"|EgressSelector|PodSecurity)Configuration)\b"
+)
+_SERVICES = ("etcd.service", "etcd-events.service", "k8s-certs-renew.timer", "haproxy.service", "keepalived.service")
+
+
+def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
+    """Everything about this host. Flags and configurations are as they are, so the result must not be logged."""
+    installed, present = programs.collect(), facts.kubeadm_files()
+    releases = (versions.find(one["version"]) for one in installed["programs"].values())
+    version = next(filter(None, releases), None) or versions.parse(f"1.{versions.NEWEST_MINOR}.0")
+    is_control_plane = constants.POD_MANIFESTS[0] in present
+    api = facts.api_state(version, timeout) if is_control_plane and constants.ADMIN_CONF in present else None
+    pods = {os.path.basename(path) for path in glob.glob(f"{constants.MANIFESTS}/*")}
+    return {
+        **installed,
+        "hostname": socket.gethostname().lower(),
+        "identity": facts.identity(),
+        "ca": facts.kubelet_ca(),
+        "api": api and {**api, **(_objects(timeout) if api["answers"] else {})},
+        "control_plane": facts.control_plane() if is_control_plane else None,
+        "files": _files() if is_control_plane else {},
+        "etcd": facts.etcd_files(),
+        "etcd_configuration": read_text(static_pod.CONFIGURATION) or "",
+        "kubelet": facts.kubelet(),
+        "kubelet_flags": next((flags for _pid, flags in static_pods.processes("kubelet")), {}),
+        "cri_socket": facts.cri_socket(version),
+        "patches": {os.path.basename(path): _public(path) for path in sorted(glob.glob(f"{patches.FOLDER}/*"))},
+        "containerd": containerd.look(run),
+        "containerd_release": runtime_releases.number(runtime_releases.selected()),
+        "security": node.recorded(),
+        "encryption": _provider(),
+        "haproxy": _own(constants.HAPROXY),
+        "keepalived": _own(constants.KEEPALIVED),
+        "kube_vip": _own(f"{constants.MANIFESTS}/kube-vip.yaml"),
+        "static_pods": sorted(pods - {f"{name}.yaml" for name in static_pods.NAMES}),
+        "services": [name for name in _SERVICES if systemd.show(run, name).active],
+        "cni": sorted(map(os.path.basename, glob.glob(f"{constants.CNI_CONFIGURATIONS}/*.conf*"))),
+        "swap": bool(settings.active_swaps(read_text("/proc/swaps") or "")),
+        "selinux": (read_text("/sys/fs/selinux/enforce") or "").strip() == "1",
+        "hosts_entries": settings.HOSTS_BEGIN in (read_text("/etc/hosts") or ""),
+    }
+
+
+def _objects(timeout: float) -> dict[str, list[str]]:
+    """The workloads in kube-system, and the users of ``cluster_users``."""
+    found: dict[str, list[str]] = {"workloads": [], "users": []}
+    with contextlib.suppress(RequestFailed):
+        api = kube_api.local_admin(timeout)
+        for kind in ("DaemonSet", "Deployment", "StatefulSet"):
+            listed = api.get(f"/apis/apps/v1/namespaces/kube-system/{kind.lower()}s")["items"]
+            found["workloads"] += [f"{kind} {one['metadata']['name']}" for one in listed]
+        for kind in ("clusterrolebindings", "rolebindings"):
+            listed = api.get(f"{users.RBAC_PATH}/{kind}?labelSelector={users.LABEL}")["items"]
+            found["users"] += [subject["name"] for one in listed for subject in one.get("subjects", ())]
+    return found
+
+
+def _files() -> dict[str, dict[str, Any]]:
+    """By path, the files that the control plane mounts: ``digest``, ``is_private``, and ``content`` or None."""
+    found = {}
+    for one in files.listed():
+        is_private, content = not one["mode"] & stat.S_IROTH, _public(one["path"])
+        is_declared_public = not one["keep"] and not is_private  # secret: false in cluster_control_plane_files
+        is_shown = is_declared_public or (one["keep"] and _PUBLIC_KINDS.search(content or ""))
+        if files.is_below(one["path"], [constants.OWN_FILES]):
+            content = read_text(one["path"]) if is_declared_public else None  # the collection has written it
+        found[one["path"]] = {
+            "digest": one["digest"],
+            "is_private": is_private,
+            "content": content if is_shown else None,
+        }
+    return found
+
+
+def _public(path: str) -> str | None:
+    try:
+        with open(path, encoding="utf-8", newline="") as file:
+            text = file.read(files.LARGEST)
+    except (OSError, ValueError):
+        return None
+    return None if has_secret(text) else text
+
+
+def _own(path: str) -> str:
+    text = read_text(path) or ""
+    return text if WRITTEN in text[:100] else ""
+
+
+def _provider() -> str:
+    found = re.search(r"\b(secretbox|aescbc)\b", read_text(constants.ENCRYPTION_FILE) or "")
+    return found[1] if found else ""

@@ -1,0 +1,109 @@
+#!/usr/bin/python
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: kubelet_take_over
+short_description: Move a kubelet from the files of kubespray to those of kubeadm
+version_added: 1.0.0
+description:
+  - Runs one step of the move. C(site.yml) runs them in the order of the choices of O(step). Pods continue to run.
+  - On a node without C(/etc/kubernetes/kubelet-config.yaml), it changes nothing.
+author:
+  - The kubeadm.ha developers (@kubeadm-ha)
+extends_documentation_fragment:
+  - kubeadm.ha._attributes
+  - kubeadm.ha._attributes.actor
+options:
+  step:
+    description:
+      - V(restore) undoes a V(switch) without a V(finish).
+      - V(record) runs on a control plane. It reads the effective settings and the containers of the node.
+      - V(switch) copies the settings and the flags to the files of kubeadm, and restarts the kubelet with them.
+      - V(compare) runs on a control plane. It fails if settings or containers differ from O(recorded).
+      - V(finish) stops kubespray's timer for certificates, and renames its configuration of the kubelet.
+    type: str
+    required: true
+    choices: [restore, record, switch, compare, finish]
+  name:
+    description: The name of the node, for V(record) and V(compare).
+    type: str
+  recorded:
+    description: RV(recorded), for V(compare).
+    type: str
+  drop_in:
+    description: The content of C(10-kubeadm.conf), for V(switch).
+    type: str
+  unit:
+    description: The content of C(kubelet.service), for V(switch). By default, the unit of kubespray stays.
+    type: str
+  timeout_seconds:
+    description: How long to wait for the kubelet and its node.
+    type: int
+    default: 60
+seealso:
+  - module: kubeadm.ha.kubelet_settings
+"""
+
+EXAMPLES = r"""
+- name: Undo an unfinished takeover of this kubelet
+  kubeadm.ha.kubelet_take_over:
+    step: restore
+"""
+
+RETURN = r"""
+recorded:
+  description: Digests of the settings, and the IDs of the containers, as JSON. Its form may change.
+  returned: with O(step=record)
+  type: str
+"""
+
+import json
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import comparison, kubelet
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "step": {"type": "str", "required": True, "choices": ["restore", "record", "switch", "compare", "finish"]},
+            "name": {"type": "str"},
+            "recorded": {"type": "str"},
+            "drop_in": {"type": "str"},
+            "unit": {"type": "str"},
+            "timeout_seconds": {"type": "int", "default": 60},
+        },
+        required_if=[
+            ("step", "record", ["name"]),
+            ("step", "compare", ["name", "recorded"]),
+            ("step", "switch", ["drop_in"]),
+        ],
+        supports_check_mode=True,
+    )
+    options, run, changes = module.params, module.run_command, []
+    step, name, seconds = options["step"], options["name"], options["timeout_seconds"]
+    with reported(module):
+        if step == "record":
+            module.exit_json(recorded=json.dumps(comparison.record(name, seconds)))
+        if step == "compare" and not module.check_mode:
+            comparison.compare(name, json.loads(options["recorded"]), seconds)
+        if step != "compare" and kubelet.is_pending():
+            with alone(module.check_mode):
+                if step == "switch":
+                    changes = [*kubelet.switch(run, options["drop_in"], options["unit"], check_mode=module.check_mode)]
+                else:
+                    changes = [*(kubelet.restore if step == "restore" else kubelet.finish)(run)]
+                for change in () if module.check_mode else changes:
+                    change.apply()
+    module.exit_json(changed=bool(changes), diff=[change.diff() for change in changes])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,300 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""With the inventory of export.yml, the plan changes no setting: after plain commands, and after site.yml.
+
+The cluster of plain commands then gets kubelets with the files of kubespray, and is taken over.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+from kubelab.settings import HOSTS
+from release import RELEASE, variables
+from support import ROOT, STATE, ansible_environment, eventually, host, lab, listing, playbook, succeed
+
+pytestmark = pytest.mark.on_demand
+
+CONTROL_PLANE, WORKER = NODES = ("etcd3", "etcd4")
+ADDRESS = HOSTS[CONTROL_PLANE].address
+SECRET, TEXT = "s3cr3t-of-the-test", "{{ text }}{% x"
+KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
+POLICY = "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]\n"
+OF_KUBELET = "/var/lib/kubelet/config.yaml"
+OF_KUBESPRAY = "/etc/kubernetes/kubelet-config.yaml"
+
+FLAGS = {
+    "event-ttl": "2h",
+    "audit-policy-file": "/etc/kubernetes/own/audit.yaml",
+    "token-auth-file": "/etc/kubernetes/own/tokens.csv",
+    "cors-allowed-origins": "^{{ text }}$",
+    "service-account-jwks-uri": f"https://user:{SECRET}@{ADDRESS}/keys",
+}
+VOLUME = {"name": "own", "hostPath": "/etc/kubernetes/own", "mountPath": "/etc/kubernetes/own", "readOnly": True}
+
+BY_HAND = f"""
+set -e
+{KUBECTL} label node {WORKER} example.com/rack=7 node-role.kubernetes.io/worker=
+{KUBECTL} taint node {WORKER} example.com/slow=yes:PreferNoSchedule
+{KUBECTL} taint node {CONTROL_PLANE} node-role.kubernetes.io/control-plane-
+{KUBECTL} run workload --image={RELEASE.image("pause")} --overrides='{{"spec": {{"nodeName": "{WORKER}"}}}}'
+{KUBECTL} wait --for=condition=Ready --timeout=3m --all pods --all-namespaces
+"""
+
+AS_KUBESPRAY = f"""
+set -e
+cp {OF_KUBELET} {OF_KUBESPRAY}
+printf 'kubeReserved:\\n  cpu: "100m"\\n' >> {OF_KUBESPRAY}
+echo 'containerRuntimeEndpoint : unix:///run/containerd/containerd.sock' >> {OF_KUBESPRAY}
+sed -i '/^containerRuntimeEndpoint:/d' {OF_KUBESPRAY}
+cat > /etc/kubernetes/kubelet.env <<ENV
+KUBELET_ARGS="--v=2 --node-ip=$ADDRESS --config={OF_KUBESPRAY} --kubeconfig=/etc/kubernetes/kubelet.conf"
+ENV
+rm -r /etc/systemd/system/kubelet.service.d /etc/default/kubelet
+cd /etc/systemd/system
+cat > kubelet.service <<'UNIT'
+[Service]
+EnvironmentFile=-/etc/kubernetes/kubelet.env
+ExecStart=/usr/local/bin/kubelet $KUBELET_ARGS
+Restart=always
+[Install]
+WantedBy=multi-user.target
+UNIT
+printf '[Service]\\nExecStart=/bin/true\\n' > k8s-certs-renew.service
+printf '[Timer]\\nOnCalendar=yearly\\n[Install]\\nWantedBy=timers.target\\n' > k8s-certs-renew.timer
+systemctl daemon-reload
+systemctl enable --now --quiet k8s-certs-renew.timer
+systemctl restart kubelet
+"""
+
+
+class Place:
+    """A folder with a list of hosts, and the exports of a test."""
+
+    def __init__(self, folder):
+        self.folder = folder
+        of_lab = {
+            name: value for name, value in variables().items() if name.endswith(("_url", "_repository", "_errors"))
+        }
+        of_lab |= {name: variables()[name] for name in ("cluster_crictl_version", "cluster_cni_plugins_version")}
+        self.given = {"ansible_ssh_common_args": f"-F {STATE / 'ssh_config'}", "ansible_user": "root", **of_lab}
+        self.hosts = self.write("list", hosts=dict.fromkeys(NODES), vars={**self.given, "ansible_become_pass": SECRET})
+
+    def write(self, name, **everything):
+        (self.folder / f"{name}.yml").write_text(yaml.safe_dump({"all": everything}))
+        return self.folder / f"{name}.yml"
+
+    def run(self, book, inventory, *argv):
+        log = self.folder / "playbook.log"
+        return playbook(*argv, inventory=inventory, book=f"playbooks/{book}.yml", log=log, searched=False)
+
+    def export(self, name, *argv, hosts=None):
+        run = succeed(self.run("export", hosts or self.hosts, "-e", f"export_path={self.folder / name}", *argv))
+        written = [path.read_text() for path in (self.folder / name).rglob("*") if path.is_file()]
+        assert SECRET not in "".join([run.output, *written])
+        return self.folder / name / "hosts.yml"
+
+    def plan(self, inventory):
+        output = succeed(self.run("plan", inventory)).output
+        assert "Settings to change" not in output, output
+        assert "Labels and taints to change" not in output, output
+        return output
+
+
+def values(inventory, name):
+    """The variables of a host, as a playbook gets them."""
+    command = ["ansible", name, "-i", inventory, "-m", "debug", "-a", "var=hostvars[inventory_hostname]"]
+    environment = {**ansible_environment(), "ANSIBLE_CALLBACK_RESULT_FORMAT": "json"}
+    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=True)
+    return json.loads(done.stdout.partition("=>")[2])["hostvars[inventory_hostname]"]
+
+
+def report(inventory):
+    return (inventory.parent / "report.txt").read_text()
+
+
+def containers():
+    return host(CONTROL_PLANE).check_output(f"{KUBECTL} get pods -A -o jsonpath='{{..containerID}}'").split()
+
+
+def configz(name):
+    return json.loads(host(CONTROL_PLANE).check_output(f"{KUBECTL} get --raw /api/v1/nodes/{name}/proxy/configz"))
+
+
+@pytest.fixture(scope="class")
+def place(boot, keeps_lab, tmp_path_factory):
+    if keeps_lab:
+        lab("reinstall", *NODES)
+    else:
+        lab("down")
+        boot(*NODES)
+    return Place(tmp_path_factory.mktemp("export"))
+
+
+@pytest.fixture(scope="class")
+def plain(place):
+    import bare  # it reads the variables of the running lab
+
+    bare.in_parallel(lambda name: bare.ssh(name, bare.PREPARE, ADDRESS=HOSTS[name].address, VERSION=RELEASE.tag), NODES)
+    documents = [
+        {
+            "apiVersion": bare.KUBEADM_API,
+            "kind": "InitConfiguration",
+            "localAPIEndpoint": {"advertiseAddress": ADDRESS},
+        },
+        {
+            "apiVersion": bare.KUBEADM_API,
+            "kind": "ClusterConfiguration",
+            "kubernetesVersion": RELEASE.tag,
+            "networking": {"podSubnet": "10.200.0.0/16", "serviceSubnet": "10.201.0.0/16"},
+            "etcd": {"local": {**RELEASE.etcd, "extraArgs": RELEASE.arguments({"quota-backend-bytes": "4294967296"})}},
+            "apiServer": {"extraArgs": RELEASE.arguments(FLAGS), "extraVolumes": [VOLUME], "certSANs": ["k8s.test"]},
+        },
+        {
+            "apiVersion": "kubelet.config.k8s.io/v1beta1",
+            "kind": "KubeletConfiguration",
+            **variables()["cluster_kubelet_configuration"],
+            "maxPods": 50,
+        },
+        {
+            "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
+            "kind": "KubeProxyConfiguration",
+            "conntrack": {"maxPerCore": 0},
+            "iptables": {"syncPeriod": "45s"},
+        },
+    ]
+    script = f"""
+    set -e
+    mkdir -p /etc/kubernetes/own
+    printf %s "$POLICY" > /etc/kubernetes/own/audit.yaml
+    echo {SECRET},jane,1 > /etc/kubernetes/own/tokens.csv
+    printf %s "$CONFIGURATION" > /root/kubeadm.yaml
+    kubeadm init --config /root/kubeadm.yaml{bare.SKIPPED}{bare.IGNORED} > /dev/null
+    kubeadm token create --print-join-command
+    """
+    line = bare.ssh(CONTROL_PLANE, script, POLICY=POLICY, CONFIGURATION=yaml.safe_dump_all(documents)).strip()
+    bare.ssh(WORKER, f"{line}{bare.IGNORED} && sed -i 's/^maxPods: 50/maxPods: 70/' {OF_KUBELET}")
+    bare.ssh(WORKER, "systemctl restart kubelet")
+    for number, name in enumerate(NODES):
+        bare.connect(name, {name: f"10.200.{number}.0/24"})
+    bare.ssh(CONTROL_PLANE, f"{bare.AGAIN}again {KUBECTL} get serviceaccount default\n{BY_HAND}")
+    return place
+
+
+class TestPlainCommands:
+    def test_export_changes_no_host_and_its_plan_no_setting(self, plain):
+        before = [listing(name) for name in NODES]
+        inventory = plain.export("first", "-vvv", "--diff")
+        assert [listing(name) for name in NODES] == before
+        assert f"maxPods ({WORKER})" in plain.plan(inventory)
+        own, worker = (values(inventory, name) for name in NODES)
+        assert own["cluster_control_plane_endpoint"] == f"{ADDRESS}:6443"
+        assert own["cluster_configuration"]["apiServer"] == {
+            "extraArgs": {name: value for name, value in FLAGS.items() if SECRET not in value},
+            "extraVolumes": [VOLUME],
+            "certSANs": ["k8s.test"],
+        }
+        assert own["cluster_kube_proxy_configuration"] == {
+            "conntrack": {"maxPerCore": 0},
+            "iptables": {"syncPeriod": "45s"},
+        }
+        assert own["cluster_containerd_cri_settings"] == {"restrict_oom_score_adj": True}
+        assert (own["cluster_kubelet_configuration"]["maxPods"], own["cluster_control_plane_schedulable"]) == (50, True)
+        assert worker["cluster_node_kubelet_configuration"] == {"maxPods": 70}
+        assert worker["cluster_node_labels"] == {"example.com/rack": "7", "node-role.kubernetes.io/worker": ""}
+        assert worker["cluster_node_taints"] == [
+            {"key": "example.com/slow", "value": "yes", "effect": "PreferNoSchedule"}
+        ]
+        assert (inventory.parent / ".files/etc/kubernetes/own/audit.yaml").read_text() == POLICY
+        for name in ("--service-account-jwks-uri", "tokens.csv", "ansible_become_pass", "10-bridge.conflist"):
+            assert name in report(inventory)
+
+    def test_export_replaces_no_file(self, plain):
+        inventory = plain.export("again")
+        argv = ("-e", f"export_path={inventory.parent}")
+        assert succeed(plain.run("export", plain.hosts, *argv)).changes == set()
+        inventory.write_text("mine")
+        assert "[ExportExists]" in plain.run("export", plain.hosts, *argv).output
+        assert inventory.read_text() == "mine"
+
+    def test_silent_host_of_a_kubespray_inventory_keeps_its_place(self, plain):
+        silent = {"ansible_host": HOSTS[WORKER].address, "ansible_port": 1, "ip": HOSTS[WORKER].address}
+        groups = {
+            "kube_control_plane": {CONTROL_PLANE: None},
+            "etcd": {CONTROL_PLANE: None},
+            "kube_node": {"n": silent},
+        }
+        hosts = plain.write("groups", children={name: {"hosts": one} for name, one in groups.items()}, vars=plain.given)
+        inventory = plain.export("silent", hosts=hosts)
+        found = values(inventory, "n")
+        assert (found["group_names"], found["cluster_node_name"], found["ansible_port"]) == (["workers"], WORKER, 1)
+        assert "no answer" in report(inventory)
+
+    def test_takes_over_kubelets_of_kubespray_after_a_rollback_and_an_interruption(self, plain):
+        import bare
+
+        before_kubespray = plain.export("old")
+        bare.in_parallel(lambda name: bare.ssh(name, AS_KUBESPRAY, ADDRESS=HOSTS[name].address), NODES)
+        assert "kubeReserved.cpu only in" in plain.run("plan", before_kubespray).output
+        inventory = plain.export("kubespray")
+        settings, running = [configz(name) for name in NODES], containers()
+        refused = plain.run("site", inventory)
+        assert ("[Confirmation]" in refused.output, refused.changes) == (True, set())
+        confirm = ("-e", f"take_over_confirm={report(inventory).split()[3].strip(',')}")
+
+        host(CONTROL_PLANE).check_output("echo KUBELET_EXTRA_ARGS=--max-pods=33 > /etc/default/kubelet")
+        assert "other values of maxPods" in plain.run("site", inventory, *confirm).output
+        assert OF_KUBESPRAY in host(CONTROL_PLANE).check_output("pgrep -ax kubelet")
+        host(CONTROL_PLANE).check_output("rm /etc/default/kubelet")
+
+        command = ["ansible-playbook", "site.yml", "-i", inventory, *confirm]
+        options = {"cwd": ROOT, "env": ansible_environment(), "stdout": subprocess.DEVNULL, "start_new_session": True}
+        with subprocess.Popen(command, **options) as killed:
+            try:
+                eventually(lambda: OF_KUBELET in host(WORKER).run("pgrep -ax kubelet").stdout, "the switch", 300)
+            finally:
+                os.killpg(killed.pid, signal.SIGKILL)
+        assert host(WORKER).file(OF_KUBESPRAY).exists
+
+        succeed(plain.run("site", inventory, *confirm))
+        assert ([configz(name) for name in NODES], containers()) == (settings, running)
+        assert not host(CONTROL_PLANE).service("k8s-certs-renew.timer").is_running
+        assert succeed(plain.run("site", inventory)).changes == set()
+        host(WORKER).check_output(f"kubeadm upgrade node --patches /etc/kubernetes/patches{bare.IGNORED}")
+        upgraded = yaml.safe_load(host(WORKER).file(OF_KUBELET).content_string)
+        assert (upgraded["maxPods"], upgraded["kubeReserved"]) == (70, {"cpu": "100m"})
+
+
+class TestSite:
+    def test_site_changes_nothing_with_the_export_of_its_own_cluster(self, place):
+        files = [
+            {"path": "/etc/kubernetes/files/public", "content": f"{TEXT}\n", "secret": False},
+            {"path": "/etc/kubernetes/files/private", "content": SECRET, "pods": ["kube-scheduler"]},
+        ]
+        given = {
+            **variables(),
+            **place.given,
+            "cluster_control_plane_endpoint": f"{HOSTS[WORKER].address}:8443",
+            "cluster_virtual_ip": "",
+            "cluster_kubeconfig_path": str(place.folder / "own" / "kubeconfig"),
+            "cluster_security_profile": "hardened",
+            "cluster_registry_mirrors": {"registry.test": [f"https://{ADDRESS}:5000/cache"]},
+            "cluster_control_plane_files": "FILES",
+        }
+        own = {"cluster_node_kubelet_configuration": {"maxPods": 70}, "cluster_node_labels": {"example.com/rack": "7"}}
+        groups = {"control_plane": {CONTROL_PLANE: None}, "workers": {WORKER: own}, "load_balancers": {WORKER: None}}
+        built = place.write("built", children={name: {"hosts": one} for name, one in groups.items()}, vars=given)
+        built.write_text(built.read_text().replace(": FILES", f": !unsafe {json.dumps(files)}"))
+        succeed(place.run("site", built))
+        inventory = place.export("site", "-vvv", "--diff")
+        assert place.run("plan", inventory).code != 0
+        assert ".files/etc/kubernetes/files/private" in report(inventory)
+        Path(inventory.parent, ".files/etc/kubernetes/files/private").write_text(SECRET)
+        place.plan(inventory)
+        kubeconfig = f"cluster_kubeconfig_path={given['cluster_kubeconfig_path']}"
+        assert succeed(place.run("site", inventory, "-e", kubeconfig)).changes == set()
