@@ -245,7 +245,9 @@ def undo(kubeadm: Kubeadm, options: dict[str, Any]) -> None:
     # kubeadm also deletes the files that users keep beside its own.
     found = {*glob.glob(f"{pki.FOLDER}/**", recursive=True)} - {*pki.paths((*pki.ALL, pki.NEXT_CA)), pki.SIGNING_CA}
     others = {path: _stored(path) for path in found if options["control_plane"] and os.path.isfile(path)}
-    kubeadm.run(["reset", "--force", *([f"--cri-socket={socket}"] if socket else [])])
+    # Without a manifest of etcd, this phase empties /var/lib/etcd, where a service of the host can have its data.
+    skipped = [] if own_member else ["--skip-phases=remove-etcd-member"]
+    kubeadm.run(["reset", "--force", *skipped, *([f"--cri-socket={socket}"] if socket else [])])
     for path, content in kept.items():
         if isinstance(content, str) and not os.path.lexists(path):
             write_atomic(path, content.encode(), pki.mode(pairs, path))

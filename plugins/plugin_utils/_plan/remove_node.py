@@ -245,6 +245,7 @@ def locate(request: Request, looks: Mapping[str, Observation | None], api_host: 
     """
     source = _source(api_host, looks)
     nodes, members = source.nodes, members_of(source, external_etcd=request.external_etcd)
+    members = [] if request.foreign_etcd else members  # they can run on nodes, with other names
     names = {name: _names(name, host, looks.get(name), nodes, members) for name, host in request.hosts.items()}
     name, lowered = request.name, request.name.lower()
     known = nodes.keys() | {member.name for member in members}
@@ -406,6 +407,11 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     removal.members = sorted(one.name for one in staying if one.healthy and not one.learner)
     if request.foreign_etcd:
         removal.members = []
+        removal.afterwards += [
+            f"The member {one.name} of the existing etcd stays on {target.title}. Replace it before the host goes."
+            for one in members
+            if _at(one) & target.addresses
+        ]
     _describe_steps(removal, request, staying, reached)
     return removal
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import dataclasses
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -473,3 +474,13 @@ def test_next_run_finishes_an_interrupted_removal(name: str, alive: bool, cuts: 
     assert name not in nodes
     assert name not in {one.name for one in members}
     assert alive or not was_reset
+
+
+def test_member_of_an_existing_etcd_on_a_control_plane_stays(monkeypatch: pytest.MonkeyPatch) -> None:
+    """kubespray gives its members other names than their nodes."""
+    members = [replace(member(name), name=f"etcd{name[-1]}") for name in CONTROL_PLANES]
+    monkeypatch.setattr(remove_node, "members_of", lambda *_looks, **_options: members)
+    hosts = inventory(cp2=host("control_plane", address=ADDRESSES["cp2"]))
+    made = removed(asked("cp2", hosts=hosts, external_etcd=True, foreign_etcd={"endpoints": ["https://a:2379"]}))
+    assert (made.refusals, made.target.node, made.target.member) == ([], "cp2", None)
+    assert "etcd2" in made.afterwards[0]
