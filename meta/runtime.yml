@@ -56,9 +56,9 @@ action_groups:
     - kubelet_certificate
     - kubelet_restart
     - kubelet_settings
-    - kubelet_take_over
     - kubelet_upgrade
     - kubernetes_objects
+    - kubespray_node
     - local_proxy
     - node_drain
     - node_endpoint

@@ -1,6 +1,7 @@
 ---
 # The plan puts the hosts into these groups, which exist only during the run:
 #   plan_kubespray                                 nodes whose kubelets move from kubespray's files to kubeadm's
+#   plan_kubespray_folder, plan_kubespray_proxy    hosts that join a cluster of kubespray; nodes that no longer need its proxy
 #   plan_interrupted_packages, plan_expired_keys   hosts whose package manager needs a repair first
 #   plan_firewall                                  hosts whose firewall the run opens
 #   plan_prepare                                   hosts whose configuration differs from the wanted one
@@ -447,6 +448,15 @@
         __cni_plan: "{{ cluster_plan_made.network }}"
       run_once: true
 
+- name: Prepare hosts that join a cluster of kubespray
+  hosts: plan_kubespray_folder
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Link its folder of certificates with that of kubeadm
+      kubeadm.ha.kubespray_node:
+        step: link
+
 - name: Copy the shared certificates to joining control planes, encrypted
   hosts: plan_receive
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
@@ -674,6 +684,15 @@
     - name: Remove the proxy
       ansible.builtin.import_role:
         name: kubeadm.ha.local_proxy
+
+- name: Stop the proxies of kubespray
+  hosts: plan_kubespray_proxy
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Put the static pod aside, unless something uses it
+      kubeadm.ha.kubespray_node:
+        step: proxy
 
 - name: Record which hosts are prepared
   hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record

@@ -1,6 +1,10 @@
 ---
 minor_changes:
   - The playbook ``export.yml`` writes the inventory of a running cluster to ``export_path``, with the modules ``export_info`` and ``export_inventory``.
-  - site - takes over a cluster of kubespray with ``take_over_confirm``, without a drain. The module ``kubelet_take_over`` moves one kubelet.
-  - site - refuses new nodes while kube-proxy uses kubespray's proxy at 127.0.0.1:6443, because Services would not work on them.
+  - site - takes over a cluster of kubespray with ``take_over_confirm``, without a drain. The module ``kubespray_node`` changes one node.
+  - site - the takeover moves the nodes from kubespray's nginx to the local proxies. While a workload needs nginx, it stays, and new workers are refused.
   - site - a value in ``cluster_node_kubelet_configuration`` that the kubelet already has is no longer among the changed settings. The plan names it separately.
+bugfixes:
+  - health - checks cluster DNS and the pod network also if the Service has the name ``coredns``.
+  - remove_node - finds a control plane whose host also runs a member of an existing etcd with another name. It never removes such a member.
+  - kubeadm_join - the reset before a repeated join no longer empties ``/var/lib/etcd`` on workers and with external etcd.

@@ -8,11 +8,11 @@
   when: not ansible_check_mode and take_over_confirm | default('') | string != cluster_plan_made.cluster_id
 
 - name: Undo the change of an interrupted run
-  kubeadm.ha.kubelet_take_over:
+  kubeadm.ha.kubespray_node:
     step: restore
 
 - name: Record the settings and the containers of the kubelet
-  kubeadm.ha.kubelet_take_over:
+  kubeadm.ha.kubespray_node:
     step: record
     name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
   delegate_to: "{{ cluster_plan_made.api_host }}"
@@ -21,7 +21,7 @@
 - name: Change the kubelet, or else restore it
   block:
     - name: Restart the kubelet with kubeadm's files
-      kubeadm.ha.kubelet_take_over:
+      kubeadm.ha.kubespray_node:
         step: switch
         drop_in: "{{ lookup('ansible.builtin.template', __templates ~ '10-kubeadm.conf.j2', template_vars=__names) }}"
         unit: >-
@@ -33,14 +33,14 @@
           kubernetes_packages_bin_dir: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
 
     - name: Compare its settings and its containers
-      kubeadm.ha.kubelet_take_over:
+      kubeadm.ha.kubespray_node:
         step: compare
         name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
         recorded: "{{ __site_kubelet.recorded }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
   rescue:
     - name: Restart the kubelet with the files of kubespray
-      kubeadm.ha.kubelet_take_over:
+      kubeadm.ha.kubespray_node:
         step: restore
 
     - name: Fail with the reason
@@ -48,5 +48,5 @@
         msg: "{{ ansible_failed_result.msg }} The kubelet runs with the files of kubespray again, and so do the next ones."
 
 - name: Stop the renewal timer of kubespray, and put its file aside
-  kubeadm.ha.kubelet_take_over:
+  kubeadm.ha.kubespray_node:
     step: finish

@@ -17,6 +17,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._export import kubespray
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
     certificates,
     downloads,
@@ -72,6 +73,8 @@ class ActionModule(PlanAction):
             refuse(problems)
             wanted = replace(wanted, network_objects=frozenset(map(pod_network.name, objects)))
         alone = "recover_made" not in task_vars
+        if alone:
+            wanted = kubespray.confirming(wanted, seen, str(self._templar.template(task_vars.get("take_over_confirm"))))
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
         supplies.add_to_site(made, inventory, wanted, seen, repairs="recover_made" in task_vars)
         Display().display(site.text(wanted, made))

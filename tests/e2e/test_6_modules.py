@@ -515,7 +515,7 @@ ELSEWHERE = {
     **dict.fromkeys(("node_endpoint", "cluster_endpoint"), "tests/endpoint/test_2_change.py"),
     "helm_release": "tests/operations/test_9_upgrade.py",
     "local_proxy": "tests/endpoint/test_1_local.py",
-    **dict.fromkeys(("export_info", "export_inventory", "kubelet_take_over"), "tests/upgrade/test_export.py"),
+    **dict.fromkeys(("export_info", "export_inventory", "kubespray_node"), "tests/upgrade/test_export.py"),
     "etcd_image": "tests/etcd/test_image.py",
     "support_bundle": "tests/operations/test_1_bundle.py",
     "control_plane_files": "tests/security/test_2_files.py",

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With the inventory of export.yml, the plan changes no setting: after plain commands, and after site.yml.
 
-The cluster of plain commands then gets kubelets with the files of kubespray, and is taken over.
+The cluster of plain commands then gets kubelets and a proxy like those of kubespray, and is taken over.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from support import ROOT, STATE, ansible_environment, eventually, host, lab, lis
 
 pytestmark = pytest.mark.on_demand
 
-CONTROL_PLANE, WORKER = NODES = ("etcd3", "etcd4")
+CONTROL_PLANE, WORKER = NODES = ("cp1", "w1")
 ADDRESS = HOSTS[CONTROL_PLANE].address
 SECRET, TEXT = "s3cr3t-of-the-test", "{{ text }}{% x"
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
@@ -35,6 +35,7 @@ FLAGS = {
     "cors-allowed-origins": "^{{ text }}$",
     "service-account-jwks-uri": f"https://user:{SECRET}@{ADDRESS}/keys",
 }
+NAMES = ["k8s.test", "localhost", "127.0.0.1"]
 VOLUME = {"name": "own", "hostPath": "/etc/kubernetes/own", "mountPath": "/etc/kubernetes/own", "readOnly": True}
 
 BY_HAND = f"""
@@ -70,6 +71,54 @@ printf '[Timer]\\nOnCalendar=yearly\\n[Install]\\nWantedBy=timers.target\\n' > k
 systemctl daemon-reload
 systemctl enable --now --quiet k8s-certs-renew.timer
 systemctl restart kubelet
+"""
+
+NGINX = "/etc/kubernetes/manifests/nginx-proxy.yml"
+# busybox forwards instead of nginx.
+WITH_PROXY = f"""
+set -e
+cat > {NGINX} <<POD
+apiVersion: v1
+kind: Pod
+metadata:
+  name: nginx-proxy
+  namespace: kube-system
+  labels:
+    k8s-app: kube-nginx
+spec:
+  hostNetwork: true
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: proxy
+      image: {RELEASE.image("pause")}
+      command: [busybox, nc, -ll, -p, "6443", -e, busybox, nc, {ADDRESS}, "6443"]
+POD
+again sh -c 'ss -Htln sport 6443 | grep -q .'
+sed -i 's,server: .*,server: https://localhost:6443,' /etc/kubernetes/kubelet.conf
+"""
+
+# The DaemonSet names the proxy as kubespray's Calico does.
+THROUGH_PROXY = f"""
+set -e
+mv /etc/kubernetes/pki /etc/kubernetes/ssl
+ln -s ssl /etc/kubernetes/pki
+k() {{ {KUBECTL} --namespace kube-system "$@"; }}
+k get configmap kube-proxy -o yaml | sed 's,server: .*,server: https://127.0.0.1:6443,' | k replace -f -
+k delete pods -l k8s-app=kube-proxy
+k create configmap api --from-literal KUBERNETES_SERVICE_HOST=localhost --from-literal KUBERNETES_SERVICE_PORT=6443
+k create -f - <<SET
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {{name: network}}
+spec:
+  selector: {{matchLabels: {{app: network}}}}
+  template:
+    metadata: {{labels: {{app: network}}}}
+    spec:
+      hostNetwork: true
+      containers: [{{name: agent, image: "{RELEASE.image("pause")}", envFrom: [{{configMapRef: {{name: api}}}}]}}]
+SET
+k rollout status --timeout=3m daemonset/network daemonset/kube-proxy
 """
 
 
@@ -119,7 +168,19 @@ def report(inventory):
 
 
 def containers():
-    return host(CONTROL_PLANE).check_output(f"{KUBECTL} get pods -A -o jsonpath='{{..containerID}}'").split()
+    pods = f"{KUBECTL} get pods -A -l k8s-app!=kube-proxy -o jsonpath='{{..containerID}}'"
+    return host(CONTROL_PLANE).check_output(pods).split()
+
+
+def kill_when(condition, inventory, *argv):
+    """Kill site.yml as soon as this command succeeds on the worker."""
+    command = ["ansible-playbook", "site.yml", "-i", inventory, *argv]
+    options = {"cwd": ROOT, "env": ansible_environment(), "stdout": subprocess.DEVNULL, "start_new_session": True}
+    with subprocess.Popen(command, **options) as killed:
+        try:
+            eventually(lambda: host(WORKER).run(condition).rc == 0, condition, 400)
+        finally:
+            os.killpg(killed.pid, signal.SIGKILL)
 
 
 def configz(name):
@@ -153,7 +214,7 @@ def plain(place):
             "kubernetesVersion": RELEASE.tag,
             "networking": {"podSubnet": "10.200.0.0/16", "serviceSubnet": "10.201.0.0/16"},
             "etcd": {"local": {**RELEASE.etcd, "extraArgs": RELEASE.arguments({"quota-backend-bytes": "4294967296"})}},
-            "apiServer": {"extraArgs": RELEASE.arguments(FLAGS), "extraVolumes": [VOLUME], "certSANs": ["k8s.test"]},
+            "apiServer": {"extraArgs": RELEASE.arguments(FLAGS), "extraVolumes": [VOLUME], "certSANs": NAMES},
         },
         {
             "apiVersion": "kubelet.config.k8s.io/v1beta1",
@@ -197,7 +258,7 @@ class TestPlainCommands:
         assert own["cluster_configuration"]["apiServer"] == {
             "extraArgs": {name: value for name, value in FLAGS.items() if SECRET not in value},
             "extraVolumes": [VOLUME],
-            "certSANs": ["k8s.test"],
+            "certSANs": NAMES,
         }
         assert own["cluster_kube_proxy_configuration"] == {
             "conntrack": {"maxPerCore": 0},
@@ -239,6 +300,8 @@ class TestPlainCommands:
         import bare
 
         before_kubespray = plain.export("old")
+        bare.ssh(WORKER, bare.AGAIN + WITH_PROXY)
+        bare.ssh(CONTROL_PLANE, THROUGH_PROXY)
         bare.in_parallel(lambda name: bare.ssh(name, AS_KUBESPRAY, ADDRESS=HOSTS[name].address), NODES)
         assert "kubeReserved.cpu only in" in plain.run("plan", before_kubespray).output
         inventory = plain.export("kubespray")
@@ -252,19 +315,19 @@ class TestPlainCommands:
         assert OF_KUBESPRAY in host(CONTROL_PLANE).check_output("pgrep -ax kubelet")
         host(CONTROL_PLANE).check_output("rm /etc/default/kubelet")
 
-        command = ["ansible-playbook", "site.yml", "-i", inventory, *confirm]
-        options = {"cwd": ROOT, "env": ansible_environment(), "stdout": subprocess.DEVNULL, "start_new_session": True}
-        with subprocess.Popen(command, **options) as killed:
-            try:
-                eventually(lambda: OF_KUBELET in host(WORKER).run("pgrep -ax kubelet").stdout, "the switch", 300)
-            finally:
-                os.killpg(killed.pid, signal.SIGKILL)
+        kill_when(f"pgrep -ax kubelet | grep {OF_KUBELET}", inventory, *confirm)
         assert host(WORKER).file(OF_KUBESPRAY).exists
+        kill_when("grep 127.0.0.1:7445 /etc/kubernetes/kubelet.conf", inventory, *confirm)
 
-        succeed(plain.run("site", inventory, *confirm))
+        assert "DaemonSet kube-system/network among its users" in succeed(plain.run("site", inventory, *confirm)).output
         assert ([configz(name) for name in NODES], containers()) == (settings, running)
         assert not host(CONTROL_PLANE).service("k8s-certs-renew.timer").is_running
-        assert succeed(plain.run("site", inventory)).changes == set()
+        assert host(WORKER).file(NGINX).exists
+        host(CONTROL_PLANE).check_output(f"{KUBECTL} --namespace kube-system delete daemonset network")
+        succeed(plain.run("site", inventory))
+        eventually(lambda: not host(WORKER).check_output("ss -Htln sport 6443"), "the end of the proxy", 60)
+        last = succeed(plain.run("site", inventory))
+        assert (last.changes, "[StaleEndpoint]" in last.output) == (set(), False)
         host(WORKER).check_output(f"kubeadm upgrade node --patches /etc/kubernetes/patches{bare.IGNORED}")
         upgraded = yaml.safe_load(host(WORKER).file(OF_KUBELET).content_string)
         assert (upgraded["maxPods"], upgraded["kubeReserved"]) == (70, {"cpu": "100m"})
@@ -297,4 +360,13 @@ class TestSite:
         Path(inventory.parent, ".files/etc/kubernetes/files/private").write_text(SECRET)
         place.plan(inventory)
         kubeconfig = f"cluster_kubeconfig_path={given['cluster_kubeconfig_path']}"
+        assert succeed(place.run("site", inventory, "-e", kubeconfig)).changes == set()
+
+        local = ("-e", "cluster_load_balancer=local", "-e", "cluster_endpoint_confirm=127.0.0.1:7445")
+        built.write_text(built.read_text().replace("cluster_control_plane_endpoint:", "cluster_external_endpoint:"))
+        succeed(place.run("site", built, *local))
+        inventory = place.export("local")
+        Path(inventory.parent, ".files/etc/kubernetes/files/private").write_text(SECRET)
+        assert values(inventory, WORKER)["cluster_external_endpoint"] == given["cluster_control_plane_endpoint"]
+        place.plan(inventory)
         assert succeed(place.run("site", inventory, "-e", kubeconfig)).changes == set()

@@ -26,6 +26,7 @@ KUBELET_CERTIFICATE = f"{KUBELET}/pki/kubelet-client-current.pem"
 NODE_USER = "system:node:"
 
 KUBESPRAY_FLAGS, KUBESPRAY_KUBELET = f"{KUBERNETES}/kubelet.env", f"{KUBERNETES}/kubelet-config.yaml"
+KUBESPRAY_CERTIFICATES = f"{KUBERNETES}/ssl"
 # A takeover copies kubespray's unit to this file before it changes the kubelet.
 KUBESPRAY_UNIT = f"{KUBERNETES}/kubelet.service.kubespray"
 

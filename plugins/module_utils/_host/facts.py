@@ -40,6 +40,7 @@ from . import (
     certificates,
     container_runtimes,
     endpoint_use,
+    kubespray_proxy,
     local_proxy,
     local_proxy_servers,
     pod_routes,
@@ -118,7 +119,7 @@ def collect(
         - ``etcd_servers``: the etcd endpoints in the manifest of its API server.
         - ``external_etcd``: see ``probe.look``; None if the argument is missing.
         - ``missing_routes``: see ``pod_routes.missing``.
-        - ``endpoint_use``: see ``endpoint_use.look``.
+        - ``endpoint_use``: see ``endpoint_use.look`` and ``kubespray_proxy.look``.
         - ``stray_manifests``: see ``static_pods.strays``.
     """
     asked = external_etcd or {}
@@ -141,7 +142,7 @@ def collect(
         "endpoint_addresses": _endpoint_addresses(endpoint),
         "cri_socket": cri_socket(version),
         "endpoint": _endpoint(endpoint, timeout),
-        "endpoint_use": endpoint_use.look(),
+        "endpoint_use": endpoint_use.look() | kubespray_proxy.look(timeout),
         "api": api_state(version, timeout, budgets=rolling) if constants.ADMIN_CONF in found else None,
         "etcd": own_etcd,
         "etcd_files": etcd_files(etcd_data_dir, silent=own_etcd is not None and not own_etcd["answers"]),

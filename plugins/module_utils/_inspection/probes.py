@@ -22,6 +22,7 @@ SERVICE, DNS, POD, PROXY = "service", "dns", "pod", "proxy"
 
 _ATTEMPTS = 3  # a packet can get lost, or go to a pod that has just ended
 _PODS = 3
+_DNS_SERVICES = ("kube-dns", "coredns")  # of kubeadm, and of kubespray
 
 
 def as_kubelet(timeout: float) -> kube_api.KubeApi:
@@ -46,7 +47,8 @@ def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
     try:
         api = as_kubelet(timeout)
         service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
-        endpoints = api.find("/api/v1/namespaces/kube-system/endpoints/kube-dns") or {}
+        found = (api.find(f"/api/v1/namespaces/kube-system/endpoints/{name}") for name in _DNS_SERVICES)
+        endpoints = next(filter(None, found), {})
     except (RequestFailed, ValueError) as error:
         return {}, str(error)
     address, port = service["clusterIP"], service["ports"][0]["port"]

@@ -17,7 +17,7 @@ from .._common import constants, versions
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import static_pod
-from .._host import facts, programs, runtime_releases, settings, static_pods, systemd
+from .._host import facts, kubespray_proxy, local_proxy, programs, runtime_releases, settings, static_pods, systemd
 from .._kubeadm import patches
 from .._kubernetes import client as kube_api
 from .._kubernetes import users
@@ -59,6 +59,8 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "containerd_release": runtime_releases.number(runtime_releases.selected()),
         "security": node.recorded(),
         "encryption": _provider(),
+        "local_proxy": bool(local_proxy.installed()),
+        "kubespray_proxy": kubespray_proxy.own().get("manifest", ""),
         "haproxy": _own(constants.HAPROXY),
         "keepalived": _own(constants.KEEPALIVED),
         "kube_vip": _own(f"{constants.MANIFESTS}/kube-vip.yaml"),

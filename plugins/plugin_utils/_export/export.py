@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._plan import pod_network, settings
-from . import control_plane, hosts, kubelets, machines
+from . import control_plane, hosts, kubelets, machines, proxies
 from .result import SUPPLY, UNMANAGED, Export, Found
 
 _ADDONS = {"addon/coredns": "Deployment coredns", "addon/kube-proxy": "DaemonSet kube-proxy"}
@@ -60,6 +60,7 @@ def make(sources: Mapping[str, hosts.Source]) -> Export:
         if host in made.hosts:
             machines.load_balancer(made, host, found)
         machines.services(made, host, found)
+    proxies.describe(made, recorded, api, seen)
     kubelets.describe(made, api["settings"]["kubelet"], nodes, added)
     kubelets.kube_proxy(made, api["settings"]["kube_proxy"])
     _objects(made, recorded, api)

@@ -13,13 +13,17 @@ from urllib.parse import urlsplit
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._plan import installation, settings
 from .._plan.state import Observation, Wanted
 
 OF_KUBEADM = ("apiVersion", "kind", "containerRuntimeEndpoint", "rotateCertificates")
 """kubeadm sets these fields of the kubelet on each node, whatever its ConfigMap has."""
+_KUBE_PROXY = "kube-proxy"
+_MOVED = (_KUBE_PROXY, "kubelet", constants.KUBELET_CONF)
+"""The users of a proxy that a change of the endpoint moves."""
 
 
 def pending(nodes: Mapping[str, Observation]) -> dict[str, Observation]:
@@ -79,30 +83,89 @@ def _lost(wanted: Wanted, host: str, look: Observation, source: Observation) -> 
     return [one.setting for one in settings.kubelet_changes(later, present, sorted(present.keys() - {*OF_KUBEADM}))]
 
 
-def check_joins(wanted: Wanted, source: Observation, joining: Collection[str]) -> list[Problem]:
-    """Refuse new nodes while kube-proxy needs kubespray's proxy, which no run installs."""
-    server = source.servers.get("kube-system/kube-proxy", "")
+def confirming(wanted: Wanted, seen: Mapping[str, Observation | None], confirmation: str) -> Wanted:
+    """The confirmation of the takeover is also that of the move to our proxies.
+
+    While a kubelet is pending, the plan shows the move without one, because the first play then asks for it.
+    """
+    looks = {host: look for host, look in seen.items() if look}
+    is_given = any(look.ca and pki.cluster_id(look.ca) == confirmation for look in looks.values())
+    if wanted.local_proxy and (is_given or pending(looks).keys() & wanted.scope):
+        endpoint = wanted.details.confirmed_endpoint or wanted.endpoint
+        return replace(wanted, details=replace(wanted.details, confirmed_endpoint=endpoint))
+    return wanted
+
+
+def loopback_port(server: str) -> int | None:
+    """The port of a URL on the loopback address."""
     name, _colon, port = urlsplit(server).netloc.rpartition(":")
     address = find_address(name.strip("[]"))
-    is_local = (name == "localhost" or (address and address.is_loopback)) and port == str(constants.API_PORT)
-    if not joining or not is_local or server == f"https://{wanted.endpoint}":
+    return int(port) if port.isdigit() and (name == "localhost" or (address and address.is_loopback)) else None
+
+
+def _clients(wanted: Wanted, source: Observation, port: int, *, moves: bool) -> list[str]:
+    """The workloads that need kubespray's proxy at this port after the run."""
+    if loopback_port(f"https://{wanted.endpoint}") == port:
         return []
-    action = (
-        f"There, only kubespray's nodes have a proxy, so Services would not work on {some(sorted(joining))}. Move the "
-        "cluster to its endpoint with change_endpoint.yml first."
-    )
-    subject = "server in the ConfigMap kube-system/kube-proxy"
-    return [Problem(CLUSTER, subject, server, f"https://{wanted.endpoint}", action, "StaleEndpoint")]
+    found = [name for name, ports in source.endpoint_use.get("loopback_clients", {}).items() if port in ports]
+    is_used = loopback_port(source.servers.get("kube-system/kube-proxy", "")) == port and not moves
+    return sorted(found) + [_KUBE_PROXY] * is_used
 
 
-def lines(hosts: Sequence[str], cluster_id: str) -> list[str]:
-    """The lines of the printed plan."""
+def _advice(wanted: Wanted, users: Collection[str]) -> str:
+    move = f"Run site.yml on all nodes with -e cluster_endpoint_confirm={wanted.endpoint}."
+    others = f"Give them the endpoint {wanted.endpoint}, restart them, and run site.yml again. See docs/kubespray.md."
+    return move if {*users} & {*_MOVED} else others
+
+
+def proxies(
+    wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, *, moves: bool
+) -> tuple[list[str], list[Problem]]:
+    """The nodes that no longer need kubespray's proxy at the end of the run, and warnings for those that keep it."""
+    users = {}
+    for host, look in sorted(nodes.items()) if "loopback_clients" in source.endpoint_use else ():
+        proxy = look.endpoint_use.get("kubespray_proxy")
+        if proxy and loopback_port(f"https://{wanted.endpoint}") != proxy["port"]:
+            own = {*proxy["users"]} - {*(_MOVED if moves else ())}
+            users[host] = (*dict.fromkeys([*_clients(wanted, source, proxy["port"], moves=moves), *sorted(own)]),)
+    warnings = []
+    for found, hosts in by_value({host: names for host, names in users.items() if names}).items():
+        action = f"It stays, with its old list of control planes. {_advice(wanted, found)}"
+        subject = f"proxy of kubespray on {some(hosts)}"
+        warnings.append(Problem(CLUSTER, subject, f"{some(found)} among its users", "none", action, "StaleEndpoint"))
+    return [host for host, names in users.items() if not names], warnings
+
+
+def check_joins(
+    wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, joining: Collection[str], *, moves: bool
+) -> list[Problem]:
+    """Refuse new nodes while workloads need kubespray's proxy, which no run installs."""
+    found = (look.endpoint_use.get("kubespray_proxy") for look in nodes.values())
+    problems = []
+    for port in sorted({constants.API_PORT, *(proxy["port"] for proxy in found if proxy)}):
+        hosts = sorted(host for host in joining if port != constants.API_PORT or host not in wanted.control_plane)
+        if hosts and (users := _clients(wanted, source, port, moves=moves)):
+            action = f"Only kubespray's nodes have a proxy there, and {some(hosts)} would not. {_advice(wanted, users)}"
+            subject = f"API server of {some(users)}"
+            problems.append(Problem(CLUSTER, subject, f"localhost:{port}", wanted.endpoint, action, "StaleEndpoint"))
+    return problems
+
+
+def has_its_folder(source: Observation) -> bool:
+    """Whether kubeadm-config names kubespray's folder of certificates, which new nodes then need."""
+    return f"\ncertificatesDir: {constants.KUBESPRAY_CERTIFICATES}\n" in source.settings.get("cluster", "")
+
+
+def lines(hosts: Sequence[str], unused: Sequence[str], cluster_id: str) -> list[str]:
+    """The lines of the printed plan, for the pending nodes and for those with an unused proxy."""
+    last = [f"At its end, the run stops kubespray's proxy on {some(unused)}"] if unused else []
     if not hosts:
-        return []
+        return last
     return [
         f"This run moves kubelets from kubespray's files to kubeadm's, one at a time: {some(hosts)}",
         "  Their settings and containers stay. kubespray's timer for certificates stops.",
         f"  site.yml needs -e take_over_confirm={cluster_id}. Afterwards, do not run kubespray on this cluster.",
+        *last,
     ]
 
 

@@ -161,7 +161,10 @@ def services(made: Export, host: str, found: Found) -> None:
         elif not own.get(name):
             made.note(UNMANAGED, f"The service {name}", [host])
     for name in found["static_pods"]:
-        if name != "kube-vip.yaml" or not found["kube_vip"]:
+        if name == posixpath.basename(found["kubespray_proxy"]):
+            text = f"The static pod {found['kubespray_proxy']}. site.yml stops it as soon as nothing uses it"
+            made.note(LEFT_OUT, text, [host])
+        elif name != "kube-vip.yaml" or not found["kube_vip"]:
             made.note(UNMANAGED, f"The static pod {constants.MANIFESTS}/{name}", [host])
     for name in found["cni"] if made.variables["cluster_network"] == "none" else ():
         made.note(UNMANAGED, f"The pod network, with {constants.CNI_CONFIGURATIONS}/{name}", [host])

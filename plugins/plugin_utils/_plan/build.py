@@ -128,6 +128,8 @@ class Plan:
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
         of_kubespray: nodes whose kubelets the run moves to kubeadm's files.
+        unused_proxies: nodes on which it stops kubespray's proxy.
+        has_kubespray_folder: see ``kubespray.has_its_folder``.
         cordoned: names of joining nodes that an interrupted run left cordoned.
         unlisted: the addresses of control planes outside of the inventory, by node name.
         settings: the settings of existing nodes that change.
@@ -158,6 +160,8 @@ class Plan:
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)
     of_kubespray: list[str] = field(default_factory=list)
+    unused_proxies: list[str] = field(default_factory=list)
+    has_kubespray_folder: bool = False
     cordoned: list[str] = field(default_factory=list)
     unlisted: dict[str, str] = field(default_factory=dict)
     settings: ChangedSettings = field(default_factory=ChangedSettings)

@@ -85,6 +85,11 @@ class Run:
         return kubespray.pending(build.joined(self.plan, self.nodes)) if self.takes_over else {}
 
     @property
+    def proxies_of_kubespray(self) -> tuple[list[str], list[Problem]]:
+        nodes = build.joined(self.plan, self.nodes) if self.takes_over else {}
+        return kubespray.proxies(self.wanted, nodes, self.source, moves=self.plan.move.runs)
+
+    @property
     def source(self) -> Observation:
         """The observation of ``plan.api_host``; an empty one without such a host."""
         return self.nodes[self.plan.api_host] if self.plan.api_host else Observation("", "")
@@ -430,8 +435,9 @@ def _taken_over(run: Run) -> Found:
     """The run has to be able to prepare the nodes that the collection did not create."""
     moved = run.of_kubespray
     errors = kubespray.check(run.wanted, moved, run.source, run.plan.steps)
-    errors += kubespray.check_joins(run.wanted, run.source, run.doing(phases.JOIN, phases.REJOIN))
-    warnings: list[Problem] = []
+    joining = run.doing(phases.JOIN, phases.REJOIN)
+    errors += kubespray.check_joins(run.wanted, run.nodes, run.source, joining, moves=run.plan.move.runs)
+    warnings = run.proxies_of_kubespray[1]
     for host in {*run.plan.taken_over, *kubespray.pending(build.joined(run.plan, run.nodes))}:
         look = run.nodes[host]
         refused, known = installation.check_taken_over(

@@ -74,7 +74,8 @@ def make(
         _check(run, checks.OF_STEPS)
     if plan.refusals:
         plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
-    plan.of_kubespray = sorted(run.of_kubespray)
+    plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
+    plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
     plan.settings = _changed_settings(run)
     plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
     _check(run, checks.OF_EVERY_RUN)
@@ -145,6 +146,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_local_proxy": host in plan.proxies.hosts,
         "plan_local_proxy_permissions": is_node and wanted.local_proxy,
         "plan_kubespray": host in plan.of_kubespray,
+        "plan_kubespray_folder": joins and plan.has_kubespray_folder,
+        "plan_kubespray_proxy": host in plan.unused_proxies,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -188,7 +191,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
             "  It installs missing packages, and configures the kernel and the container runtime.",
             "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
         ]
-    lines += kubespray.lines(plan.of_kubespray, pki.cluster_id(plan.ca))
+    lines += kubespray.lines(plan.of_kubespray, plan.unused_proxies, pki.cluster_id(plan.ca))
     lines += rolling.uncordon_lines(plan.cordoned)
     width = max((len(host) for host in plan.steps), default=0)
     act = max((len(str(step)) for step in plan.steps.values()), default=0)

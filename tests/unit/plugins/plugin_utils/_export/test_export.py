@@ -28,7 +28,7 @@ ADDRESSES = {"cp1": "192.0.2.11", "w1": "192.0.2.21"}
 def found(name, version="1.34.3", **more):
     program = {"version": version, "output": f"v{version}", "held": False}
     return {
-        **dict.fromkeys(("api", "control_plane", "cri_socket", "swap", "selinux", "hosts_entries")),
+        **dict.fromkeys(("api", "control_plane", "cri_socket", "swap", "selinux", "hosts_entries", "local_proxy")),
         **dict.fromkeys(("etcd_configuration", "containerd_release", "encryption", "haproxy", "keepalived"), ""),
         **{key: {} for key in ("files", "kubelet_flags", "patches", "containerd")},
         **{key: [] for key in ("security", "static_pods", "services", "cni")},
@@ -38,6 +38,7 @@ def found(name, version="1.34.3", **more):
         "identity": name,
         "ca": CA,
         "kube_vip": "",
+        "kubespray_proxy": "",
         "etcd": {"flags": {}, "folder": "", "patched": []},
         "kubelet": {"configuration": yaml.safe_dump(KUBELET)},
         **more,
@@ -57,7 +58,7 @@ def cluster(recorded=(), manifest=None, shared=(), own=((), ()), version="1.34.3
         "answers": True,
         "nodes": {name: {"control_plane": name == "cp1", "address": one} for name, one in ADDRESSES.items()},
         "labels": json.dumps(dict.fromkeys(ADDRESSES, node)),
-        **{key: {} for key in ("etcd", "network")},
+        **{key: {} for key in ("etcd", "network", "servers")},
         **{key: [] for key in ("finished_phases", "workloads", "users")},
         "settings": {
             "cluster": settings.dump(configuration),
@@ -128,7 +129,9 @@ def test_settings_on_which_all_agree_are_exported_and_the_others_are_named():
 def test_kubelets_of_kubespray_are_exported_with_their_own_file():
     seen = cluster()
     for one, pods in zip(seen.values(), (110, 90)):
-        text = settings.dump({**KUBELET, "maxPods": pods, "kubeReserved": {"cpu": "100m"}, "address": ADDRESSES[one["identity"]]})
+        text = settings.dump(
+            {**KUBELET, "maxPods": pods, "kubeReserved": {"cpu": "100m"}, "address": ADDRESSES[one["identity"]]}
+        )
         one["kubelet_unit"] = {**UNIT, "reads_flags": False, "kubespray": {"configuration": text, "extras": []}}
     made = made_of(seen)
     assert made.variables["cluster_kubelet_configuration"] == {"maxPods": 110, "kubeReserved": {"cpu": "100m"}}
@@ -205,3 +208,27 @@ def test_needs_one_cluster_that_answers(host, change, code):
     seen[host] |= change
     with pytest.raises(Refusal, match=code):
         made_of(seen)
+
+
+def with_endpoint(endpoint, kube_proxy, names=(), **of_worker):
+    seen = cluster(certSANs=[*names])
+    seen["cp1"]["api"]["settings"]["cluster"] += f"controlPlaneEndpoint: {endpoint}\n"
+    seen["cp1"]["api"]["servers"] = {"kube-system/kube-proxy": f"https://{kube_proxy}"}
+    seen["w1"] |= of_worker
+    made = made_of(seen).variables
+    return [made.get(f"cluster_{name}") for name in ("load_balancer", "control_plane_endpoint", "external_endpoint")]
+
+
+def test_proxies_of_kubespray_become_ours_and_a_load_balancer_stays():
+    nginx, first, balancer = "/etc/kubernetes/manifests/nginx-proxy.yml", "192.0.2.11:6443", "lb.example.com:8443"
+    assert with_endpoint(first, "127.0.0.1:6443", kubespray_proxy=nginx) == ["local", None, None]
+    assert with_endpoint("192.0.2.99:6443", "127.0.0.1:6443", kubespray_proxy=nginx) == ["local", None, None]
+    assert with_endpoint(balancer, balancer, kubespray_proxy=nginx) == ["local", None, balancer]
+    assert with_endpoint(balancer, balancer) == [None, balancer, None]
+
+
+def test_our_proxies_keep_their_port_and_their_load_balancer():
+    usual, other, haproxy = "127.0.0.1:7445", "127.0.0.1:7000", "frontend kube_apiserver\n    bind *:8443\n"
+    assert with_endpoint(usual, usual, local_proxy=True) == ["local", None, None]
+    assert with_endpoint(other, other, local_proxy=True) == ["local", other, None]
+    assert with_endpoint(usual, usual, ["lb", "127.0.0.1"], local_proxy=True, haproxy=haproxy)[2] == "lb:8443"

@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import kubespray_proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import comparison, kubelet
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._export import kubespray
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import installation, site
@@ -45,21 +46,79 @@ def test_recovery_does_not_take_over():
     assert codes(plan({"maxPods": 90}, takes_over=False)) == {"KubeletUnit"}
 
 
+OURS, NGINX = "127.0.0.1:7445", "127.0.0.1:6443"
+CALICO = {"DaemonSet kube-system/calico-node": [6443]}
+
+
+def local(confirm=""):
+    return replace(
+        SimulatedCluster(1, 1).wanted(), endpoint=OURS, local_proxy=True, details=Details(confirmed_endpoint=confirm)
+    )
+
+
+def source(kube_proxy, clients):
+    servers = {"kube-system/kube-proxy": f"https://{kube_proxy}"}
+    return Observation("cp1", "", servers=servers, endpoint_use={"loopback_clients": clients})
+
+
+def test_one_confirmation_covers_the_move_also_after_the_last_kubelet():
+    done = Observation("cp1", "", ca=f"sha256:{'a' * 64}")
+    waiting = replace(done, kubelet_unit={"kubespray": {}})
+
+    def confirmed(wanted, look, given):
+        return kubespray.confirming(wanted, {"cp1": look}, given).details.confirmed_endpoint
+
+    assert [confirmed(local(), done, given) for given in ("a" * 12, "b" * 12, "None")] == [OURS, "", ""]
+    assert confirmed(local(), waiting, "None") == OURS  # the first play refuses
+    assert confirmed(replace(local(), local_proxy=False), waiting, "a" * 12) == ""
+
+
 @pytest.mark.parametrize(
-    ("server", "joining", "is_refused"),
+    ("kube_proxy", "clients", "joining", "moves", "is_refused"),
     [
-        ("https://127.0.0.1:6443", ["w2"], True),
-        ("https://localhost:6443", ["w2"], True),
-        ("https://[::1]:6443", ["w2"], True),
-        ("https://127.0.0.1:6443", [], False),
-        ("https://127.0.0.1:7445", ["w2"], False),
-        ("https://192.0.2.10:6443", ["w2"], False),
-        ("", ["w2"], False),
+        (NGINX, {}, "w2", False, True),
+        ("[::1]:6443", {}, "w2", False, True),
+        (NGINX, {}, "w2", True, False),
+        (OURS, {}, "w2", False, False),
+        (OURS, CALICO, "w2", True, True),
+        (OURS, CALICO, "cp1", False, False),  # its own API server listens there
     ],
 )
-def test_no_node_joins_while_kube_proxy_needs_nginx(server, joining, is_refused):
-    source = Observation("cp1", "", servers={"kube-system/kube-proxy": server})
-    assert bool(kubespray.check_joins(SimulatedCluster(1, 1).wanted(), source, joining)) == is_refused
+def test_no_worker_joins_while_a_workload_needs_nginx(kube_proxy, clients, joining, moves, is_refused):
+    assert bool(kubespray.check_joins(local(), {}, source(kube_proxy, clients), [joining], moves=moves)) == is_refused
+
+
+@pytest.mark.parametrize(
+    ("kube_proxy", "clients", "users", "moves", "stays_for"),
+    [
+        (NGINX, {}, ["kubelet", "kube-proxy"], True, ""),
+        (OURS, {"DaemonSet other": [7445]}, [], False, ""),
+        (NGINX, {}, [], False, "kube-proxy"),
+        (OURS, {}, ["kubelet"], False, "kubelet"),
+        (NGINX, CALICO, ["kubelet"], True, "calico-node"),
+        (NGINX, {}, ["kubelet", "agent"], True, "agent"),
+    ],
+)
+def test_nginx_stays_while_something_uses_it(kube_proxy, clients, users, moves, stays_for):
+    worker = Observation("w1", "", endpoint_use={"kubespray_proxy": {"port": 6443, "users": users}})
+    unused, warnings = kubespray.proxies(local(), {"w1": worker}, source(kube_proxy, clients), moves=moves)
+    assert unused == ([] if stays_for else ["w1"])
+    assert [stays_for in one.found for one in warnings] == [True] * bool(stays_for)
+    assert kubespray.proxies(local(), {"w1": worker}, Observation("cp1", ""), moves=moves)[0] == []
+
+
+@pytest.mark.parametrize(
+    ("container", "data", "ports"),
+    [
+        ({}, {"KUBERNETES_SERVICE_HOST": "localhost", "KUBERNETES_SERVICE_PORT": "6443"}, [6443]),
+        ({}, {"KUBERNETES_SERVICE_HOST": "192.0.2.10", "KUBERNETES_SERVICE_PORT": "6443"}, []),
+        ({}, {"kubeconfig": "server: https://127.0.0.1:6443"}, [6443]),
+        ({"args": ["--master=https://[::1]:8443"]}, {}, [8443]),
+        ({"env": [{"name": "API", "value": "https://localhost:6443"}, {"name": "B", "valueFrom": {}}]}, {}, [6443]),
+    ],
+)
+def test_workloads_name_the_proxy_in_several_ways(container, data, ports):
+    assert kubespray_proxy.named_ports({"containers": [container]}, [{"data": data}]) == ports
 
 
 def test_flags_stay_with_the_socket_of_kubeadm():

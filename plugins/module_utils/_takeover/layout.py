@@ -1,0 +1,41 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The folder of certificates and the proxy that kubespray gives to its nodes."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+from collections.abc import Iterator
+from functools import partial
+
+from .._common import constants, wait
+from .._common.changes import Change
+from .._host import kubespray_proxy
+from .._pki import files as pki
+
+
+def link() -> Iterator[Change]:
+    """kubeadm-config and kubelet-config name kubespray's folder. kubeadm join and this collection use kubeadm's."""
+    theirs = constants.KUBESPRAY_CERTIFICATES
+    folder, name = (pki.FOLDER, theirs) if os.path.isdir(pki.FOLDER) else (theirs, pki.FOLDER)
+
+    def make() -> None:
+        os.makedirs(folder, 0o755, exist_ok=True)
+        os.symlink(folder, name)
+
+    if not os.path.lexists(name):
+        yield Change(name, "", f"a link to {folder}", make)
+
+
+def users_of_proxy(patience: float) -> list[str]:
+    """What still uses it after this time. A pod that the run has just replaced can take a while to end."""
+    wait.until(lambda: not kubespray_proxy.own().get("users"), patience)
+    return [*kubespray_proxy.own().get("users", ())]
+
+
+def put_proxy_aside() -> Iterator[Change]:
+    if path := kubespray_proxy.own().get("manifest"):
+        aside = f"{constants.KUBERNETES}/{posixpath.basename(path)}.kubespray"
+        yield Change(path, "there", f"moved to {aside}", partial(os.replace, path, aside))
