@@ -158,7 +158,7 @@ def files(made: Export, recorded: Mapping[str, Any], planes: Mapping[str, Found]
         copies = {host: found["files"][path] for host, found in planes.items() if path in found["files"]}
         first = next(iter(copies.values()), {"content": None, "is_private": True})
         if first["content"] is not None:
-            made.files[path] = first["content"]
+            made.files[path] = str(first["content"])
         if len(copies) < len(planes) or len({one["digest"] for one in copies.values()}) > 1:
             made.note(LEFT_OUT, f"{path} is not the same on all control planes")
         if path in pods:

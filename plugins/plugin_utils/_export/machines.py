@@ -65,7 +65,7 @@ def runtime(made: Export, host: str, found: Found, reported: str) -> None:
     elif containerd:
         _containerd(made, host, containerd)
         made.set(host, cluster_container_runtime_version=found["containerd_release"])
-        if containerd["program"].startswith("/usr/local/") and not found["containerd_release"]:
+        if str(containerd["program"]).startswith("/usr/local/") and not found["containerd_release"]:
             text = f"{containerd['program']} and runc, until you set cluster_container_runtime_version"
             made.note(UNMANAGED, text, [host])
 
