@@ -237,7 +237,8 @@
       register: remove_node_health
       failed_when: >-
         remove_node_health is failed or (not ansible_check_mode and (remove_node_made.node in remove_node_health.nodes
-        or remove_node_made.node in remove_node_health.members | map(attribute='name')))
+        or (cluster_etcd_endpoints | default([], true) is falsy
+        and remove_node_made.node in remove_node_health.members | map(attribute='name'))))
 
     - name: Let the kubeconfigs name a control plane that stays
       ansible.builtin.include_role:
