@@ -191,7 +191,10 @@ def gather(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str
 
 def registered(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
     """The result of ``node_info`` for each host in scope, or empty."""
-    return {host: task_vars["hostvars"][host].get(options["observation"]) or {} for host in options["scope"]}
+    hostvars, name = task_vars["hostvars"], options["observation"]
+    # A result has no templates, and hostvars[host] would search each of its values for them.
+    found = {host: hostvars.raw_get(host).get(name) for host in options["scope"]}
+    return {host: (hostvars[host][name] if isinstance(one, str) else one) or {} for host, one in found.items()}
 
 
 def module_errors(

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
@@ -17,7 +17,7 @@ from ansible.vars.manager import VariableManager
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits, security
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes, contents, forms, limits, security, sharing
 
 from .._charts import presets
 from .._charts.release import Release
@@ -72,6 +72,8 @@ class Inventory:
         self._templar = templar
         self._templars: dict[str, Templar] = {}
         self._values: dict[tuple[str, str], Any] = {}
+        self._sources = sharing.Sources()
+        self._shared: dict[Hashable, Any] = {}
         self._problems: list[Problem] = []
         self._checked: dict[tuple[str, str], list[Problem]] = {}
         self.scope: list[str] = options["scope"]
@@ -120,6 +122,9 @@ class Inventory:
             return self.value(host, _OLDER_NAMES[name])
         if name not in found:
             return None
+        source = self._sources.of(name, found)
+        if source is not None and source in self._shared:
+            return self._shared[source]
         try:
             limits.VARIABLE.measure(_named(found, name))
             value = _decrypted(templar.template(found[name]))
@@ -127,7 +132,8 @@ class Inventory:
             if not Omitted and value == found.get("omit"):
                 self._omitted(host, name)
                 return None
-            return variables.convert(host, name, value) if name in variables.VARIABLES else value
+            self._shared[source] = variables.convert(host, name, value) if name in variables.VARIABLES else value
+            return self._shared[source]
         except Omitted:
             self._omitted(host, name)
         except limits.TooLarge as error:

@@ -57,7 +57,7 @@ def test_states_of_hosts_in_scope_and_outside() -> None:
         "scope": ["cp1", "w1", "w2"],
         "outside_scope": [{**LOOK, "item": "cp2", "node_name": "cp2"}, {"item": "cp3", "unreachable": True}],
     }
-    variables = {"hostvars": {"cp1": {"look": LOOK}, "w1": {"look": {"unreachable": True}}, "w2": {}, "cp2": {}}}
+    variables = task_vars({"cp1": {"look": LOOK}, "w1": {"look": {"unreachable": True}}, "w2": {}, "cp2": {}})
     seen = action.gather(options, variables)
     assert {host: look and look.node_name for host, look in seen.items()} == {
         "cp1": "cp1",
