@@ -137,7 +137,8 @@
     - name: Print a summary
       ansible.builtin.debug:
         msg: >-
-          {{ 'Would reboot' if ansible_check_mode else 'Rebooted' }}: {{ reboot_made.hosts | join(', ') or 'no host' }}.
+          {{ 'Would reboot' if ansible_check_mode else 'Rebooted' }}: {{ (reboot_made.hosts | list)[:20] | join(', ') or 'no host' }}{{
+          ' and %d more' | format(reboot_made.hosts | length - 20) if reboot_made.hosts | length > 20 else '' }}.
           {{ 'The cluster is as healthy as before.' if reboot_made.hosts and not ansible_check_mode }}
 
     - name: Return the result to AWX and other programs

@@ -32,7 +32,6 @@
   gather_facts: false
   vars:
     reset_by_host: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'reset_made') | map(attribute='removed'))) }}"
-    reset_summary: "{{ reset_by_host.values() | map('join', ', ') | map('default', 'nothing', true) }}"
   tasks:
     - name: Set statistics
       ansible.builtin.set_stats:
@@ -47,5 +46,5 @@
 
     - name: Print the summary
       ansible.builtin.debug:
-        msg: "{{ ['Removed from cluster ' ~ reset_plan_made.cluster_id ~ ':'] + reset_by_host.keys() | zip(reset_summary) | map('join', ': ') }}"
+        msg: "{{ lookup('ansible.builtin.template', 'reset_summary.j2').splitlines() }}"
       run_once: true

@@ -14,7 +14,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._export import kubespray
@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
     pod_network,
     settings,
     site,
+    size,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import input as cluster_input
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
@@ -52,6 +53,7 @@ class ActionModule(PlanAction):
         if not options["scope"] and not options["control_plane"]:
             refuse(cluster_input.no_control_plane(task_vars["groups"]))
         inventory = Inventory(options, task_vars, self._templar)
+        refuse(size.check(inventory))
         problems = input_problems(inventory, first=options["observation"] is None)
         problems += cluster_input.check_dead(task_vars["groups"], GROUPS)
         errors, warnings = inventory.unused_groups(task_vars["groups"])
@@ -101,6 +103,11 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
         "network_objects": sorted(map(pod_network.name, objects)),
         "virtual_ip_hosts": inventory.virtual_ip_hosts(),
         "releases": [one.key for one in inventory.charts],
+        "look": {
+            "version": inventory.cluster["cluster_kubernetes_version"],
+            **{group: sorted(inventory.groups[group]) for group in ("control_plane", "etcd")},
+            "with_plan": inventory.scope[:MANY],
+        },
         "outside": inventory.outside(),
         "downloads": {host: downloads.needed(inventory, host) for host in inventory.scope},
     }

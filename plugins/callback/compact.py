@@ -14,6 +14,7 @@ description:
     change nothing. Unreachable hosts and messages take one line each, and the message of a failed task appears once.
   - After Ansible's recap, it prints the time of each play, unless the run has failed. The summary of the playbook comes
     last. It is the message of a task whose name ends with C(summary).
+  - With more than 20 hosts, those with equal numbers share a line of the recap.
   - Every 30 s, it shows what a long task waits for.
   - With C(-v), it shows every result.
 extends_documentation_fragment:
@@ -23,17 +24,20 @@ requirements:
   - set as stdout in configuration (C(stdout_callback = kubeadm.ha.compact))
 """
 
+import copy
 import time
 from typing import Any
 
 from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._progress.waiting import Watch
 
 MESSAGES = ("debug", "ansible.builtin.debug")
 # The values of a task that failed with a message, and returned nothing else.
 PLAIN_FAILURE = {"changed", "exception", "failed", "invocation", "msg"}
+COUNTS = ("ok", "failures", "dark", "changed", "skipped", "rescued", "ignored")
 
 
 class CallbackModule(Default):
@@ -119,7 +123,7 @@ class CallbackModule(Default):
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         self._watch.clear()
-        super().v2_playbook_on_stats(stats)
+        super().v2_playbook_on_stats(stats if self._display.verbosity else _grouped(stats))
         if self._starts and not stats.failures and not stats.dark:
             self._display.banner("TIME PER PHASE")
             for name, seconds in durations(self._starts, time.monotonic()).items():
@@ -134,6 +138,18 @@ class CallbackModule(Default):
     def _display_unreachable(self, result: Any) -> None:
         reason = " ".join(str(_values(result).get("msg", "no answer")).split())
         self._display.display(f"unreachable: [{self.host_label(result)}]: {reason}", color=C.COLOR_UNREACHABLE)
+
+
+def _grouped(stats: Any) -> Any:
+    """A copy of the numbers for the recap, in which one name can stand for many hosts."""
+    rows = grouped(
+        {host: tuple(getattr(stats, name).get(host, 0) for name in COUNTS) for host in sorted(stats.processed)}
+    )
+    shown = copy.copy(stats)
+    shown.processed = dict(rows)
+    for index, name in enumerate(COUNTS):
+        setattr(shown, name, {hosts: counts[index] for hosts, counts in rows})
+    return shown
 
 
 def durations(starts: list[tuple[str, float]], end: float) -> dict[str, float]:

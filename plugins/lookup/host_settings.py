@@ -35,10 +35,12 @@ import contextlib
 import functools
 import json
 import re
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
+from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import local_proxy
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Omitted
@@ -61,15 +63,26 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[str]:
         self.set_options(var_options=variables, direct=kwargs)
-        given = variables or {}
-        roles = {role for group in given.get("group_names", ()) for role in _BY_GROUP.get(group, ())}
-        read = frozenset().union(*map(_read_by, roles))
-        found = {}
-        for name in given:
-            if name in read or name.startswith(tuple(f"{role}_" for role in roles)):
-                with contextlib.suppress(Omitted):
-                    found[name] = self._templar.template(given[name])
-        return [json.dumps({**found, "version of kubeadm.ha": terms}, sort_keys=True, default=str)]
+        return [collect(terms, variables or {}, self._templar)]
+
+
+def collect(terms: list[Any], given: Mapping[str, Any], templar: Templar) -> str:
+    """The result of the lookup. The action node_info compares it with the record, and must get the same text."""
+    roles = {role for group in given.get("group_names", ()) for role in _BY_GROUP.get(group, ())}
+    read, prefixes = frozenset().union(*map(_read_by, roles)), tuple(f"{role}_" for role in roles)
+    found = {}
+    for name in given:
+        if name in read or name.startswith(prefixes):
+            with contextlib.suppress(Omitted):
+                found[name] = templar.template(given[name])
+    return json.dumps({**found, "version of kubeadm.ha": terms}, sort_keys=True, default=str)
+
+
+def read_roles() -> None:
+    """Call it before Ansible starts a process for each host. Each of them would read the files."""
+    for roles in _BY_GROUP.values():
+        for role in roles:
+            _read_by(role)
 
 
 @functools.cache

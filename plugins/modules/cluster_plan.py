@@ -96,6 +96,10 @@ network:
   description: What the role C(cni) needs from the plan. Its form may change.
   returned: when a plan was made
   type: dict
+look:
+  description: What the role C(cluster_plan) also needs for M(kubeadm.ha.node_info). Its form may change.
+  returned: without O(observation)
+  type: dict
 outside:
   description: Hosts outside O(scope) for which the plan also needs M(kubeadm.ha.node_info).
   returned: without O(observation)

@@ -291,15 +291,15 @@ control_plane:
   type: dict
 missing_routes:
   description:
-    - With the network C(bridge), nodes to which this host has no route, each with the reason. None if the service for
-      these routes does not run.
+    - With the network C(bridge), nodes to which this host has no route, each with the reason. Of more than 20, only the
+      first ones and the number of the others. None if the service for these routes does not run.
   returned: success
   type: list
   elements: str
 preparation:
   description:
     - What has changed since the last run prepared this host, as C(differences), the names of settings, files and
-      services. C(plan) is the digest of that run's plan. None if no run has changed this host, or without O(settings).
+      services. C(plan) is that run's plan, or its digest. None if no run has changed this host, or without O(settings).
   returned: success
   type: dict
 programs:

@@ -55,7 +55,7 @@ def downloads(task: Task, folder: Path, callers: tuple[Task, ...] = ()) -> Itera
     if task.get("when") in [f"{name} | length > 0" for name in emptied]:
         return
     installs = any(task[name].get("state") != "absent" for name in DOWNLOADERS & task.keys())
-    if installs or "packages" in task.get("kubeadm.ha.node_info", {}):
+    if installs or "packages" in (task.get("kubeadm.ha.node_info") or {}):
         yield chain
     for child, its_folder in called(task, folder):
         yield from downloads(child, its_folder, chain)

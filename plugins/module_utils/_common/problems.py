@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeVar
 
 CLUSTER = "cluster"
+MANY = 20
+"""With more hosts than this, messages and plans do not name each of them."""
 T = TypeVar("T")
 # Passwords can contain @ and /. The scheme can be missing.
 _QUERY_IN_URL = re.compile(r"(?<!\w)(\w+://[^\s?'\"]+\?)[^\s'\"]+")
@@ -85,10 +87,25 @@ def describe(problems: Iterable[Problem]) -> str:
 def report(warnings: Iterable[Problem], errors: Iterable[Problem] = ()) -> list[str]:
     """The lines of a printed plan for its warnings, and for errors if they do not end the run."""
     return [
-        f"  {heading}: {problem}"
+        f"  {heading}: {line}"
         for heading, problems in (("Warning", warnings), ("Error", errors))
-        for problem in sorted(set(problems))
+        for line in _lines(sorted(set(problems)))
     ]
+
+
+def _lines(problems: Sequence[Problem]) -> Iterator[str]:
+    """A line for each problem. With many hosts, one for equal problems, and only the first few of each code."""
+    if len({problem.host for problem in problems}) <= MANY:
+        yield from map(str, problems)
+        return
+    by_code: dict[str, dict[Problem, list[str]]] = {}
+    for problem in problems:
+        by_code.setdefault(problem.code, {}).setdefault(replace(problem, host=""), []).append(problem.host)
+    for code, equal in by_code.items():
+        kinds = sorted(equal.items(), key=lambda kind: -len(kind[1]))
+        yield from (str(replace(problem, host=some(hosts))) for problem, hosts in kinds[:3])
+        if rest := [host for _problem, hosts in kinds[3:] for host in hosts]:
+            yield f"{some(sorted({*rest}))}: {len(rest)} more of this kind [{code}]. To see them, use --limit."
 
 
 def by_value(values: Mapping[str, T]) -> dict[T, list[str]]:
@@ -103,9 +120,32 @@ def alike(values: Mapping[str, T | None]) -> Iterator[tuple[str, T, str]]:
     """Each host that has the same value as others, with this value and the names of the others. None is no value."""
     for value, hosts in by_value(values).items():
         for host in hosts if value is not None and len(hosts) > 1 else ():
-            yield host, value, ", ".join(other for other in hosts if other != host)
+            first = [other for other in hosts[: MANY + 1] if other != host]
+            yield host, value, ", ".join(first) if len(hosts) <= MANY else _first(first, len(hosts) - 1)
 
 
 def some(names: Sequence[str]) -> str:
     """The first few of many names, and how many more there are."""
-    return ", ".join(names[:5]) + (f" and {len(names) - 5} more" if len(names) > 5 else "")
+    return _first(names, len(names))
+
+
+def _first(names: Sequence[str], count: int) -> str:
+    return ", ".join(names[:5]) + (f" and {count - 5} more" if count > 5 else "")
+
+
+def listed(names: Sequence[str]) -> str:
+    """All names, unless they are many."""
+    return ", ".join(names) if len(names) <= MANY else some(names)
+
+
+def grouped(values: Mapping[str, T]) -> list[tuple[str, T]]:
+    """The rows of a table of hosts, in their order. With many hosts, those with equal values share a row."""
+    if len(values) <= MANY:
+        return list(values.items())
+    hosts: dict[T, list[str]] = {}
+    for host, value in values.items():
+        hosts.setdefault(value, []).append(host)
+    return [
+        (", ".join(same) if len(same) <= 3 else f"{same[0]} and {len(same) - 1} more", value)
+        for value, same in hosts.items()
+    ]

@@ -9,13 +9,16 @@ from collections.abc import Sequence
 
 from .._common.constants import MISSING_ROUTES
 from .._common.files import read_text
-from .._common.problems import Problem
+from .._common.problems import MANY, Problem
 
 
 def missing() -> list[str] | None:
     """Nodes to which this host has no route, each with the reason; None if the network's service does not run."""
     text = read_text(MISSING_ROUTES)
-    return None if text is None else text.splitlines()
+    if text is None:
+        return None
+    lines = text.splitlines()
+    return lines if len(lines) <= MANY else [*lines[:3], f"{len(lines) - 3} more nodes"]
 
 
 def check(host: str, missing: Sequence[str] | None) -> list[Problem]:

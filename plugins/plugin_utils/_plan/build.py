@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
     SHARED_KEY,
     SUPER_ADMIN_CONF,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
@@ -225,7 +225,8 @@ def _proxies(plan: Plan, nodes: Mapping[str, Observation], source: Observation) 
 
 def nodes_of(wanted: Wanted, seen: Mapping[str, Observation | None]) -> dict[str, Observation]:
     """The control planes and workers that have answered."""
-    return {host: look for host, look in seen.items() if look and host in wanted.control_plane | wanted.workers}
+    nodes = wanted.control_plane | wanted.workers
+    return {host: look for host, look in seen.items() if look and host in nodes}
 
 
 def joined(plan: Plan, nodes: Mapping[str, Observation]) -> dict[str, Observation]:
@@ -254,9 +255,12 @@ def choose_api_host(nodes: Mapping[str, Observation], control_planes: Collection
 def _pass_over_prepared(plan: Plan, seen: Mapping[str, Observation | None]) -> None:
     """Prepare only new hosts, and those on which something has changed since they were prepared."""
     plan.given = preparation.given(plan.addresses, plan.control_plane_addresses, plan.virtual_ip_hosts)
+    plans = preparation.current(
+        plan.given, (look.preparation for look in seen.values() if look), complete=plan.is_complete
+    )
     for host, step in plan.steps.items():
         look = seen.get(host)
-        changes = preparation.changes(look.preparation, plan.given, complete=plan.is_complete) if look else None
+        changes = preparation.changes(look.preparation, plans) if look else None
         if changes is None or look.packages_interrupted or step.action not in (phases.NOTHING, BALANCE):
             continue
         reason = (
@@ -396,7 +400,7 @@ def _existing_cluster(
             host=CLUSTER,
             subject="API servers",
             found=f"no answer on the control planes ({_silence(nodes, with_api_server)}), but one at {wanted.endpoint} "
-            f"(seen from {', '.join(answering)})",
+            f"(seen from {listed(answering)})",
             expected="an answer on a control plane",
             action=f"{WAIT} see the logs of etcd and kube-apiserver.",
             code="NoAPIServer",
@@ -419,7 +423,7 @@ def _existing_cluster(
         return Problem(
             host=CLUSTER,
             subject=f"control plane endpoint {wanted.endpoint}",
-            found=f"an API server (seen from {', '.join(answering)}) that is not on a control plane of the inventory",
+            found=f"an API server (seen from {listed(answering)}) that is not on a control plane of the inventory",
             expected="no API server, or one of the inventory",
             action="Add the control planes of that cluster to the inventory, or set another endpoint.",
             code="ForeignCluster",
@@ -429,7 +433,7 @@ def _existing_cluster(
         return Problem(
             host=CLUSTER,
             subject="API servers",
-            found=f"no answer, although {', '.join(had_run)} belong to a cluster{silence}",
+            found=f"no answer, although {listed(had_run)} belong to a cluster{silence}",
             expected="an answer on a control plane",
             action="Repair a control plane: see its kubelet, its container runtime and etcd. recover.yml can help.",
             code="NoAPIServer",
@@ -451,7 +455,7 @@ def _no_place_to_initialise(with_files: Collection[str], candidates: Collection[
         return Problem(
             host=CLUSTER,
             subject="files of kubeadm",
-            found=f"some on {', '.join(with_files)}, but no API server",
+            found=f"some on {listed(sorted(with_files))}, but no API server",
             expected="files on at most one control plane, which is in this run",
             action="Reset these hosts, or include the control plane on which kubeadm init was interrupted.",
             code="LeftoverFiles",

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, Problem, grouped, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
@@ -175,12 +175,16 @@ class Plan:
         """The certificates and the plan for people."""
         width = max((len(host) for host, _one in self.listed), default=0)
         lines = ["Certificates, soonest expiry first (UTC)"]
-        for host, one in self.listed:
+        listed = self.listed
+        shown = listed if len(self.looks) <= MANY else listed[:MANY]
+        for host, one in shown:
             ends = "missing" if one.ends == expiry.LOST.ends else f"{one.ends:%Y-%m-%d %H:%M}"
             lines.append(f"  {ends:<16}  {host:<{width}}  {one.path}")
+        lines += [f"  and {len(listed) - len(shown)} more"] if len(shown) < len(listed) else []
         if self.work:
+            rows = grouped({host: str(work) for host, work in sorted(self.work.items())})
             lines.append(f"Renewal of certificates that expire within {self.days} days, and what it restarts")
-            lines += [f"  {host:<{width}}  {work}" for host, work in sorted(self.work.items())]
+            lines += [f"  {host:<{width}}  {work}" for host, work in rows]
             lines += [] if self.renews else [f"  Nothing is renewed now. To renew them: {COMMAND}"]
         elif not self.rotates:
             lines.append("There is nothing to renew on the hosts.")

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
@@ -283,7 +283,7 @@ def _unlisted_nodes(run: Run) -> Found:
     # A limited run does not check every host, so it cannot determine which nodes are missing from the inventory.
     if not outside or not run.wanted.scope >= run.wanted.control_plane | run.wanted.workers:
         return [], []
-    found = f"{', '.join(outside)} in the cluster, but not in the inventory"
+    found = f"{listed(outside)} in the cluster, but not in the inventory"
     action = "They stay in the cluster. To remove them, run remove_node.yml."
     return [], [Problem(CLUSTER, "nodes", found, "all nodes in the inventory", action, "NotInInventory")]
 

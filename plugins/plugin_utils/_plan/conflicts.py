@@ -13,7 +13,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
     KUBELET_CONF,
     POD_MANIFESTS,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, alike, by_value
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    alike,
+    by_value,
+    listed,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, alarm_problem, hexadecimal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
@@ -302,5 +308,5 @@ def unequal(path: str, found: Mapping[str, list[str]], expected: str, action: st
         expected: for the message.
         action: for the message.
     """
-    versions = "; ".join(f"public key {key[:19]}… on {', '.join(hosts)}" for key, hosts in sorted(found.items()))
+    versions = "; ".join(f"public key {key[:19]}… on {listed(hosts)}" for key, hosts in sorted(found.items()))
     return Problem(CLUSTER, path, versions, expected, action, "DifferentKeys")

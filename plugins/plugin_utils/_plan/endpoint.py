@@ -8,7 +8,7 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Collection, Mapping
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, listed
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 from .state import Observation, Wanted
@@ -92,7 +92,7 @@ def _problem(wanted: Wanted, errors: Mapping[str, str], expected: str, action: s
     return Problem(
         host=CLUSTER,
         subject=f"control plane endpoint {wanted.endpoint}",
-        found="; ".join(f"{error}, seen from {', '.join(hosts)}" for error, hosts in sorted(by_value(errors).items())),
+        found="; ".join(f"{error}, seen from {listed(hosts)}" for error, hosts in sorted(by_value(errors).items())),
         expected=expected,
         action=action,
         code="EndpointUnreachable",

@@ -15,7 +15,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_address
 
 from .state import Observation
@@ -136,7 +136,7 @@ def wrong_addresses(
             action = f"To correct it, set cluster_node_address to {look.address}. To keep it, set {registered}."
             if not can_change:
                 action = f"Set --node-ip={look.address} in the file with the kubelet's flags."
-        found = registered + (f", also of {', '.join(sorted(sharing))}" if sharing else "")
+        found = registered + (f", also of {listed(sorted(sharing))}" if sharing else "")
         warnings.append(Problem(host, "address of the node", found, look.address, action, "NodeAddress"))
     return corrected, warnings
 

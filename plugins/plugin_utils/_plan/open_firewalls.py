@@ -10,6 +10,7 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.request import Request
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import FIREWALLS
@@ -118,9 +119,8 @@ def not_waiting(
 
 def lines(requests: Mapping[str, Request]) -> list[str]:
     """For the printed plan."""
-    found = []
+    found = {}
     for host, request in requests.items():
         protocols = [*(f"protocol {number}" for number in request.protocols), *([VRRP] if request.vrrp_peers else [])]
-        opened = ", ".join(dict.fromkeys([*request.all_ports, *protocols, *request.subnets]))
-        found.append(f"  Firewall of {host}: the run opens {opened}")
-    return found
+        found[host] = ", ".join(dict.fromkeys([*request.all_ports, *protocols, *request.subnets]))
+    return [f"  Firewall of {hosts}: the run opens {opened}" for hosts, opened in grouped(found)]

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
@@ -27,13 +28,34 @@ def given(addresses: Mapping[str, str], control_plane: Mapping[str, str], virtua
     ]
 
 
-def changes(found: Mapping[str, Any] | None, plan: Collection[str], *, complete: bool) -> list[str] | None:
+def shortened(found: Mapping[str, Any]) -> dict[str, Any]:
+    """The value ``preparation`` with a digest in place of its plan, which names all hosts."""
+    return {**found, "plan": _digest(found["plan"])}
+
+
+def _digest(plan: Iterable[str] | str) -> str:
+    return plan if isinstance(plan, str) else hashlib.sha256("\n".join(sorted({*plan})).encode()).hexdigest()
+
+
+def current(plan: Collection[str], found: Iterable[Mapping[str, Any] | None], *, complete: bool) -> frozenset[str]:
+    """The digests of the plans with which a host needs no new preparation.
+
+    Args:
+        plan: what this run's plan gives to the roles.
+        found: the values ``preparation`` of all hosts. A digest counts if one of them has its whole plan.
+        complete: whether this run has seen all hosts. With ``--limit``, a host that was not seen is no change.
+    """
+    now = {*plan}
+    whole = () if complete else (one["plan"] for one in found if one and not isinstance(one.get("plan", ""), str))
+    return frozenset({_digest(now), *(_digest(before) for before in whole if now <= {*before})})
+
+
+def changes(found: Mapping[str, Any] | None, plans: Collection[str]) -> list[str] | None:
     """What has changed on a host since a run prepared it, for the printed plan.
 
     Args:
         found: what ``node_info`` returned as ``preparation``.
-        plan: what this run's plan gives to the roles.
-        complete: whether this run has seen all hosts. With ``--limit``, a host that was not seen is no change.
+        plans: see ``current``.
 
     Returns:
         Nothing where the host is prepared. None where no run has prepared it.
@@ -42,6 +64,5 @@ def changes(found: Mapping[str, Any] | None, plan: Collection[str], *, complete:
         return None
     named = list(found["differences"][:MOST_NAMED])
     more = len(found["differences"]) - len(named)
-    before, now = set(found["plan"]), set(plan)
-    moved = before != now if complete else not now <= before
+    moved = _digest(found["plan"]) not in plans
     return [*named, *([f"{more} more"] if more else []), *(["addresses of hosts"] if moved else [])]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
@@ -105,9 +105,10 @@ def _lost_quorum(made: Reboot) -> list[Problem]:
 def text(made: Reboot) -> str:
     """The printed plan."""
     cluster = f", cluster {pki.cluster_id(made.ca)}" if made.ca else ""
-    width = max(map(len, made.hosts), default=0)
+    rows = grouped(made.hosts)
+    width = max((len(host) for host, _why in rows), default=0)
     lines = [f"Hosts to reboot: {len(made.hosts)}{cluster}"]
-    lines += [f"  {host:<{width}}  {why}" for host, why in made.hosts.items()]
+    lines += [f"  {host:<{width}}  {why}" for host, why in rows]
     if not made.hosts and not made.refusals:
         lines.append("  Nothing to do: no host of this run needs a reboot. To reboot anyway, set reboot_force=true.")
     return "\n".join([*lines, *rolling.closing_lines(made)])

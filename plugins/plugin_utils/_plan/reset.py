@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, listed, some
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 from . import conflicts
@@ -90,10 +90,11 @@ class Plan:
     def text(self) -> str:
         """The printed plan."""
         lines = [f"Reset of cluster {self.cluster or '(not confirmed)'}"]
-        for host, look in sorted(self.looks.items()):
-            nothing = "not checked" if look.error else "nothing to remove"
-            lines.append(f"  {host}: {', '.join(look.removed) or nothing}")
-            lines += [f"    stays: {reason}" for reason in look.left]
+        rows = {host: (bool(look.error), (*look.removed,), (*look.left,)) for host, look in sorted(self.looks.items())}
+        for host, (failed, removed, left) in grouped(rows):
+            nothing = "not checked" if failed else "nothing to remove"
+            lines.append(f"  {host}: {', '.join(removed) or nothing}")
+            lines += [f"    stays: {reason}" for reason in left]
         return "\n".join([*lines, *(f"  Error: {reason}" for reason in self.refusals())])
 
 
@@ -153,7 +154,7 @@ def _unconfirmed(confirmed: str, looks: Mapping[str, Look]) -> list[Problem]:
 
 
 def _hosts_of(cluster: str, looks: Mapping[str, Look]) -> str:
-    return ", ".join(sorted(host for host, look in looks.items() if cluster in look.ids))
+    return listed(sorted(host for host, look in looks.items() if cluster in look.ids))
 
 
 def _in_running_cluster(

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -94,7 +94,7 @@ def closing_lines(made: Rolling) -> list[str]:
 
 def uncordon_lines(names: Collection[str]) -> list[str]:
     """The line of a printed plan with the nodes that the run uncordons; none without such nodes."""
-    return [f"This run uncordons nodes that an interrupted run left cordoned: {', '.join(names)}"] if names else []
+    return [f"This run uncordons nodes that an interrupted run left cordoned: {listed(names)}"] if names else []
 
 
 def cordoned(cluster: Observation) -> list[str]:

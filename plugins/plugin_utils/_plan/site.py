@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, grouped, listed, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
@@ -187,15 +187,16 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         lines.append(f"Subnets {pods} for pods and {services} for services, which cannot change later")
     if plan.taken_over:
         lines += [
-            f"This run takes over nodes that kubeadm.ha did not create: {', '.join(plan.taken_over)}",
+            f"This run takes over nodes that kubeadm.ha did not create: {listed(plan.taken_over)}",
             "  It installs missing packages, and configures the kernel and the container runtime.",
             "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
         ]
     lines += kubespray.lines(plan.of_kubespray, plan.unused_proxies, pki.cluster_id(plan.ca))
     lines += rolling.uncordon_lines(plan.cordoned)
-    width = max((len(host) for host in plan.steps), default=0)
+    rows = grouped({host: (str(step), step.reason) for host, step in sorted(plan.steps.items())})
+    width = max((len(hosts) for hosts, _row in rows), default=0)
     act = max((len(str(step)) for step in plan.steps.values()), default=0)
-    lines += [f"  {host:<{width}}  {step!s:<{act}}  {step.reason}" for host, step in sorted(plan.steps.items())]
+    lines += [f"  {hosts:<{width}}  {step:<{act}}  {reason}" for hosts, (step, reason) in rows]
     lines += open_firewalls.lines(plan.firewalls)
     lines += ["Security:", *plan.security_lines] if plan.security_lines else []
     lines += plan.supply_lines + plan.move.lines(wanted.endpoint)

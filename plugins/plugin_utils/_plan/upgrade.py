@@ -18,7 +18,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
@@ -264,7 +264,7 @@ def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         Problem(
             host=CLUSTER,
             subject="--limit",
-            found=f"{', '.join(sorted(hosts - wanted.scope))} left out, with an older version",
+            found=f"{listed(sorted(hosts - wanted.scope))} left out, with an older version",
             expected=f"all {kind} in the run, or all of them at {wanted.version}",
             action=f"Run without --limit, or with --limit {'etcd:' if wanted.etcd else ''}control_plane first.",
             code=code,
@@ -514,6 +514,7 @@ def text(wanted: Wanted, made: Upgrade) -> str:
         if host in made.kubelets:
             restarts.append(f"drained once, {_changes(wanted, made, host, 'kubelet', made.kubelets[host])}")
         rows.append((host, "; then ".join(restarts)))
+    rows = grouped(dict(rows))
     width = max((len(host) for host, _steps in rows), default=0)
     lines += [f"  {host:<{width}}  {steps}" for host, steps in rows]
     if not rows and not made.refusals:

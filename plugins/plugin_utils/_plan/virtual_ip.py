@@ -17,7 +17,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_host_address
 
 from .state import Observation, VirtualIp, Wanted
@@ -431,7 +431,7 @@ def _other_name(wanted: Wanted, address: str, looks: Mapping[str, Observation]) 
         Problem(
             host=CLUSTER,
             subject=f"control plane endpoint {wanted.endpoint}",
-            found=f"{addresses} on {', '.join(hosts)}",
+            found=f"{addresses} on {listed(hosts)}",
             expected=f"{address}, as in cluster_virtual_ip",
             action="Correct the name in DNS or in /etc/hosts.",
             code="EndpointAddress",

@@ -14,31 +14,11 @@
   run_once: true
   register: cluster_plan_check
 
-- name: Look at every host
+# Each template here costs milliseconds for each host. The action plugin adds the options, and the proxy.
+- name: Look at every host # noqa: args[module]
   kubeadm.ha.node_info:
-    endpoint: "{{ cluster_plan_check.endpoint }}"
-    local_proxy: "{{ cluster_plan_check.local_proxy }}"
-    version: "{{ cluster_plan_variables.cluster_kubernetes_version | default(cluster_kubernetes_version) }}"
-    node_name: "{{ cluster_node_name | default(omit, true) }}"
-    address: "{{ cluster_node_address | default(omit, true) }}"
-    etcd_data_dir: "{{ cluster_etcd_data_dir | default(omit, true) }}"
-    etcd_client_port: "{{ cluster_etcd_client_port | default(omit, true) }}"
-    external_etcd: "{{ cluster_plan_check.external_etcd if inventory_hostname in cluster_plan_control_plane else {} }}"
-    flags: "{{ cluster_plan_check.flags if inventory_hostname in cluster_plan_control_plane else {} }}"
-    security: "{{ cluster_plan_check.security if inventory_hostname in cluster_plan_control_plane else {} }}"
-    etcd_prefix: "{{ cluster_plan_check.external_etcd.prefix | default(omit) if inventory_hostname in cluster_plan_etcd else omit }}"
-    virtual_ip: "{{ cluster_plan_check.virtual_ip_hosts[inventory_hostname].address | default(omit) }}"
-    virtual_router_id: "{{ cluster_plan_check.virtual_ip_hosts[inventory_hostname].router_id | default(omit) }}"
-    virtual_ip_interface: "{{ cluster_virtual_ip_interface | default(omit, true) }}"
-    rolling: "{{ __cluster_plan_rolling | default(true) }}"
-    health: "{{ __cluster_plan_rolling | default(true) }}"
-    settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
-    packages: "{{ cluster_plan_check.downloads[inventory_hostname].packages }}"
-    programs: "{{ cluster_plan_check.downloads[inventory_hostname].programs }}"
-    bundle: "{{ cluster_bundle | default('', true) is truthy }}"
-    releases: "{{ cluster_plan_check.releases }}"
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for package repositories
   vars:
+    __cluster_plan_check_in: cluster_plan_check
     ansible_pipelining: true # otherwise Ansible writes the settings, with passwords, to a temporary file on the host
   register: __cluster_plan_observation
   ignore_unreachable: true # the plan reports all unreachable hosts at once

@@ -24,8 +24,19 @@
   run_once: true
   register: cluster_plan_made
 
+# group_by would start a process for each host, also for those without a group.
 - name: Put each host into the groups that its step belongs to
+  ansible.builtin.add_host:
+    name: "{{ item.0 }}"
+    groups: "{{ item.1 }}"
+  loop: >-
+    {{ cluster_plan_made.hosts | zip(cluster_plan_made.hosts.values() | map(attribute='groups'))
+    | selectattr(1) | rejectattr(0, 'contains', ':') | map('list') }}
+  changed_when: false # changes only the in-memory inventory, not the host
+
+- name: Do the same for names in which add_host could see a port
   ansible.builtin.group_by:
     key: "{{ item }}"
-  loop: "{{ cluster_plan_made.hosts[inventory_hostname].groups }}"
-  changed_when: false # changes only the in-memory inventory, not the host
+  loop: "{{ cluster_plan_made.hosts[inventory_hostname].groups if ':' in inventory_hostname else [] }}"
+  run_once: "{{ ':' not in ansible_play_hosts_all | join }}"
+  changed_when: false

@@ -8,8 +8,9 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible.executor.stats import AggregateStats
 
-from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, durations
+from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, _grouped, durations
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._progress import waiting
 
 
@@ -72,3 +73,13 @@ def test_each_module_with_a_timeout_says_what_it_waits_for():
     modules = Path(waiting.__file__).parents[2] / "modules"
     waits = {path.stem for path in modules.glob("*.py") if '"timeout_seconds": {' in path.read_text()}
     assert waits - waiting.AWAITED.keys() == set()
+
+
+@pytest.mark.parametrize(("count", "lines"), [(20, 20), (200, 2)])
+def test_equal_hosts_of_a_large_cluster_share_a_line_of_the_recap(count, lines):
+    stats = AggregateStats()
+    for number in range(count):
+        stats.increment("failures" if number == 7 else "ok", f"w{number}")
+    recap = _grouped(stats)
+    assert len(recap.processed) == lines
+    assert recap.summarize("w7") == stats.summarize("w7")

@@ -1,0 +1,74 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the module node_info. For the role cluster_plan, it also fills in the options.
+
+Ansible starts a process for each host, and each process compiles every template of the task and loads every plugin
+again. That takes longer than the module's call. It loads this file only once, before it starts these processes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.plugins.action.normal import ActionModule as Normal
+from ansible.utils.unsafe_proxy import wrap_var
+
+from ansible_collections.kubeadm.ha.plugins.lookup import host_settings
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import preparation
+
+CHECK = "__cluster_plan_check_in"
+"""A variable of the role's task. It names the variable with the result of the check. Other tasks do not have it."""
+
+_OF_HOST = ("node_name", "address", "etcd_data_dir", "etcd_client_port", "virtual_ip_interface")
+_VARIABLES = {"node_name": "cluster_node_name", "address": "cluster_node_address"}
+
+host_settings.read_roles()
+
+
+class ActionModule(Normal):
+    """See plugins/modules/node_info.py for options and return values."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        given = task_vars or {}
+        if CHECK not in given:
+            return dict(super().run(tmp, task_vars))
+
+        def value(name: str) -> Any:
+            return self._templar.template(given[name]) if name in given else None
+
+        check, host = given[given[CHECK]], given["inventory_hostname"]
+        own = {option: value(_VARIABLES.get(option, f"cluster_{option}")) for option in _OF_HOST}
+        rolling = value("__cluster_plan_rolling") is not False
+        self._task.args = {
+            **{option: one for option, one in own.items() if one},
+            **options(check, host),
+            "rolling": rolling,
+            "health": rolling,
+            "bundle": bool(value("cluster_bundle")),
+            "settings": host_settings.collect([check["collection"]], given, self._templar),
+            **self._task.args,
+        }
+        # For package repositories. Ansible would take braces in a password for a template.
+        environment = wrap_var(proxy.environment(value("cluster_proxy") or {}))
+        self._task.environment = [*(self._task.environment or ()), environment]
+        result = dict(super().run(tmp, task_vars))
+        if result.get("preparation") and host not in check["look"]["with_plan"]:
+            result["preparation"] = preparation.shortened(result["preparation"])
+        return result
+
+
+def options(check: Mapping[str, Any], host: str) -> dict[str, Any]:
+    """The options for a host that follow from the result of the check."""
+    look = check["look"]
+    found = {name: check[name] for name in ("endpoint", "local_proxy", "releases")}
+    found |= {"version": look["version"], **check["downloads"][host]}
+    if host in look["control_plane"]:
+        found |= {name: check[name] for name in ("external_etcd", "flags", "security")}
+    if host in look["etcd"] and "prefix" in check["external_etcd"]:
+        found["etcd_prefix"] = check["external_etcd"]["prefix"]
+    if virtual := check["virtual_ip_hosts"].get(host):
+        found |= {"virtual_ip": virtual["address"], "virtual_router_id": virtual["router_id"]}
+    return found

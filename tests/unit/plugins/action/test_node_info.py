@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the role cluster_plan asks each host."""
+
+from __future__ import annotations
+
+import json
+from types import SimpleNamespace
+
+import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar
+
+from ansible_collections.kubeadm.ha.plugins.action import cluster_plan, node_info
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import preparation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
+
+VARIABLES = {
+    "cluster_kubernetes_version": "1.36.2",
+    "cluster_control_plane_endpoint": "192.0.2.10:6443",
+    "cluster_virtual_ip": "192.0.2.10",
+    "cluster_etcd_topology": "external",
+}
+
+
+def check(workers):
+    groups = {"control_plane": ["cp1"], "workers": workers, "load_balancers": ["lb1"], "etcd": ["etcd1"]}
+    scope = [host for hosts in groups.values() for host in hosts]
+    inventory = Inventory({**groups, "scope": scope}, task_vars(dict.fromkeys(scope, VARIABLES)), Templar(None))
+    return cluster_plan._questions(inventory, None)
+
+
+@pytest.fixture
+def ask(monkeypatch):
+    def run(variables, answer=None, **args):
+        monkeypatch.setattr(node_info.Normal, "run", lambda *_args: answer or {})
+        action = node_info.ActionModule.__new__(node_info.ActionModule)
+        action._task, action._templar = SimpleNamespace(args=args, environment=None), Templar(DataLoader())
+        return action._task, action.run(None, variables)
+
+    return run
+
+
+def of_role(host, checked, **more):
+    return {"inventory_hostname": host, node_info.CHECK: "checked", "checked": checked, **more}
+
+
+def test_options_follow_the_groups_and_the_variables_of_a_host(ask):
+    checked = check(["w1"])
+    own = {"cluster_node_name": "a", "cluster_node_address": "", "cluster_etcd_client_port": 2479}
+    cp1, w1, lb1, etcd1 = (ask(of_role(host, checked, **own))[0].args for host in ("cp1", "w1", "lb1", "etcd1"))
+    assert (w1["endpoint"], w1["version"], w1["node_name"]) == ("192.0.2.10:6443", "1.36.2", "a")
+    assert (w1["etcd_client_port"], w1["health"], w1["bundle"]) == (2479, True, False)
+    assert "kubelet" in w1["packages"]
+    assert not {"address", "external_etcd", "etcd_prefix", "virtual_ip"} & w1.keys()
+    assert (cp1["external_etcd"]["prefix"], etcd1["etcd_prefix"]) == ("/registry", "/registry")
+    assert (lb1["virtual_ip"], lb1["virtual_router_id"]) == ("192.0.2.10", 10)
+
+
+def test_repositories_are_asked_through_the_proxy(ask):
+    task, _result = ask(of_role("w1", check(["w1"]), cluster_proxy={"https": "http://proxy.example:3128"}))
+    assert task.environment[-1]["https_proxy"] == "http://proxy.example:3128"
+
+
+def test_other_tasks_get_only_their_own_options(ask):
+    task, _result = ask({"inventory_hostname": "w1", "cluster_node_name": "a"}, version="1.36.2")
+    assert (task.args, task.environment) == ({"version": "1.36.2"}, None)
+
+
+def test_facts_grow_in_line_with_the_hosts(ask):
+    def size(count):
+        workers = [f"w{number:04}" for number in range(count)]
+        checked, plan = check(workers), preparation.given(dict.fromkeys(workers, "192.0.2.1"), {}, ())
+        answer = {"preparation": {"differences": [], "plan": plan}}
+        return len(json.dumps([checked, *(ask(of_role(host, checked), answer)[1] for host in workers)]))
+
+    assert size(200) < 4.4 * size(50)
