@@ -501,7 +501,8 @@
       register: cluster_join_credentials
 
 - name: Join control planes and workers in parallel
-  hosts: plan_join
+  hosts: plan_join_control_plane:plan_join # the later batches of workers then have all API servers
+  serial: 25 # whatever forks is; each new kubelet asks for a certificate, and lists objects
   gather_facts: false
   strategy: ansible.builtin.free
   tasks:
