@@ -26,6 +26,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+import hosts as many_hosts
 import sites
 from kubelab.artifacts.images import Image
 from kubelab.settings import TOPOLOGIES
@@ -321,6 +322,17 @@ def bundle() -> list[Figure]:
     return [ratio("bundle_over_registry", 1.3, ours, pulled), Figure("bundle_process_mb", 300, max(sizes), how)]
 
 
+def growth() -> list[Figure]:
+    """plan.yml on ten hosts with SSH, and on more that are simulated."""
+    more = ["w3", "w4", "w5"]
+    new_lab("stacked")
+    lab("up", *more)
+    with tempfile.TemporaryDirectory() as folder:
+        inventory = extended(Path(folder), workers=more)
+        site(inventory=inventory)
+        return [Figure(*figure) for figure in many_hosts.figures(inventory)]
+
+
 def table(figures: list[Figure]) -> str:
     """Format the figures as a table."""
     lines = [f"{'figure':<34}{'measured':>10}{'at most':>10}  {'':<4}from"]
@@ -330,7 +342,14 @@ def table(figures: list[Figure]) -> str:
     return "\n".join(lines)
 
 
-PARTS = {"stacked": stacked, "external_etcd": external, "upgrade": upgrade, "encryption": encryption, "bundle": bundle}
+PARTS = {
+    "stacked": stacked,
+    "external_etcd": external,
+    "upgrade": upgrade,
+    "encryption": encryption,
+    "bundle": bundle,
+    "hosts": growth,
+}
 
 
 def main() -> None:
