@@ -8,7 +8,7 @@ import json
 import re
 from pathlib import Path
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import preparation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import local_proxy, preparation
 
 CONTROL_PLANES = 3
 FIRST = ipaddress.ip_address("198.18.0.1")  # reserved for benchmarks (RFC 2544); nothing is sent there
@@ -31,11 +31,13 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
     }
     group_of = {name: group for group, names in groups.items() for name in names}
     addresses = {name: str(FIRST + number) for number, name in enumerate(group_of)}
+    endpoint = local_proxy.endpoint(variables)
 
     def of(name, part):
         """A part of the recorded answers, as it would be on this host."""
         real = recorded[group_of[name]]
-        text = re.sub(rf"(?<![\d.]){re.escape(real['address'])}(?![\d])", addresses[name], json.dumps(part(real)))
+        own = rf"(?<![\d.])(?!{re.escape(endpoint)}){re.escape(real['address'])}(?!\d)"
+        text = re.sub(own, addresses[name], json.dumps(part(real)))
         return json.loads(re.sub(rf"\b{re.escape(real['node_name'])}\b", name, text))
 
     api, etcd = recorded["control_plane"]["api"], recorded["control_plane"]["etcd"]
@@ -60,6 +62,8 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
         if answer["machine"]:
             answer["machine"] |= {"machine_id": f"{number:032x}", "product_uuid": None, "mac": mac, "time": "NOW"}
         answer["preparation"] = {"differences": [], "plan": plan}
+        if local_proxy.is_on(variables):
+            answer["proxy_servers"] = [addresses[one] for one in groups["control_plane"]]
         if answer["api"]:
             answer["api"] = api | of_cluster
             answer["etcd"] |= {"members": members}
