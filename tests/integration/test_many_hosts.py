@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 from unittest import mock
 
 import simulation
@@ -58,6 +59,8 @@ def test_plan_of_a_large_cluster_is_short_and_makes_the_groups(tmp_path):
 
 
 def test_too_many_hosts_are_refused_before_any_is_asked(tmp_path):
-    done = run(tmp_path, inventory(tmp_path, 1001))
+    hosts = inventory(tmp_path, 1001)
+    shutil.rmtree(tmp_path / "answers")  # a host that is asked would be unreachable
+    done = run(tmp_path, hosts)
     assert "found 1,001 hosts, expected at most 1,000 [TooManyHosts]" in done.output
-    assert "Look at every host" not in {event.get("task") for event in done.events}
+    assert "no answer for" not in done.output

@@ -51,7 +51,8 @@ def test_options_follow_the_groups_and_the_variables_of_a_host(ask):
     cp1, w1, lb1, etcd1 = (ask(of_role(host, checked, **own))[0].args for host in ("cp1", "w1", "lb1", "etcd1"))
     assert (w1["endpoint"], w1["version"], w1["node_name"]) == ("192.0.2.10:6443", "1.36.2", "a")
     assert (w1["etcd_client_port"], w1["health"], w1["bundle"]) == (2479, True, False)
-    assert "kubelet" in w1["packages"]
+    assert "containerd" in w1["packages"]
+    assert any(path.endswith("kubeadm") for path in w1["programs"])
     assert not {"address", "external_etcd", "etcd_prefix", "virtual_ip"} & w1.keys()
     assert (cp1["external_etcd"]["prefix"], etcd1["etcd_prefix"]) == ("/registry", "/registry")
     assert (lb1["virtual_ip"], lb1["virtual_router_id"]) == ("192.0.2.10", 10)
