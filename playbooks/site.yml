@@ -672,6 +672,7 @@
 
 - name: Remove the proxies of the former endpoint
   hosts: plan_former_proxy
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
   vars:
