@@ -2,6 +2,8 @@
 """With the inventory of export.yml, the plan changes no setting: after plain commands, and after site.yml.
 
 The cluster of plain commands then gets kubelets and a proxy like those of kubespray, and is taken over.
+
+The playbooks run the modules export_info, export_inventory and kubespray_node.
 """
 
 from __future__ import annotations
