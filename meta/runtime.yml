@@ -58,6 +58,7 @@ action_groups:
     - kubelet_settings
     - kubelet_upgrade
     - kubernetes_objects
+    - kubespray_etcd
     - kubespray_node
     - local_proxy
     - node_drain

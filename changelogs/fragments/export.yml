@@ -4,6 +4,7 @@ minor_changes:
   - site - takes over a cluster of kubespray with ``take_over_confirm``, without a drain. The module ``kubespray_node`` changes one node.
   - site - the takeover moves the nodes from kubespray's nginx to the local proxies. While a workload needs nginx, it stays, and new workers are refused.
   - site - a value in ``cluster_node_kubelet_configuration`` that the kubelet already has is no longer among the changed settings. The plan names it separately.
+  - The playbook ``take_over_etcd.yml`` turns kubespray's etcd service into a stacked etcd, one member at a time, with the module ``kubespray_etcd``.
 bugfixes:
   - health - checks cluster DNS and the pod network also if the Service has the name ``coredns``.
   - remove_node - finds a control plane whose host also runs a member of an existing etcd with another name. It never removes such a member.

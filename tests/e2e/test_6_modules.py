@@ -516,6 +516,7 @@ ELSEWHERE = {
     "helm_release": "tests/operations/test_9_upgrade.py",
     "local_proxy": "tests/endpoint/test_1_local.py",
     **dict.fromkeys(("export_info", "export_inventory", "kubespray_node"), "tests/upgrade/test_export.py"),
+    "kubespray_etcd": "tests/unit/plugins/module_utils/_takeover/test_etcd_settings.py",
     "etcd_image": "tests/etcd/test_image.py",
     "support_bundle": "tests/operations/test_1_bundle.py",
     "control_plane_files": "tests/security/test_2_files.py",

@@ -36,6 +36,7 @@ WRONG = {
     "recover.yml": UNKNOWN,
     "site.yml": UNKNOWN,
     "snapshot.yml": {"snapshot_public_key": "?"},
+    "take_over_etcd.yml": {"cluster_configuration": {"etcd": {"local": {"unknown": 1}}}},
     "upgrade.yml": {"upgrade_batch": "?"},
 }
 NEWCOMER = "w8"
@@ -103,7 +104,7 @@ def test_playbook_refuses_missing_or_invalid_variables(cluster: None, book: str)
         assert run.changes == set()
 
 
-@pytest.mark.parametrize("book", ["certificates.yml", "encryption.yml", "upgrade.yml"])
+@pytest.mark.parametrize("book", ["certificates.yml", "encryption.yml", "take_over_etcd.yml", "upgrade.yml"])
 def test_playbook_changes_nothing_if_everything_is_current(cluster: None, book: str) -> None:
     run = succeed(playbook(*VERBOSE, book=f"playbooks/{book}"))
     assert run.changes == set()

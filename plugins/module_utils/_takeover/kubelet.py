@@ -87,16 +87,16 @@ def restore(run: systemd.Runner) -> Iterator[Change]:
 def finish(run: systemd.Runner) -> Iterator[Change]:
     timer, path = systemd.show(run, TIMER), constants.KUBESPRAY_KUBELET
     if timer.active or timer.enabled:
-        yield Change(TIMER, "enabled", "disabled", partial(_systemctl, run, "disable", "--now", TIMER))
+        yield Change(TIMER, "enabled", "disabled", partial(systemctl, run, "disable", "--now", TIMER))
     yield Change(path, "there", f"renamed to {path}.kubespray", partial(os.replace, path, f"{path}.kubespray"))
 
 
 def _restart(run: systemd.Runner) -> None:
-    _systemctl(run, "daemon-reload")
+    systemctl(run, "daemon-reload")
     stopped_pods.restart_kubelet(facts.identity() or "", run)
 
 
-def _systemctl(run: systemd.Runner, *argv: str) -> None:
+def systemctl(run: systemd.Runner, *argv: str) -> None:
     code, _output, error = run(["systemctl", *argv])
     if code != 0:
         subject, found = f"systemctl {' '.join(argv)}", f"an error ({error.strip()})"

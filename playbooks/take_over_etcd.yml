@@ -1,0 +1,68 @@
+---
+# Ansible skips a play without hosts silently.
+- name: Check the inventory
+  hosts: "{{ (ansible_limit is defined) | ternary('all', 'localhost') }}"
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Refuse tags
+      ansible.builtin.import_tasks: tasks/refuse_tags.yml
+      tags: always
+
+    - name: Refuse a run without a control plane
+      ansible.builtin.import_tasks: tasks/need_control_plane.yml
+
+- name: Prepare the members of kubespray's etcd
+  hosts: control_plane
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: &options
+    kubeadm.ha.kubespray_etcd:
+      cluster_id: "{{ take_over_confirm | default('') | string }}"
+      settings: "{{ cluster_configuration.etcd.local | default({}, true) }}"
+  tasks:
+    - name: Check that the member can move
+      kubeadm.ha.kubespray_etcd:
+        step: check
+        control_planes: "{{ ansible_play_hosts_all | length }}"
+      register: __take_over_etcd
+
+    - name: Create its certificates, and pull its image
+      kubeadm.ha.kubespray_etcd:
+        step: prepare
+        recorded: "{{ __take_over_etcd.recorded | default('{}') | from_yaml }}"
+
+- name: Move the members, one at a time
+  hosts: control_plane
+  gather_facts: false
+  order: sorted # after an interruption, the next run continues with the same host
+  serial: 1
+  any_errors_fatal: true
+  module_defaults: *options
+  tasks:
+    - name: Replace the service with a static pod
+      kubeadm.ha.kubespray_etcd:
+        step: move
+
+- name: Let the API servers use their own members, one at a time
+  hosts: control_plane
+  gather_facts: false
+  order: sorted
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Restart the API server
+      kubeadm.ha.control_plane_settings:
+        cluster: "{{ __take_over_etcd.stacked | from_yaml }}"
+      when: __take_over_etcd.stacked is defined
+
+- name: Record the stacked etcd
+  hosts: control_plane
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *options
+  tasks:
+    - name: Change kubeadm-config
+      kubeadm.ha.kubespray_etcd:
+        step: record
+      run_once: true

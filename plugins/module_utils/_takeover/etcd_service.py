@@ -1,0 +1,189 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Replace kubespray's etcd service on a control plane with a static pod that has the same data, ID and CA.
+
+The service's file is put aside last. While it exists, the member has not finished its move.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import posixpath
+import time
+from collections.abc import Iterator, Mapping
+from functools import partial
+from typing import Any
+
+from .._common import constants, wait
+from .._common.changes import Change
+from .._common.files import read_text, write_atomic
+from .._common.problems import Failure, Problem, Refusal, refuse, some
+from .._etcd import client as etcd
+from .._etcd import membership, static_pod
+from .._etcd.lock import Lock
+from .._host import (
+    api_servers,
+    facts,
+    init_phase,
+    pod_logs,
+    pod_restart,
+    stacked_etcd,
+    static_pods,
+    stopped_pods,
+    systemd,
+)
+from .._kubeadm import control_plane
+from .._kubeadm.command import Kubeadm
+from .._kubernetes import client as kube_api
+from .._pki import files as pki
+from . import etcd_settings, kubelet
+from .etcd_settings import CODE
+
+SERVICE, ENVIRONMENT = "etcd.service", "/etc/etcd.env"
+ASIDE = f"{ENVIRONMENT}.kubespray"
+_LEAVES = {
+    "etcd-server": "etcd/server",
+    "etcd-peer": "etcd/peer",
+    "etcd-healthcheck-client": "etcd/healthcheck-client",
+    "apiserver-etcd-client": "apiserver-etcd-client",
+}
+
+
+class Service:
+    """The member of this control plane, before, during or after its move.
+
+    Raises:
+        Refusal: this host has no such member.
+        RequestFailed: no API server answers.
+    """
+
+    def __init__(self, kubeadm: Kubeadm, run: systemd.Runner, given: Mapping[str, Any], patience: float) -> None:
+        self._kubeadm, self._run, self._given, self._patience = kubeadm, run, given, patience
+        self._host, manifest = api_servers.own_name(), read_text(constants.POD_MANIFESTS[0]) or ""
+        self._flags = etcd_settings.flags_of(read_text(ENVIRONMENT) or read_text(ASIDE) or "")
+        self._of_api = static_pods.flags_of(manifest)
+        self._address = static_pods.local_endpoint_of(manifest).get("advertiseAddress", "")
+        self._api = api_servers.answering_api()
+        self.recorded = facts.cluster_configuration(self._api)
+        self.is_done = facts.cluster_etcd(self.recorded).get("topology") == "stacked"
+        if not self.is_done and "data-dir" not in self._flags:
+            expected, action = "the settings of a member of kubespray", "This etcd stays an existing etcd."
+            raise Refusal([Problem(self._host, ENVIRONMENT, "none", expected, action, CODE)])
+        self._etcd = api_servers.etcd_of(self._of_api)
+
+    def stacked(self, **more: str) -> str:
+        """The ClusterConfiguration after the move."""
+        if self.is_done:
+            return self.recorded
+        return etcd_settings.stacked(self.recorded, {**more, **etcd_settings.local(self._flags, self._given)})
+
+    def problems(self, hosts: int) -> Iterator[Problem]:
+        nodes = map(kube_api.describe_node, self._api.get(api_servers.NODES)["items"])
+        members = self._etcd.members()
+        yield from etcd_settings.of_members(members, [one["address"] for one in nodes if one["control_plane"]], hosts)
+        yield from etcd_settings.of_service(self._host, self._address, self._flags, self._given)
+        if "imageTag" in self._given:
+            yield from etcd_settings.of_image(self._host, str(self._given["imageTag"]), self._version())
+        if kubelet.is_pending():
+            action = "Take the cluster over with site.yml first."
+            yield Problem(self._host, "kubelet.service", "the files of kubespray", "kubeadm's", action, "KubeletUnit")
+        if "etcd-servers-overrides" in self._of_api:
+            action = "This etcd stays an existing etcd."
+            yield Problem(self._host, "API server", "a second etcd for events", "one etcd", action, CODE)
+        for source, target in self._authority().items():
+            if not read_text(source):
+                action = "Copy it from the first member, with mode 0600."
+                yield Problem(self._host, source, "no file", "that of etcd's CA", action, "MissingCAKey")
+            elif read_text(target) not in (None, read_text(source)):
+                yield Problem(self._host, target, "another CA", f"none, or {source}", "Move it away.", "FileExists")
+
+    def by_hand(self, recorded: Mapping[str, Any]) -> Iterator[Problem]:
+        """kubeadm writes the manifests again."""
+        found = facts.control_plane()
+        changes = control_plane.added_by_hand(recorded, found) + control_plane.mounts_by_hand(recorded, found)
+        if changes:
+            shown, action = some([one.setting for one in changes]), "Add them to cluster_configuration with site.yml."
+            yield Problem(self._host, "manifests", shown, "nothing that kubeadm-config lacks", action, "ChangedByHand")
+
+    def _authority(self) -> dict[str, str]:
+        certificate = self._flags.get("trusted-ca-file", "")
+        key = f"{posixpath.dirname(certificate)}/ca-key.pem"
+        return {key: str(pki.ETCD_CA.private), certificate: pki.ETCD_CA.public}
+
+    def _version(self) -> str:
+        """The newest one, because this member may be stopped."""
+        return max((one.version for one in self._etcd.members()), key=static_pod.numbers)
+
+    def _config(self, patches: str = "") -> str:
+        """With the running release. kubeadm-config does not get it, so that upgrades continue with kubeadm's."""
+        return init_phase.configuration(
+            self._kubeadm, self._host, self.stacked(imageTag=f"{self._version()}-0"), patches
+        )
+
+    def preparation(self) -> Iterator[Change]:
+        """What the pod needs, and the service does not notice."""
+        for source, target in self._authority().items():
+            if not os.path.exists(target):
+                mode = 0o644 if target == pki.ETCD_CA.public else 0o600
+                content = (read_text(source) or "").encode()
+                yield Change(target, "", f"a copy of {source}", partial(write_atomic, target, content, mode))
+        for phase, name in _LEAVES.items():
+            if not os.path.exists(f"{pki.FOLDER}/{name}.crt"):
+                yield Change(f"{pki.FOLDER}/{name}.crt", "", "signed by etcd's CA", partial(self._certify, phase, name))
+
+    def _certify(self, phase: str, name: str) -> None:
+        with contextlib.suppress(FileNotFoundError):  # kubeadm writes the key first, and refuses one without its pair
+            os.unlink(f"{pki.FOLDER}/{name}.key")
+        init_phase.run(self._kubeadm, ["certs", phase], self._config())
+
+    def image(self) -> str:
+        listed = self._kubeadm.run(["config", "images", "list"], config=self._config()).split()
+        return next(one for one in listed if "/etcd:" in one)
+
+    def move(self) -> Iterator[Change]:
+        if os.path.exists(ENVIRONMENT):
+            yield Change(SERVICE, "runs the member", "replaced by a static pod", self._switch)
+            yield Change(ENVIRONMENT, "there", f"renamed to {ASIDE}", partial(os.replace, ENVIRONMENT, ASIDE))
+
+    def _own(self) -> etcd.Member | None:
+        return next((one for one in self._etcd.members() if membership.peer_url(self._address) in one.peer_urls), None)
+
+    def _is_healthy(self, name: str) -> bool:
+        return bool((own := self._own()) and own.healthy and own.name == name)
+
+    def _switch(self) -> None:
+        with Lock(self._etcd.ask).kept(self._patience), stacked_etcd.patched(self.recorded) as patches:
+            own, config, began = self._own(), self._config(patches), time.time()
+            refuse([membership.restart_problem(own.name if own else "", self._etcd.members())])
+            kubelet.systemctl(self._run, "disable", "--now", SERVICE)
+            try:
+                init_phase.run(self._kubeadm, ["etcd", "local"], config, patches)
+
+                def serves() -> bool:
+                    return stopped_pods.runs("etcd", name=self._host) and self._is_healthy(self._host)
+
+                wait.until(lambda: pod_restart.ends_at_once("etcd", began) or serves(), self._patience, pause=1.0)
+                if not wait.until(serves, 5.0):
+                    found = f"not healthy as a pod (its log ends with: {pod_logs.last_message('etcd') or 'nothing'})"
+                    action = f"{SERVICE} runs it again, and the next members stay. Correct the cause, and run again."
+                    raise Refusal([Problem(self._host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy")])
+            except Failure:
+                self._restore()
+                raise
+
+    def _restore(self) -> None:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(constants.ETCD_MANIFEST)
+        stopped_pods.end(self._host, ["etcd"], 60.0, name=self._host)
+        kubelet.systemctl(self._run, "enable", "--now", SERVICE)
+        wait.until(lambda: self._is_healthy(self._flags["name"]), self._patience, pause=1.0)
+
+    def record(self) -> Iterator[Change]:
+        patch = {"data": {"ClusterConfiguration": self.stacked()}}
+
+        def apply() -> None:
+            self._api.request("PATCH", constants.KUBEADM_CONFIG, patch, "application/merge-patch+json")
+
+        yield Change("ConfigMap kubeadm-config", "external etcd", "stacked etcd", apply)

@@ -1,0 +1,82 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""From the settings of kubespray's etcd service to those of a stacked etcd. Pure."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Collection, Iterator, Mapping
+from typing import Any
+
+from .._common.https_json import url
+from .._common.problems import CLUSTER, Problem, some
+from .._etcd import membership
+from .._etcd.client import Member
+from .._kubeadm.values import arguments
+
+CODE = "EtcdTakeOver"
+_SECTION = re.compile(r"^etcd:[ \t]*\n(?:[ \t]+\S.*\n?)+", re.MULTILINE)
+_KEPT = (
+    *("heartbeat-interval", "election-timeout", "quota-backend-bytes", "max-request-bytes", "max-txn-ops"),
+    *("auto-compaction-mode", "auto-compaction-retention", "cipher-suites", "tls-min-version", "metrics", "log-level"),
+)
+# kubeadm sets these, or etcd 3.6 no longer has them.
+_REPLACED = re.compile(
+    r"name|data-dir|initial-.*|(advertise|listen)-(client|peer)-urls|(peer-)?(trusted-ca-file|cert-file|key-file"
+    r"|client-cert-auth)|snapshot-count|max-(snapshots|wals)|proxy|enable-v2"
+    r"|experimental-(initial-corrupt-check|watch-progress-notify-interval)"
+)
+
+
+def flags_of(environment: str) -> dict[str, str]:
+    """The variables in a file of systemd, with the names of etcd's flags."""
+    found = re.findall(r"(?m)^ETCD_(\w+)=(.*)$", environment)
+    return {name.lower().replace("_", "-"): value.strip().strip("\"'") for name, value in found}
+
+
+def local(flags: Mapping[str, str], given: Mapping[str, Any]) -> dict[str, Any]:
+    """kubeadm's ``etcd.local``. The user's settings have precedence, but the data stay where they are."""
+    kept = {name: flags[name] for name in _KEPT if name in flags}
+    return {**given, "dataDir": flags["data-dir"], "extraArgs": kept | dict(arguments(given.get("extraArgs")))}
+
+
+def stacked(configuration: str, settings: Mapping[str, Any]) -> str:
+    """The text of a ClusterConfiguration with this ``etcd.local``, in the form in which runs find it."""
+    flags: Any = settings["extraArgs"]
+    if "kubeadm.k8s.io/v1beta4" in configuration:
+        flags = [{"name": name, "value": value} for name, value in flags.items()]
+    lines = "".join(f"    {name}: {json.dumps(one)}\n" for name, one in {**settings, "extraArgs": flags}.items())
+    return _SECTION.sub(lambda _found: f"etcd:\n  local:\n{lines}", configuration, count=1)
+
+
+def of_service(host: str, address: str, flags: Mapping[str, str], given: Mapping[str, Any]) -> Iterator[Problem]:
+    """What a member of kubeadm would do otherwise than this service."""
+    for name, port in (("advertise-client-urls", 2379), ("initial-advertise-peer-urls", 2380)):
+        if flags.get(name) != url(address, port):
+            action = "A stacked member has the address of its API server. This etcd stays an existing etcd."
+            yield Problem(host, f"etcd's --{name}", flags.get(name, "none"), url(address, port), action, CODE)
+    known = local({**flags, "data-dir": ""}, given)["extraArgs"]
+    if lost := sorted(name for name in flags if name not in known and not _REPLACED.fullmatch(name)):
+        action = "Add them to etcd.local.extraArgs in cluster_configuration, or delete them from /etc/etcd.env."
+        yield Problem(host, "flags of etcd", f"{some(lost)} only in its service", "none to lose", action, CODE)
+
+
+def of_members(members: Collection[Member], addresses: Collection[str], hosts: int) -> Iterator[Problem]:
+    """Each control plane needs one member, and all of them have to be in the run."""
+    peers = sorted(one for each in members for one in each.peer_urls)
+    wanted = sorted(map(membership.peer_url, addresses))
+    if peers != wanted or len(members) < 3 or any(one.learner for one in members):
+        expected = f"three or more voters, one on each control plane ({some(wanted)})"
+        yield Problem(CLUSTER, "members of etcd", some(peers), expected, "This etcd stays an existing etcd.", CODE)
+    elif hosts != len(members):
+        action = "Run without --limit, with all control planes in the inventory."
+        yield Problem(CLUSTER, "control planes", f"{hosts} in this run", str(len(members)), action, "HostLeftOut")
+
+
+def of_image(host: str, tag: str, running: str) -> Iterator[Problem]:
+    """The service has to be able to start again with the data, if the pod fails."""
+    if re.findall(r"\d+", tag)[:2] != running.split(".")[:2]:
+        expected, action = f"the minor version of {running}", "Correct it, or remove it."
+        yield Problem(host, "etcd.local.imageTag", tag, expected, action, "InvalidVariable")
