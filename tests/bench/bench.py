@@ -3,7 +3,7 @@
 
 It removes the lab and boots a new one. Ratios are higher on slow processors, because Ansible needs more computing time
 than plain commands. So compare only results from the same machine and day. The arguments are names of parts; without
-any, all run.
+any, all run. With KUBESPRAY, only the comparison with it runs.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from types import ModuleType
 from typing import Any
 
 import hosts as many_hosts
+import kubespray
 import sites
 from kubelab.artifacts.images import Image
 from kubelab.settings import TOPOLOGIES
@@ -333,6 +334,50 @@ def growth() -> list[Figure]:
         return [Figure(*figure) for figure in many_hosts.figures(inventory)]
 
 
+def three_runs(build: Callable[[], None], prepare: Callable[[], None], add: Callable[[], None]) -> list[float]:
+    """The seconds of the first run, of the second, and of one for a further worker."""
+    took = [seconds(build), seconds(build)]
+    prepare()
+    took.append(seconds(add))
+    say("  " + ", ".join(f"{one:.1f} s" for one in took))
+    return took
+
+
+def over_kubespray() -> list[Figure]:
+    """Our times in percent of kubespray's. Both build three control planes and two workers, with a proxy on each."""
+    if not kubespray.CHECKOUT:
+        say("no comparison with kubespray: set KUBESPRAY=DIR")
+        return []
+    control_planes, workers, new = ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
+    lab("down")
+    lab("up", *control_planes, *workers, new)
+    with tempfile.TemporaryDirectory() as folder, kubespray.ready(Path(folder)) as theirs:
+        say("three runs of site.yml ...")
+        local = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
+        groups = {"control_plane": control_planes, "workers": workers}
+        (Path(folder) / "ours").mkdir()
+        inventory = (own := sites.Site(Path(folder) / "ours", groups, local)).inventory()
+        ours = three_runs(
+            lambda: site(inventory=inventory),
+            lambda: (groups.update(workers=[*workers, new]), own.inventory()),
+            lambda: site("--limit", new, inventory=inventory),
+        )
+        say("three runs of kubespray, on new hosts ...")
+        lab("down")
+        lab("up", *control_planes, *workers, new)
+        theirs.prepare(control_planes, workers)
+        others = three_runs(
+            lambda: theirs.play("cluster.yml"),
+            lambda: theirs.prepare(control_planes, [*workers, new]),
+            lambda: theirs.play("scale.yml", "--limit", new),
+        )
+    goals = {"first_run": 6, "second_run": 50, "add_worker": 10}
+    return [
+        Figure(f"{key}_percent_of_kubespray", 100 / goal, 100 * one / other, f"{one:.1f} s over {other:.1f} s")
+        for (key, goal), one, other in zip(goals.items(), ours, others, strict=True)
+    ]
+
+
 def table(figures: list[Figure]) -> str:
     """Format the figures as a table."""
     lines = [f"{'figure':<34}{'measured':>10}{'at most':>10}  {'':<4}from"]
@@ -349,11 +394,13 @@ PARTS = {
     "encryption": encryption,
     "bundle": bundle,
     "hosts": growth,
+    "kubespray": over_kubespray,
 }
 
 
 def main() -> None:
-    figures = [figure for part in sys.argv[1:] or PARTS for figure in PARTS[part]()]
+    parts = sys.argv[1:] or (["kubespray"] if kubespray.CHECKOUT else PARTS)
+    figures = [figure for part in parts for figure in PARTS[part]()]
     print(re.sub(r" +$", "", table(figures), flags=re.MULTILINE))
     results = STATE / "bench.json"
     earlier = json.loads(results.read_text()) if results.exists() else {}

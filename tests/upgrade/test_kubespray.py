@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster that kubespray itself has built is taken over, with its etcd, and then operated.
+
+It needs KUBESPRAY=DIR, and KUBERNETES_VERSION=OLDER:NEWER for the upgrade. The tests build on each other.
+take_over_etcd.yml runs the module kubespray_etcd.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+
+import kubespray
+import pytest
+import yaml
+from kubelab.settings import HOSTS
+from release import RELEASE, upgrade_target, variables
+from support import KUBECONFIG, ROOT, ansible_environment, api, eventually, host, lab, node_is_ready, playbook, succeed
+from traffic import PODS, Writer, expect_service_across_nodes, pod
+
+pytestmark = [pytest.mark.on_demand, pytest.mark.skipif(not kubespray.CHECKOUT, reason="KUBESPRAY is not set")]
+
+FIRST, SECOND, THIRD = CONTROL_PLANES = ("cp1", "cp2", "cp3")
+WORKER, NEW = "w1", "w4"
+NODES = (*CONTROL_PLANES, WORKER)
+KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
+MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
+LOOKUP = "nslookup -type=a kubernetes.default.svc.cluster.local | busybox grep -q 10.233.0.1"
+RESOLVE = f"while :; do {LOOKUP} && echo resolved || echo failed; sleep 1; done"
+
+
+class Exported:
+    def __init__(self, folder):
+        self.inventory, self._variables = folder / "hosts.yml", folder / "group_vars" / "all.yml"
+        self.confirm = ("-e", f"take_over_confirm={re.search(r'[0-9a-f]{12}', (folder / 'report.txt').read_text())[0]}")
+
+    def set(self, without=None, **more):
+        found = yaml.safe_load(self._variables.read_text())
+        kept = {name: value for name, value in found.items() if not (without and name.startswith(without))}
+        self._variables.write_text(yaml.safe_dump(kept | more))
+
+    def get(self, name):
+        return yaml.safe_load(self._variables.read_text())[name]
+
+    def play(self, book, *argv):
+        return playbook(*argv, inventory=self.inventory, book=f"playbooks/{book}.yml", searched=False, seconds=1800)
+
+    def kill_when(self, name, condition, book):
+        """Kill the playbook as soon as this command succeeds on this host."""
+        command = ["ansible-playbook", f"playbooks/{book}.yml", "-i", self.inventory, *self.confirm]
+        options = {"cwd": ROOT, "env": ansible_environment(), "start_new_session": True}
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, **options) as run:
+            eventually(lambda: run.poll() is not None or host(name).run(condition).rc == 0, condition, 600)
+            assert run.poll() is None
+            os.killpg(run.pid, signal.SIGKILL)
+
+
+@pytest.fixture(scope="module")
+def cluster(boot, keeps_lab, tmp_path_factory):
+    boot(*NODES, NEW)
+    with kubespray.ready(tmp_path_factory.mktemp("kubespray")) as theirs:
+        is_built = keeps_lab and host(WORKER).file("/etc/kubernetes/kubelet.env").exists
+        theirs.prepare(CONTROL_PLANES, [WORKER], kubelet_max_pods=90)
+        if not is_built:
+            theirs.play("cluster.yml")
+    administrator = host(FIRST).file("/etc/kubernetes/admin.conf").content_string
+    KUBECONFIG.write_text(administrator.replace("127.0.0.1", HOSTS[FIRST].address))
+    of_lab = {name: value for name, value in variables().items() if re.search("_url|(l|ns|m)_version|_errors", name)}
+    folder = theirs.folder / "exported"
+    given = json.dumps({**of_lab, "export_path": str(folder)})
+    succeed(playbook("-b", "-e", given, inventory=theirs.inventory, book="playbooks/export.yml", searched=False))
+    exported = Exported(folder)
+    exported.set(cluster_kubeconfig_path=str(KUBECONFIG))
+    return exported
+
+
+def settings(name):
+    return api().get(f"/api/v1/nodes/{name}/proxy/configz")["kubeletconfig"]
+
+
+def workloads():
+    pods = f"{KUBECTL} get pods -A -l 'k8s-app notin (kube-proxy,kube-nginx),!tier' -o jsonpath='{{..containerID}}'"
+    return sorted(host(FIRST).check_output(pods).split())
+
+
+def members():
+    """The ID and the name of each member."""
+    files = "/etc/kubernetes/pki/etcd/healthcheck-client"
+    tls = f"--cacert /etc/kubernetes/pki/etcd/ca.crt --cert {files}.crt --key {files}.key"
+    answer = host(FIRST).check_output(f"curl -sSf {tls} -d {{}} https://127.0.0.1:2379/v3/cluster/member/list")
+    return {one["ID"]: one["name"] for one in json.loads(answer)["members"]}
+
+
+def expect_no_loss(writer):
+    print(f"\n{len(writer.written)} writes, the longest gap was {writer.longest_gap:.1f} s")
+    assert (writer.lost(), writer.wrong) == ([], [])
+
+
+def test_takeover_survives_kills_while_a_client_writes_and_resolves_names(cluster):
+    assert "Settings to change" not in succeed(cluster.play("plan")).output
+    for book in ("site", "take_over_etcd"):
+        refused = cluster.play(book)
+        assert (refused.code != 0, refused.changes) == (True, set())
+    api().create(PODS, pod("resolver", WORKER, ["sh", "-c", RESOLVE]))
+    eventually(lambda: "resolved" in host(FIRST).run(f"{KUBECTL} logs resolver").stdout, "a name is resolved")
+    before, since = ([*map(settings, NODES)], workloads()), len(host(FIRST).check_output(f"{KUBECTL} logs resolver"))
+    with Writer("takeover", per_second=3) as writer:
+        cluster.kill_when(SECOND, "pgrep -ax kubelet | grep /var/lib/kubelet/config.yaml", "site")
+        cluster.kill_when(WORKER, "grep 127.0.0.1:7445 /etc/kubernetes/kubelet.conf", "site")
+        succeed(cluster.play("site", *cluster.confirm))
+        writer.goes_on()
+    expect_no_loss(writer)
+    assert writer.longest_gap < 5
+    assert ([*map(settings, NODES)], workloads()) == before
+    assert set(host(FIRST).check_output(f"{KUBECTL} logs resolver")[since:].split()) == {"resolved"}
+    api().delete(f"{PODS}/resolver")
+    assert succeed(cluster.play("site")).changes == set()
+
+
+def with_etcd(cluster, **local):
+    cluster.set(cluster_configuration={**cluster.get("cluster_configuration"), "etcd": {"local": local}})
+
+
+def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster):
+    with_etcd(cluster, **RELEASE.etcd)
+    host(THIRD).check_output("systemctl stop etcd")
+    started = host(FIRST).check_output("systemctl show --property MainPID etcd")
+    refused = cluster.play("take_over_etcd", *cluster.confirm)
+    assert (refused.code != 0, "quorum" in refused.output) == (True, True), refused.output
+    assert host(FIRST).check_output("systemctl show --property MainPID etcd") == started
+    host(THIRD).check_output("systemctl start etcd")
+
+    with_etcd(cluster, **RELEASE.etcd, extraArgs={"no-such-flag": "1"})
+    failed = cluster.play("take_over_etcd", *cluster.confirm)
+    assert "[EtcdMemberUnhealthy]" in failed.output, failed.output
+    for name in CONTROL_PLANES:
+        assert (host(name).service("etcd").is_running, host(name).file(MANIFEST).exists) == (True, False)
+
+
+def test_etcd_becomes_stacked_through_kills_and_keeps_its_members(cluster):
+    with_etcd(cluster, **RELEASE.etcd)
+    before = members()
+    with Writer("etcd", per_second=3) as writer:
+        cluster.kill_when(SECOND, "! systemctl is-active etcd", "take_over_etcd")
+        cluster.kill_when(SECOND, "pgrep -a kube-apiserver | grep servers=https://127.0.0.1:2379", "take_over_etcd")
+        succeed(cluster.play("take_over_etcd", *cluster.confirm))
+        writer.goes_on()
+    expect_no_loss(writer)
+    assert (set(members()), sorted(members().values())) == (set(before), [*CONTROL_PLANES])
+    assert not any(host(name).service("etcd").is_enabled for name in CONTROL_PLANES)
+    assert succeed(cluster.play("take_over_etcd", *cluster.confirm)).changes == set()
+    assert cluster.play("plan").code != 0
+    cluster.set(without="cluster_etcd_")
+    assert "Settings to change" not in succeed(cluster.play("plan")).output
+    succeed(cluster.play("site"))
+
+
+def test_cluster_gets_a_worker_and_a_new_host_for_a_dead_control_plane(cluster):
+    everything = yaml.safe_load(cluster.inventory.read_text())
+    everything["all"]["children"]["workers"]["hosts"][NEW] = {"ansible_host": HOSTS[NEW].address}
+    cluster.inventory.write_text(yaml.safe_dump(everything))
+    kubespray.bridge(NEW)
+    succeed(cluster.play("site", "--limit", NEW))
+    lab("reinstall", THIRD)
+    kubespray.bridge(THIRD)
+    succeed(cluster.play("recover", "-e", "recover_apply=true"))
+    kubespray.routes(*NODES, NEW)
+    assert (node_is_ready(THIRD), sorted(members().values())) == (True, [*CONTROL_PLANES])
+    expect_service_across_nodes(THIRD, NEW)
+
+
+def test_upgraded_cluster_is_healthy_and_its_kubelets_keep_their_settings(cluster):
+    kept = ("maxPods", "address", "kubeReserved", "systemReserved", "shutdownGracePeriod", "clusterDNS", "failSwapOn")
+    before = {name: settings(name) for name in (*NODES, NEW)}
+    assert (before[WORKER]["maxPods"], before[NEW]["kubeReserved"]) == (90, before[FIRST]["kubeReserved"])
+    cluster.set(cluster_kubernetes_version=upgrade_target())
+    succeed(cluster.play("upgrade"))
+    for name, found in before.items():
+        assert api().get(f"/api/v1/nodes/{name}")["status"]["nodeInfo"]["kubeletVersion"] == f"v{upgrade_target()}"
+        assert [settings(name)[one] for one in kept] == [found[one] for one in kept]
+    succeed(cluster.play("health"))
