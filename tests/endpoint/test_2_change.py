@@ -103,7 +103,7 @@ def test_single_control_plane_becomes_highly_available(play):
     assert "controlPlaneEndpoint" not in recorded()
     before = workloads(WORKER), workloads(FIRST)
     assert any(before)
-    with Writer("former endpoint", per_second=2) as writer:
+    with Writer("former-endpoint", per_second=2) as writer:
         run = succeed(play(BALANCED, VIRTUAL, confirm=True))
         writer.goes_on()
     assert (writer.lost(), writer.wrong) == ([], [])
@@ -116,7 +116,7 @@ def test_single_control_plane_becomes_highly_available(play):
 
 def test_former_virtual_ip_and_port_work_through_kills_until_the_end(play):
     assert "[Confirmation]" in play(BALANCED, OTHER_VIRTUAL).output
-    with Writer("former virtual IP", per_second=5) as writer:
+    with Writer("former-address", per_second=5) as writer:
         for step in (
             "Change the settings of control planes, one at a time",
             "Change the endpoint of nodes, one at a time",
@@ -150,7 +150,7 @@ def test_nodes_move_to_their_own_proxies_and_back(play):
     address, port = OTHER_VIRTUAL.split(":")
     local = {"cluster_load_balancer": "local", "cluster_virtual_ip": address, "cluster_load_balancer_port": int(port)}
     before = [*map(workloads, NODES)]
-    with Writer("load balancers", per_second=2) as writer:
+    with Writer("load-balancers", per_second=2) as writer:
         succeed(play(BALANCED, LOCAL, confirm=True, **local))
         writer.goes_on()
     assert (writer.lost(), writer.wrong, [*map(workloads, NODES)]) == ([], [], before)
