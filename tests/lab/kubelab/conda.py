@@ -53,7 +53,8 @@ def installed(version: str, cache: Cache, log: Path) -> Iterator[Path]:
             etcd = pool.submit(cache.get, parts.etcd(ETCD_SUITE))
             with progress.step(f"install Kubernetes {version} from {CHANNEL}"):
                 prefix = create(folder, [*wanted, "coredns"], log)
-        for name in (*PROGRAMS, "coredns"):
+        # The channel's CoreDNS reads EndpointSlices, which kubeadm 1.20 does not allow it to.
+        for name in PROGRAMS if version.startswith("1.20.") else (*PROGRAMS, "coredns"):
             (prefix / "bin" / name).rename(folder / name)
         # Without an etcd in the folder, the images get etcd 3.4 of the lab's own Debian release.
         if not any("/etcd:3.4." in image for image in list_images(folder, version)):
