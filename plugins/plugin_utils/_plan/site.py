@@ -140,11 +140,13 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     step = plan.steps[host]
     is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
+    nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
         "plan_local_proxy": host in plan.proxies.hosts,
-        "plan_local_proxy_permissions": is_node and wanted.local_proxy,
+        # Ansible goes through the whole inventory for each host that gets a group.
+        "plan_local_proxy_permissions": wanted.local_proxy and host == next(nodes, None),
         "plan_kubespray": host in plan.of_kubespray,
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
