@@ -114,7 +114,7 @@ class Decision:
         members: hosts whose stacked etcd member changes.
         undone: by host, the changes by hand that kubeadm would undo in this run.
         kubelets: the new configuration of the kubelet, by host.
-        recorded: by host, fields that its kubelet already has, and that the run only records for upgrades.
+        recorded: by host or ConfigMap, fields that the kubelets already have, and that are recorded for upgrades.
         kube_proxy: the new configuration of kube-proxy; empty if it does not change.
         objects: parts of ConfigMaps to apply in the cluster.
         refusals: errors. With an error, the run changes nothing.
@@ -412,7 +412,12 @@ def _kubelets(
     named = {name: value for name, value in named.items() if name not in _NOT_APPLIED}
     shared = combined({name: value for name, value in before.items() if name not in removed}, named)
     gone = [Difference(f"kubelet {name}", _brief(before[name]), NONE) for name in sorted(removed) if name in before]
-    if before and made.add(KUBELET_CONFIG, changes(before, named, "kubelet ") + gone):
+    new = changes(before, named, "kubelet ")
+    texts = ((look.kubelet.get("configuration", ""), of_nodes.get(host, {})) for host, look in nodes.items())
+    lacking = (damage(text) or changes(load(text), combined(named, own)) for text, own in texts)
+    if before and new and nodes and not gone and not any(lacking):
+        made.recorded[KUBELET_CONFIG] = [name for name, value in named.items() if changes(before, {name: value})]
+    if KUBELET_CONFIG in made.recorded or (before and made.add(KUBELET_CONFIG, new + gone)):
         made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": dump(shared)}))
     for host, look in sorted(nodes.items()):
         text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")

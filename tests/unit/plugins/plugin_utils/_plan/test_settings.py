@@ -382,3 +382,12 @@ def test_volume_that_was_added_by_hand_is_not_dropped_silently():
     (undone,) = made.undone["cp1"]
     assert undone.setting == "kube-apiserver volume /srv/by-hand"
     assert "apiServer.extraVolumes" in settings.by_hand("cp1", undone, "").action
+
+
+@pytest.mark.parametrize(("other", "is_change"), [("maxPods: 50\n", False), ("", True), ("{", True)])
+def test_value_that_all_kubelets_have_is_only_recorded_in_the_cluster(other, is_change):
+    texts = {"w1": f"{KUBELET}maxPods: 50\n", "w2": KUBELET + other}
+    nodes = {name: Observation(name, "192.0.2.21", kubelet={"configuration": text}) for name, text in texts.items()}
+    made = decide(nodes, kubelet={"maxPods": 50})
+    assert (bool(made.lines()), applied(made, "kubelet")["maxPods"]) == (is_change, 50)
+    assert ("upgrades then keep: maxPods (kubelet-config)" in made.text()) != is_change
