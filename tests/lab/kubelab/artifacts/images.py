@@ -158,7 +158,7 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
         root = cache.get(debian) / "root"
         tag = etcd_tag(cache, releases)
         names: dict[str, set[str]] = {}  # old releases use the same image from another registry
-        for release in releases:
+        for release in sorted(releases, key=lambda one: order(one.version)):  # a shared tag gets the newest etcd
             programs = cache.get(release.programs) / "bin"
             for reference in list_images(programs, release.version, tag):
                 if image := _image(reference, programs, root):
