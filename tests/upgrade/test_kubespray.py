@@ -67,7 +67,7 @@ def cluster(boot, keeps_lab, tmp_path_factory):
         if not is_built:
             theirs.play("cluster.yml")
     administrator = host(FIRST).file("/etc/kubernetes/admin.conf").content_string
-    KUBECONFIG.write_text(administrator.replace("127.0.0.1", HOSTS[FIRST].address))
+    KUBECONFIG.write_text(re.sub(r"server: .*", f"server: https://{HOSTS[FIRST].address}:6443", administrator))
     of_lab = {name: value for name, value in variables().items() if re.search("_url|(l|ns|m)_version|_errors", name)}
     folder = theirs.folder / "exported"
     given = json.dumps({**of_lab, "export_path": str(folder)})
