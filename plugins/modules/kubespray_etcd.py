@@ -110,6 +110,7 @@ def main() -> None:
             module.exit_json(changed=False, recorded=service.recorded, stacked=service.stacked())
         if step == "prepare":
             refuse(service.by_hand(options["recorded"]))
+        if step in ("prepare", "move"):  # meanwhile, the kubelet may have deleted the unused image
             action = "Set etcd.local.imageTag in cluster_configuration to another release of this minor version."
             pulled = images.pull(module, service.image(), action)
         changes = [*{"prepare": service.preparation, "move": service.move, "record": service.record}[step]()]
