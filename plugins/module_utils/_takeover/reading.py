@@ -65,12 +65,18 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "keepalived": _own(constants.KEEPALIVED),
         "kube_vip": _own(f"{constants.MANIFESTS}/kube-vip.yaml"),
         "static_pods": sorted(pods - {f"{name}.yaml" for name in static_pods.NAMES}),
-        "services": [name for name in _SERVICES if systemd.show(run, name).active],
+        "services": [name for name in _SERVICES if systemd.show(run, name).active and not _is_idle(name)],
         "cni": sorted(map(os.path.basename, glob.glob(f"{constants.CNI_CONFIGURATIONS}/*.conf*"))),
         "swap": bool(settings.active_swaps(read_text("/proc/swaps") or "")),
         "selinux": (read_text("/sys/fs/selinux/enforce") or "").strip() == "1",
         "hosts_entries": settings.HOSTS_BEGIN in (read_text("/etc/hosts") or ""),
     }
+
+
+def _is_idle(service: str) -> bool:
+    """Debian starts HAProxy with its package, also on a node that needs only the program."""
+    configuration = read_text(constants.HAPROXY) if service == "haproxy.service" else None
+    return bool(configuration) and "bind" not in str(configuration)
 
 
 def _objects(timeout: float) -> dict[str, list[str]]:

@@ -25,7 +25,12 @@ IDENTIFYING = (*_NAMES, *_ADDRESSES)
 KEPT = (
     *("cluster_release_url", "cluster_package_repository", "cluster_package_key", "cluster_containerd_url"),
     *(f"cluster_{name}_{kind}" for name in ("crictl", "cni_plugins", "helm") for kind in ("url", "version")),
-    *("cluster_kubeadm_ignore_preflight_errors", "cluster_external_endpoint"),
+    *(
+        "cluster_kubeadm_ignore_preflight_errors",
+        "cluster_external_endpoint",
+        "cluster_bundle",
+        "cluster_bundle_images",
+    ),
 )
 """Variables that no host shows. The export has them if the list of hosts does."""
 # Programs set these, and change them again.

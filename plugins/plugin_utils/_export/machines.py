@@ -96,7 +96,7 @@ def _containerd(made: Export, host: str, found: Found) -> None:
     )
     for name in found["withheld"]:
         variable = "cluster_registry_credentials" if name in ("configs", "auths") else "it in containerd's settings"
-        text = f"{name} in containerd's file can have a secret. Set {variable}, or site.yml removes it"
+        text = f"The setting `{name}` in containerd's file can have a secret. Set {variable}, or site.yml removes it"
         made.note(SUPPLY, text, [host])
     if found["has_proxy"]:
         made.note(SUPPLY, "Set cluster_proxy, which can have a password. Otherwise site.yml removes the proxy", [host])

@@ -63,7 +63,9 @@ def check(
     given, outside = str(endpoint(variables)), external(variables) or ""
     if not is_loopback_endpoint(given):
         expected = f"a loopback address with a port, such as {DEFAULT_ENDPOINT}, because of {MODE}: {LOCAL}"
-        action = f"Remove it. For clients outside of the cluster, set {EXTERNAL}."
+        action = (
+            f"Remove it, or remove {MODE} to leave the proxies. For clients outside of the cluster, set {EXTERNAL}."
+        )
         yield Problem(CLUSTER, ENDPOINT, repr(given), expected, action, "ConflictingVariables")
     elif user := _user_of(split_endpoint(given)[1], variables, groups, node_ports):
         action = "Choose another port."
