@@ -74,7 +74,7 @@ def test_flannel_metallb_and_metrics_server_work(site, repository):
     assert succeed(site.play("site")).changes == set()
     assert findings(succeed(site.play("health"))) == set()
     # The cluster does not name this release as its network.
-    removal = [{**flannel, "state": "absent"}]
+    removal = [{**flannel, "state": "absent"}, *entries[1:]]
     assert "[FixedSetting]" in site.play("site", cluster_network="none", cluster_charts=removal).output
     assert history("cp1", "flannel --namespace kube-flannel") == ["deployed"]
 
