@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import base64
-import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
@@ -36,7 +35,7 @@ def secrets(values: Any, *, is_secret: bool = False) -> Iterator[str]:
         text = str(values)
         if len(text) >= _SHORTEST and (is_secret or "PRIVATE KEY" in text):
             lines = [line.strip() for line in text.splitlines() if len(line.strip()) >= 16]
-            yield from (text, json.dumps(text)[1:-1], base64.b64encode(text.encode()).decode(), *lines)
+            yield from (text, base64.b64encode(text.encode()).decode(), *lines)
 
 
 def hidden(text: str, values: Any, former: Any = None) -> str:
@@ -45,8 +44,25 @@ def hidden(text: str, values: Any, former: Any = None) -> str:
     found = sorted({*secrets(values), *old}, key=len, reverse=True)
     if found:
         changed = "(not shown, changed)" if old else _HIDDEN
-        text = re.sub("|".join(map(re.escape, found)), lambda one: _HIDDEN if one[0] in old else changed, text)
+        forms = "|".join(f"({_in_any_quoting(one)})" for one in found)
+        text = re.sub(forms, lambda one: _HIDDEN if found[(one.lastindex or 1) - 1] in old else changed, text)
     return without_secrets(text)
+
+
+def _in_any_quoting(secret: str) -> str:
+    """A pattern. Charts quote a value for YAML, JSON, URLs or HTML, and the diff quotes their text again."""
+
+    def forms(sign: re.Match[str]) -> str:
+        one = sign[0]
+        plain = {"\n": r"(?:\n|\\{1,8}n) *", "\r": r"\r|\\{1,8}r", "\t": r"\t|\\{1,8}t", " ": "[ +]", "'": "''?"}
+        units = len(one.encode("utf-16-le", "surrogatepass")) // 2
+        percent = "".join(f"%{byte:02X}" for byte in one.encode(errors="surrogatepass"))
+        escaped = rf"(?:\\{{1,8}}u[0-9a-fA-F]{{4}}){{{units}}}|{percent}|&#?\w{{2,6}};"
+        return "(?:" + escaped + "|" + plain.get(one, r"\\{0,7}" + re.escape(one)) + ")"
+
+    # A row of backslashes is one part. Otherwise, the search would try each way to split it.
+    parts = (re.sub(r"[^A-Za-z0-9]", forms, part) for part in re.split(r"\\+", secret))
+    return r"(?:\\|%5C)+".join(parts)
 
 
 def differences(

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import re
 
 import pytest
 
@@ -43,3 +44,17 @@ def test_changed_password_is_a_difference_and_a_removed_secret_is_hidden():
     assert changed["before"] != changed["after"]
     assert (removed["before_header"], removed["after"]) == ("Secret old", "")
     assert not any(word in str([changed, removed]) for word in ("geheim", "Z2VoZWlt"))
+
+
+@pytest.mark.parametrize(
+    "quoted",
+    [
+        r"\"Top\\\"s3cret \u0026 m\u00f6re@x\\\\y\\nend\"",  # quote, in the JSON of the diff
+        r"Top\\\"s3cret \\u0026 möre@x\\\\y\\nend",  # toJson
+        "Top%22s3cret+%26+m%C3%B6re%40x%5Cy%0Aend",  # urlquery
+        "Top&#34;s3cret &amp; möre@x\\y\n    end",  # html, nindent
+    ],
+)
+def test_secret_is_hidden_in_each_quoting_of_a_chart(quoted):
+    shown = rendered.hidden(f"a: {quoted} b", {"password": 'Top"s3cret & möre@x\\y\nend'})
+    assert re.sub(r'\\"', "", shown) == "a: (not shown) b"
