@@ -66,3 +66,9 @@
       kubeadm.ha.kubespray_etcd:
         step: record
       run_once: true
+
+    - name: Print what is left to do
+      ansible.builtin.debug:
+        msg: The cluster has a stacked etcd. If the inventory has variables cluster_etcd_*, delete them.
+      when: not ansible_check_mode or __take_over_etcd.stacked is not defined
+      run_once: true

@@ -184,6 +184,11 @@ def _bundle(
     network = pod_network.kept_for(inventory.cluster, source.network) or str(wanted.version)
     listed = needs.collect(inventory, replace(ask, platforms=platforms, networks=[network]), store)
     supply = verification.check(inventory, store, listed, looks, changing)
-    made.add(supply.findings, wanted)
+    # The list of images needs each chart, too. One error for each is enough.
+    codes = (helm.INVALID, helm.UNREADABLE)
+    broken = {one.subject for one in made.errors if one.code in codes}
+    made.add(
+        (one for one in supply.findings if one.problem.code not in codes or one.problem.subject not in broken), wanted
+    )
     made.images, made.lasting, made.groups = supply.images, supply.lasting, supply.groups
     made.lines += verification.lines(store, supply)
