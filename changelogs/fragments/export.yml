@@ -9,3 +9,4 @@ bugfixes:
   - health - checks cluster DNS and the pod network also if the Service has the name ``coredns``.
   - remove_node - finds a control plane whose host also runs a member of an existing etcd with another name. It never removes such a member.
   - kubeadm_join - the reset before a repeated join no longer empties ``/var/lib/etcd`` on workers and with external etcd.
+  - site - a kubelet setting that all kubelets have, and that only ``kubelet-config`` lacks, is no longer among the changed settings.

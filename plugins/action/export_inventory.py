@@ -63,7 +63,7 @@ class ActionModule(PlanAction):
         except OSError as error:
             found, advice = f"{folder} ({error.strerror})", "Choose another folder."
             problem = Problem(CLUSTER, "export_path", found, "a folder to write to", advice, "InvalidVariable")
-            raise AnsibleActionFail(str(problem)) from error
+            raise AnsibleActionFail(str(problem)) from None
         end = f"A run without --check writes {folder}." if self._task.check_mode else f"The inventory is in {folder}."
         Display().display(f"{writing.report(made)}\n{end}")
         return {

@@ -62,7 +62,9 @@ def _in_any_quoting(secret: str) -> str:
 
     # A row of backslashes is one part. Otherwise, the search would try each way to split it.
     parts = (re.sub(r"[^A-Za-z0-9]", forms, part) for part in re.split(r"\\+", secret))
-    return r"(?:\\|%5C)+".join(parts)
+    first, *others = parts
+    # The diff shows a backslash with an n as a line break.
+    return r"(?:\\|%5C)+".join([first, *(rf"[n\n]{one[1:]}" if one[:1] == "n" else one for one in others)])
 
 
 def differences(

@@ -175,9 +175,12 @@ def interruptions(made: Move, wanted: Wanted, seen: Mapping[str, Observation | N
         used = {server.rpartition(":")[0].strip("[]") for server in made.servers}
         found += [f"kube-vip at {one}" for one in sorted(others) if one in used or not all(map(is_address, used))]
     found = found if made.runs else []
+    served = {one for look in seen.values() if look for one in look.endpoint_use.get("proxy", ())}
     if wanted.local_proxy:  # a run configures the proxies also without a confirmation
-        served = {one for look in seen.values() if look for one in look.endpoint_use.get("proxy", ())}
         found += [f"proxies at {one}" for one in made.servers if one in served]
+    elif wanted.endpoint in served:  # a run would remove them
+        expected, action = f"local, because the proxies serve {wanted.endpoint}", "Set it, or choose another endpoint."
+        yield Problem(CLUSTER, "cluster_load_balancer", "nothing", expected, action, "ConflictingVariables")
     action = "Use two runs: first move to the address of a control plane, and then to this endpoint."
     for what in found:
         yield Problem(CLUSTER, SUBJECT, what, "a former endpoint that keeps working", action, "FixedSetting")

@@ -58,3 +58,9 @@ def test_changed_password_is_a_difference_and_a_removed_secret_is_hidden():
 def test_secret_is_hidden_in_each_quoting_of_a_chart(quoted):
     shown = rendered.hidden(f"a: {quoted} b", {"password": 'Top"s3cret & möre@x\\y\nend'})
     assert re.sub(r'\\"', "", shown) == "a: (not shown) b"
+
+
+def test_diff_hides_a_secret_with_a_backslash_before_an_n():
+    secret = "geheim\\nanderes"
+    (shown,) = rendered.differences([], [config(value=secret)], {"password": secret})
+    assert ("geheim" in shown["after"], "anderes" in shown["after"]) == (False, False)

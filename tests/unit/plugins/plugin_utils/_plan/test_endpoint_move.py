@@ -111,6 +111,11 @@ def test_proxies_would_close_the_port_that_nodes_use(confirm):
     assert not planned(**given, proxy=[NEW]).refusals
 
 
+@pytest.mark.parametrize("confirm", ["", NEW])
+def test_proxies_that_are_the_endpoint_are_not_removed(confirm):
+    assert "ConflictingVariables" in codes(planned(names=["api.example.com"], proxy=[NEW], confirm=confirm).refusals)
+
+
 def test_only_a_node_that_is_down_can_be_left_out():
     assert codes(planned(scope={*NODES[:3]}).refusals) == {"HostLeftOut"}
     plan = planned(scope={*NODES[:3]}, down=["w1"])
