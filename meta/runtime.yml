@@ -78,6 +78,7 @@ action_groups:
     - rehearse_restore
     - remove_node_plan
     - reset_plan
+    - self_hosting
     - service_config
     - snapshot_key
     - static_pod_restart

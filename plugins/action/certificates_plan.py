@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     gather,
     input_problems,
     refuse,
+    refuse_self_hosted,
     wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
@@ -55,7 +56,9 @@ class ActionModule(PlanAction):
                 Display().display(line)
             refuse(errors)
             return {"warnings_found": [*map(str, warnings)]}
-        looks = {host: _look(task_vars["hostvars"][host].get(options["look"])) for host in options["hosts"]}
+        results = {host: task_vars["hostvars"][host].get(options["look"]) for host in options["hosts"]}
+        refuse_self_hosted(results.values() if options["renew"] or options["rotate_ca"] else ())
+        looks = {host: _look(result) for host, result in results.items()}
         kubeconfigs = filter(None, map(_kubeconfig, options["kubeconfigs"]))
         rotates = bool(options["rotate_ca"] and not options["rotated"])
         plan = certificates.decide(looks, options["days"], renews=options["renew"] or rotates, kubeconfigs=kubeconfigs)

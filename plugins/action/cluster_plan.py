@@ -35,6 +35,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     input_problems,
     module_errors,
     refuse,
+    refuse_self_hosted,
     registered,
     wanted_of,
 )
@@ -64,6 +65,7 @@ class ActionModule(PlanAction):
             return _questions(inventory, task_vars.get("inventory_dir"))
         wanted = replace(wanted_of(options, inventory), details=inventory.details(task_vars["groups"]))
         seen, looks = gather(options, task_vars), registered(options, task_vars)
+        refuse_self_hosted([*looks.values(), *options["outside_scope"]])
         failed = module_errors({host: look for host, look in looks.items() if look.get("failed")})
         expired, expiring = certificates.check_looks({host: seen[host] for host in looks})
         seconds = time.time() - (options["looked_since"] or time.time())

@@ -42,6 +42,7 @@ class ActionModule(action.PlanAction):
         inventory, what = Inventory.of_run(options["scope"], task_vars, self._templar), options["action"]
         results = action.registered(options, task_vars)
         action.refuse(inventory.problems_of_profile() + action.module_errors(results, "encryption_keys", "state"))
+        action.refuse_self_hosted(results.values())
         looks = {host: look for host, look in results.items() if "state" in look}
         rings = {host: Keyring(**look["state"]) for host, look in looks.items()}
         nodes = sorted(look["node"] for look in looks.values())

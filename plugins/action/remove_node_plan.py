@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     input_problems,
     observation,
     refuse,
+    refuse_self_hosted,
     wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
@@ -53,6 +54,7 @@ class ActionModule(PlanAction):
             hosts = remove_node.api_hosts(request)
             refuse([] if hosts else [remove_node.last_control_plane(request.name)])
             return {"look_at": [look(inventory, host) for host in hosts]}
+        refuse_self_hosted(options["looks"])
         looks = {found["item"]["host"]: observation(found) for found in options["looks"]}
         api_host = remove_node.choose_api_host(looks, request)
         refuse([] if api_host else [conflicts.no_api_server(remove_node.api_hosts(request))])

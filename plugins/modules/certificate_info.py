@@ -67,6 +67,10 @@ cluster_ca:
       (C(published)).
   returned: success
   type: dict
+self_hosted:
+  description: Whether the host shows that the control plane is self-hosted; see M(kubeadm.ha.self_hosting).
+  returned: success
+  type: bool
 now:
   description: The time on this host's clock (UTC).
   returned: success
@@ -81,7 +85,13 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import certificates, cluster_ca, pod_restart, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    certificates,
+    cluster_ca,
+    pod_restart,
+    self_hosted,
+    static_pods,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 
@@ -103,6 +113,7 @@ def main() -> None:
             outdated_pods=pod_restart.outdated(),
             member=member(),
             cluster_ca=cluster_ca.look(),
+            self_hosted=self_hosted.found(),
             now=datetime.datetime.now(datetime.timezone.utc).strftime(expiry.TIME),
         )
 

@@ -92,6 +92,10 @@ others:
   returned: with O(stage=look)
   type: list
   elements: str
+self_hosted:
+  description: Whether the host shows that the control plane is self-hosted; see M(kubeadm.ha.self_hosting).
+  returned: with O(stage=look)
+  type: bool
 public_key:
   description: The key for O(receivers).
   returned: with O(stage=request)
@@ -117,7 +121,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, keys
@@ -135,7 +139,7 @@ def look() -> dict[str, Any]:
         found["secrets"] = encryption.counts()
     with contextlib.suppress(RequestFailed, OSError, ValueError):
         found["others"] = sorted(api_servers.other_api_servers(api_servers.answering_api()))
-    return {**found, "state": asdict(encryption.look())}
+    return {**found, "state": asdict(encryption.look()), "self_hosted": self_hosted.found()}
 
 
 def labels_after(options: dict[str, Any], own: list[str]) -> list[str]:

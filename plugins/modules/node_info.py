@@ -312,6 +312,10 @@ stray_manifests:
   description: By path, the name of the pod in each copy of a manifest of kubeadm that the kubelet also reads.
   returned: success
   type: dict
+self_hosted:
+  description: Whether the host shows that the control plane is self-hosted; see M(kubeadm.ha.self_hosting).
+  returned: success
+  type: bool
 health:
   description: What runs and works, for M(kubeadm.ha.health_report). Its form may change. None without O(health).
   returned: success

@@ -85,6 +85,7 @@ def options(cluster: None, tmp_path_factory: pytest.TempPathFactory) -> dict[str
     return {
         "export.yml": {"export_path": str(tmp_path_factory.mktemp("export"))},
         "remove_node.yml": {"remove_node_name": "w2"},
+        "self_hosting.yml": {"self_hosting_state": "static_pods"},
         "snapshot.yml": {"snapshot_public_key": create_owner(folder).public, "snapshot_directory": str(folder)},
     }
 
@@ -114,6 +115,11 @@ def test_export_has_no_secret(cluster: None, tmp_path: Path) -> None:
     """The diff has its files, so the search covers them."""
     run = succeed(playbook(*VERBOSE, "-e", f"export_path={tmp_path}", book="playbooks/export.yml"))
     assert "cluster_control_plane_endpoint" in run.output
+
+
+def test_way_back_from_self_hosting_leaves_static_pods_alone(cluster: None) -> None:
+    run = succeed(playbook(*VERBOSE, "-e", "self_hosting_state=static_pods", book="playbooks/self_hosting.yml"))
+    assert run.changes == set()
 
 
 @contextlib.contextmanager

@@ -21,7 +21,15 @@ QUESTIONS = [
 ]
 
 # open_snapshot.yml writes secrets to a host, for a person who works there. The files of the others end with a job.
-WITHOUT_TEMPLATE = {"open_snapshot.yml", "artifacts.yml", "bundle.yml", "export.yml", "take_over_etcd.yml"}
+# self_hosting.yml is only for Kubernetes 1.20.
+WITHOUT_TEMPLATE = {
+    "open_snapshot.yml",
+    "artifacts.yml",
+    "bundle.yml",
+    "export.yml",
+    "take_over_etcd.yml",
+    "self_hosting.yml",
+}
 
 TYPES = {"int": "integer", "bool": "multiplechoice"}
 

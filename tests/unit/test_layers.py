@@ -17,6 +17,7 @@ LAYERS = (
     "_input",
     "_takeover",
     "_snapshot",
+    "_self_hosting",
     "_inspection",
     "_security",
     "_helm",

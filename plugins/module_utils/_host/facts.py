@@ -44,6 +44,7 @@ from . import (
     local_proxy,
     local_proxy_servers,
     pod_routes,
+    self_hosted,
     static_pods,
 )
 
@@ -121,6 +122,7 @@ def collect(
         - ``missing_routes``: see ``pod_routes.missing``.
         - ``endpoint_use``: see ``endpoint_use.look`` and ``kubespray_proxy.look``.
         - ``stray_manifests``: see ``static_pods.strays``.
+        - ``self_hosted``: see ``self_hosted.found``.
     """
     asked = external_etcd or {}
     keys = look_at_certificates(tuple(asked[name] for name in FILES if name in asked))
@@ -152,6 +154,7 @@ def collect(
         "external_etcd": _external_etcd(asked, servers, timeout) if asked else None,
         "missing_routes": pod_routes.missing(),
         "stray_manifests": static_pods.strays(),
+        "self_hosted": constants.ADMIN_CONF in found and self_hosted.found(timeout),
         "kubelet": kubelet(),
         "control_plane": control_plane() if constants.POD_MANIFESTS[0] in found else None,
     }

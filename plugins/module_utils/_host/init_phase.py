@@ -10,6 +10,7 @@ import re
 
 from .._common import constants
 from .._common.files import read_text
+from .._common.https_json import Document
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm.command import Kubeadm
 from . import facts, static_pods
@@ -17,7 +18,9 @@ from . import facts, static_pods
 _API = re.compile(r'^ *"?apiVersion"?: "?([\w./]+)', re.MULTILINE | re.ASCII)
 
 
-def configuration(kubeadm: Kubeadm, node: str, cluster: str, patches: str = "") -> str:
+def configuration(
+    kubeadm: Kubeadm, node: str, cluster: str, patches: str = "", endpoint: Document | None = None
+) -> str:
     """The configuration for phases of ``kubeadm init`` on this control plane.
 
     Args:
@@ -25,12 +28,13 @@ def configuration(kubeadm: Kubeadm, node: str, cluster: str, patches: str = "") 
         node: the name of this node.
         cluster: the text of the ClusterConfiguration.
         patches: a folder with patches. The API v1beta2 has no field for it; see ``run``.
+        endpoint: its ``localAPIEndpoint``, if the API server has no manifest.
     """
     api = _api(cluster)
     init = {
         "apiVersion": api,
         "kind": "InitConfiguration",
-        "localAPIEndpoint": static_pods.local_endpoint_of(read_text(constants.POD_MANIFESTS[0]) or ""),
+        "localAPIEndpoint": endpoint or static_pods.local_endpoint_of(read_text(constants.POD_MANIFESTS[0]) or ""),
         "nodeRegistration": {"name": node, "criSocket": facts.cri_socket(kubeadm.version)},
     }
     if os.path.isdir(patches) and not api.endswith("/v1beta2"):

@@ -13,13 +13,14 @@ from .._common import constants
 from .._common.files import read_text
 
 
-def last_message(pod: str, folder: str = constants.POD_LOGS) -> str:
+def last_message(pod: str, folder: str = constants.POD_LOGS, container: str = "") -> str:
     """The last line in the newest log of a pod; empty without one.
 
     A container that has just started again has an empty log. Then the log of its last attempt counts.
     """
     try:
-        logs = sorted(glob.glob(f"{folder}/kube-system_{pod}-*/{pod}/*.log"), key=os.path.getmtime, reverse=True)
+        paths = glob.glob(f"{folder}/kube-system_{pod}-*/{container or pod}/*.log")
+        logs = sorted(paths, key=os.path.getmtime, reverse=True)
     except FileNotFoundError:  # the kubelet removes old logs
         return ""
     attempts = (read_text(path) for path in logs if os.path.dirname(path) == os.path.dirname(logs[0]))

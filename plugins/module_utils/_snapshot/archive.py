@@ -22,7 +22,7 @@ from .._common import constants
 from .._common.age import AgeError
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
-from .._host import static_pods
+from .._host import self_hosted, static_pods
 from .._pki import files as pki
 
 MANIFEST, ETCD = "manifest.json", "etcd.db"
@@ -85,8 +85,10 @@ def own_api_server(host: str) -> ApiServer:
         host: for messages.
 
     Raises:
-        Refusal: this is not a control plane, or its API server does not use TLS for etcd.
+        Refusal: this is not a control plane with static pods, or its API server does not use TLS for etcd.
     """
+    if self_hosted.replaced():
+        raise Refusal([self_hosted.problem()])
     manifest = constants.POD_MANIFESTS[0]
     server = api_server(static_pods.flags_of(read_text(manifest) or ""), manifest, host)
     if not isinstance(server, ApiServer):

@@ -29,7 +29,7 @@ from .._common import constants, wait
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
-from .._host import pod_logs, static_pods, stopped_pods
+from .._host import pod_logs, self_hosted, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import files as pki
 from .._security import encryption
@@ -110,6 +110,7 @@ def look() -> ControlPlane:
         Refusal: this host has no etcd or no API server, or not enough space.
         RequestFailed: its etcd does not answer.
     """
+    refuse([self_hosted.problem()] if self_hosted.replaced() else [])
     host, text = socket.gethostname(), read_text(constants.ETCD_MANIFEST) or ""
     member = restore_steps.member_of(text, static_pods.flags_of(text))
     pids = {

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import self_hosted, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
@@ -57,7 +57,10 @@ def programs(state: State) -> Iterator[Finding]:
                     action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
                 yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
         look = state.looks[host]
-        needed = [*constants.POD_MANIFESTS, *([] if state.wanted.external_etcd else [constants.ETCD_MANIFEST])]
+        if look.self_hosted:
+            yield Finding(FAIL, self_hosted.problem())
+        needed = [] if look.self_hosted else [*constants.POD_MANIFESTS]
+        needed += [] if state.wanted.external_etcd else [constants.ETCD_MANIFEST]
         for path in needed if host in state.wanted.control_plane and look.has_run else ():
             if path not in look.files:
                 action = "Restore the file, or remove the host with remove_node.yml and add it again with site.yml."

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -16,6 +16,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
@@ -85,6 +86,11 @@ def refuse(problems: Collection[Problem]) -> None:
     """
     if problems:
         raise AnsibleActionFail("\n".join(["Nothing was changed.", *report((), problems)]))
+
+
+def refuse_self_hosted(results: Iterable[Mapping[str, Any] | None]) -> None:
+    """End the run if the result of a host shows a self-hosted control plane. Plans would take it for a broken one."""
+    refuse([self_hosted.problem()] if any(one and one.get("self_hosted") for one in results) else [])
 
 
 def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]:
@@ -178,7 +184,9 @@ def cluster_state(
         AnsibleActionFail: there are such problems, others in the inventory, or hosts on which ``node_info`` failed.
     """
     problems = problems + input_problems(inventory, first=False)
-    refuse(problems + module_errors(registered(options, task_vars)))
+    looks = registered(options, task_vars)
+    refuse_self_hosted([*looks.values(), *options.get("outside_scope", ())])
+    refuse(problems + module_errors(looks))
     return wanted_of(options, inventory), gather(options, task_vars)
 
 

@@ -154,6 +154,7 @@ class Observation:
         preparation: what has changed since a run prepared it; see ``preparation.compare``.
         certificates: those that expire soon; see ``Expiry.as_dict``.
         stray_manifests: see ``static_pods.strays``.
+        self_hosted: see ``self_hosted.found``.
         servers: see ``facts.published_servers``.
         security: see there.
         releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
@@ -211,6 +212,7 @@ class Observation:
     preparation: Mapping[str, Any] | None = None
     certificates: tuple[Mapping[str, str], ...] = ()
     stray_manifests: Mapping[str, str] = field(default_factory=dict)
+    self_hosted: bool = False
     servers: Mapping[str, str] = field(default_factory=dict)
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)

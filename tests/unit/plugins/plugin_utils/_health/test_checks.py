@@ -101,6 +101,7 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         ),
         (state(w1={"health": replace(HOST, obstacles=[["haproxy.service", *"bcde"]])}), ""),
         (state(cp2=NO_KEY), "fail cp2 MissingFiles"),
+        (state(cp2={"self_hosted": True}), "fail cluster SelfHosted"),
         (state(w1={"has_run": True, "machine": {"time": 0.0, "blocked": ["10250/tcp"]}}), "fail w1 Firewalld"),
         (state(w1={"health": replace(HOST, programs={"keepalived": Program("no process", "", [])})}), ""),
         (state({"pod_error": "500 failed calling webhook"}), "fail cluster PodCreation"),

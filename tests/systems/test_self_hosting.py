@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster with 1.20 becomes self-hosted and gets its static pods back. The tests build on each other."""
+
+from __future__ import annotations
+
+import json
+import re
+
+import pytest
+from kubelab import settings
+from release import RELEASE
+from support import eventually, findings, host, lab, succeed
+
+pytestmark = [pytest.mark.on_demand, pytest.mark.skipif(RELEASE.minor != 20, reason="needs KUBERNETES_VERSION=1.20")]
+
+HOSTS = ("cp1", "cp2", "cp3")
+BOOK = "playbooks/self_hosting.yml"
+BACK = ("-e", "self_hosting_state=static_pods")
+KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout 5s --namespace kube-system"
+OTHERS = {
+    "site.yml": {},
+    "recover.yml": {"recover_apply": True},
+    "upgrade.yml": {},
+    "reboot.yml": {},
+    "certificates.yml": {"certificates_renew": True},
+    "encryption.yml": {"encryption_action": "rotate"},
+    "etcd_maintenance.yml": {},
+    "remove_node.yml": {"remove_node_name": "any"},
+}
+
+
+@pytest.fixture(scope="module")
+def play(new_lab):
+    endpoint = f"{settings.HOSTS[HOSTS[0]].address}:6443"
+    run = new_lab({"control_plane": HOSTS}, cluster_control_plane_endpoint=endpoint, cluster_virtual_ip="")
+    succeed(run())
+    return run
+
+
+@pytest.fixture(scope="module")
+def before(play):
+    return manifests()
+
+
+@pytest.fixture(scope="module")
+def confirm(play, before):
+    run = play(book=BOOK)
+    assert (run.code != 0, run.changes) == (True, set())
+    return "-e", re.search(r"self_hosting_confirm=\w{12}", run.output)[0]
+
+
+def manifests():
+    listing = "cd /etc/kubernetes; ls -A . manifests; sha256sum manifests/*; stat -c %a manifests/*"
+    return {name: host(name).check_output(listing) for name in HOSTS}
+
+
+def self_hosted():
+    return [
+        line for line in host(HOSTS[0]).check_output(f"{KUBECTL} get daemonsets,pods").splitlines() if "self-" in line
+    ]
+
+
+def reboot():
+    lab("power-off", *HOSTS)
+    lab("power-on", *HOSTS)
+
+
+def expect_refusals(play, *books):
+    for book in books:
+        run = play("-e", json.dumps(OTHERS[book]), book=f"playbooks/{book}")
+        assert (book, run.code != 0, run.changes) == (book, True, set())
+        assert "[SelfHosted]" in run.output, run.output
+        assert BACK[1] in run.output
+
+
+def expect_way_back(play, before):
+    assert succeed(play(*BACK, book=BOOK)).changes
+    assert manifests() == before
+    assert self_hosted() == []
+    assert succeed(play(*BACK, book=BOOK)).changes == set()
+
+
+def test_check_mode_changes_nothing(play, confirm, before):
+    assert {name for name, _task in succeed(play(*confirm, "--check", book=BOOK)).changes} == {*HOSTS}
+    assert (manifests(), self_hosted()) == (before, [])
+
+
+def test_each_api_server_runs_from_the_daemon_set_with_its_own_address(play, confirm):
+    succeed(play(*confirm, book=BOOK))
+    for name in HOSTS:
+        assert host(name).check_output("ls /etc/kubernetes/manifests") == "etcd.yaml"
+        assert f"--advertise-address={settings.HOSTS[name].address} " in host(name).check_output(
+            "pgrep -a kube-apiserver"
+        )
+    eventually(lambda: sum("1/1" in line for line in self_hosted()) == 3 * len(HOSTS), "all pods are Ready")
+    assert succeed(play(*confirm, book=BOOK)).changes == set()
+
+
+def test_other_operations_refuse_and_health_names_it(play):
+    expect_refusals(play, *OTHERS)
+    assert findings(play(book="playbooks/health.yml")) == {"SelfHosted", "NeedsAttention"}
+
+
+def test_way_back(play, before):
+    hosted = manifests()
+    assert succeed(play(*BACK, "--check", book=BOOK)).changes
+    assert manifests() == hosted
+    expect_way_back(play, before)
+
+
+def test_way_back_after_a_reboot(play, confirm, before):
+    succeed(play(*confirm, book=BOOK))
+    reboot()
+    expect_refusals(play, "site.yml", "recover.yml")
+    assert host(HOSTS[0]).run(f"{KUBECTL} get nodes").rc != 0
+    expect_way_back(play, before)
+
+
+def test_way_back_after_kubeadms_own_command_and_a_reboot(play, before):
+    host(HOSTS[0]).check_output("kubeadm alpha selfhosting pivot --force")
+    expect_refusals(play, "site.yml")
+    reboot()
+    expect_refusals(play, "recover.yml")
+    expect_way_back(play, before)
+    assert succeed(play()).changes == set()
+
+
+def test_reset_removes_a_self_hosted_cluster(play, confirm):
+    succeed(play(*confirm, book=BOOK))
+    succeed(play("-e", confirm[1].replace("self_hosting", "reset"), book="playbooks/reset.yml"))
+    assert [name for name in HOSTS if host(name).run("pgrep kube-apiserver").rc == 0] == []
+    succeed(play(book="playbooks/plan.yml"))
