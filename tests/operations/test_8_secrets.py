@@ -117,6 +117,12 @@ def test_export_has_no_secret(cluster: None, tmp_path: Path) -> None:
     assert "cluster_control_plane_endpoint" in run.output
 
 
+def test_self_hosting_needs_1_20_and_a_confirmation(cluster: None) -> None:
+    run = playbook(*VERBOSE, book="playbooks/self_hosting.yml")
+    assert (run.code != 0, run.changes) == (True, set())
+    assert ("[Confirmation]" if RELEASE.minor == 20 else "[SelfHostingVersion]") in run.failures[0]
+
+
 def test_way_back_from_self_hosting_leaves_static_pods_alone(cluster: None) -> None:
     run = succeed(playbook(*VERBOSE, "-e", "self_hosting_state=static_pods", book="playbooks/self_hosting.yml"))
     assert run.changes == set()

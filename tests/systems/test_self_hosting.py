@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from kubelab import settings
@@ -17,6 +18,7 @@ HOSTS = ("cp1", "cp2", "cp3")
 BOOK = "playbooks/self_hosting.yml"
 BACK = ("-e", "self_hosting_state=static_pods")
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout 5s --namespace kube-system"
+KEPT = "/etc/kubernetes/kubeadm.ha-self-hosted"
 OTHERS = {
     "site.yml": {},
     "recover.yml": {"recover_apply": True},
@@ -26,6 +28,7 @@ OTHERS = {
     "encryption.yml": {"encryption_action": "rotate"},
     "etcd_maintenance.yml": {},
     "remove_node.yml": {"remove_node_name": "any"},
+    "plan.yml": {},
 }
 
 
@@ -65,6 +68,28 @@ def reboot():
     lab("power-on", *HOSTS)
 
 
+def interrupt(play, arguments, condition):
+    """Kill the module on the second host as soon as this test of the shell is true there."""
+    holder = "lslocks --noheadings --output PID,PATH | awk '/kubeadm-ha.lock/ {print $1}'"
+    wait = f"timeout 600 sh -c 'until test {condition}; do sleep 0.1; done'"
+    with ThreadPoolExecutor() as pool:
+        killed = pool.submit(host(sorted(HOSTS)[1]).check_output, f"{wait} && kill -KILL $({holder})")
+        run = play(*arguments, book=BOOK)
+        killed.result()
+    assert run.code != 0
+    assert {name for name, _task in run.changes} == {min(HOSTS)}
+
+
+def expect_daemon_sets(play, confirm):
+    assert succeed(play(*confirm, book=BOOK)).changes
+    for name in HOSTS:
+        assert host(name).check_output("ls /etc/kubernetes/manifests") == "etcd.yaml"
+        command = host(name).check_output("pgrep -a kube-apiserver")
+        assert f"--advertise-address={settings.HOSTS[name].address} " in command
+    eventually(lambda: sum("1/1" in line for line in self_hosted()) == 3 * len(HOSTS), "all pods are Ready")
+    assert succeed(play(*confirm, book=BOOK)).changes == set()
+
+
 def expect_refusals(play, *books):
     for book in books:
         run = play("-e", json.dumps(OTHERS[book]), book=f"playbooks/{book}")
@@ -86,14 +111,7 @@ def test_check_mode_changes_nothing(play, confirm, before):
 
 
 def test_each_api_server_runs_from_the_daemon_set_with_its_own_address(play, confirm):
-    succeed(play(*confirm, book=BOOK))
-    for name in HOSTS:
-        assert host(name).check_output("ls /etc/kubernetes/manifests") == "etcd.yaml"
-        assert f"--advertise-address={settings.HOSTS[name].address} " in host(name).check_output(
-            "pgrep -a kube-apiserver"
-        )
-    eventually(lambda: sum("1/1" in line for line in self_hosted()) == 3 * len(HOSTS), "all pods are Ready")
-    assert succeed(play(*confirm, book=BOOK)).changes == set()
+    expect_daemon_sets(play, confirm)
 
 
 def test_other_operations_refuse_and_health_names_it(play):
@@ -108,11 +126,23 @@ def test_way_back(play, before):
     expect_way_back(play, before)
 
 
-def test_way_back_after_a_reboot(play, confirm, before):
-    succeed(play(*confirm, book=BOOK))
+def test_interrupted_run_continues(play, confirm):
+    interrupt(play, confirm, f"-e {KEPT}/kube-apiserver.yaml")
+    expect_refusals(play, "site.yml")
+    expect_daemon_sets(play, confirm)
+
+
+def test_way_back_after_a_reboot(play, before):
     reboot()
     expect_refusals(play, "site.yml", "recover.yml")
     assert host(HOSTS[0]).run(f"{KUBECTL} get nodes").rc != 0
+    expect_way_back(play, before)
+
+
+def test_interrupted_way_back_continues(play, confirm, before):
+    succeed(play(*confirm, book=BOOK))
+    interrupt(play, BACK, f"! -e {KEPT}")
+    expect_refusals(play, "site.yml")
     expect_way_back(play, before)
 
 
