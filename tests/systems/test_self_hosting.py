@@ -116,7 +116,9 @@ def test_each_api_server_runs_from_the_daemon_set_with_its_own_address(play, con
 
 def test_other_operations_refuse_and_health_names_it(play):
     expect_refusals(play, *OTHERS)
-    assert findings(play(book="playbooks/health.yml")) == {"SelfHosted", "NeedsAttention"}
+    report = play(book="playbooks/health.yml")
+    assert re.findall(r"(?m)^Error: .* \[(\w+)]\. ", report.output) == ["SelfHosted"]
+    assert "StaleEndpoint" not in findings(report)
 
 
 def test_way_back(play, before):
