@@ -8,8 +8,9 @@ from __future__ import annotations
 import base64
 import contextlib
 from collections.abc import Iterable
+from functools import partial
 
-from .._common import constants, https_json
+from .._common import constants, https_json, wait
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
@@ -44,7 +45,9 @@ def cluster_configuration(node: str) -> str:
     with contextlib.suppress(RequestFailed, OSError, KeyError, ValueError):
         endpoint = https_json.url(etcd.local_address(), constants.ETCD_CLIENT_PORT)
         request = {"key": etcd.encoded(_KEY), "serializable": True}
-        stored = etcd.call(endpoint, etcd.local_context(), "/kv/range", 10.0, request)["kvs"][0]["value"]
+        read = partial(etcd.call, endpoint, etcd.local_context(), "/kv/range", 10.0, request)
+        wait.until(lambda: bool(read()), 60.0, pause=1.0)  # the host may have just started
+        stored = read()["kvs"][0]["value"]
         # After four bytes: runtime.Unknown, whose field 2 is the ConfigMap, whose field 2 has each entry of its data.
         config_map = protobuf.message(base64.b64decode(stored)[4:])[2]
         entries = (protobuf.message(value) for number, value in protobuf.fields(config_map) if number == 2)

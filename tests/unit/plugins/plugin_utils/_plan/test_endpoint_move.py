@@ -113,7 +113,8 @@ def test_proxies_would_close_the_port_that_nodes_use(confirm):
 
 @pytest.mark.parametrize("confirm", ["", NEW])
 def test_proxies_that_are_the_endpoint_are_not_removed(confirm):
-    assert "ConflictingVariables" in codes(planned(names=["api.example.com"], proxy=[NEW], confirm=confirm).refusals)
+    plan = planned(names=["api.example.com"], proxy=[NEW], confirm=confirm)
+    assert [one.code for one in plan.refusals] == ["ConflictingVariables"]
 
 
 def test_only_a_node_that_is_down_can_be_left_out():
