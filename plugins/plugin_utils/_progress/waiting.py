@@ -61,6 +61,7 @@ AWAITED = {
     "package": _PACKAGES,
     "reboot": "the host to start again",
     "reboot_info": _PACKAGES,
+    "kubespray_etcd": "the lock in etcd, and then the member",
     "self_hosting": "the kubelet, which starts the new pods of the control plane",
     "offline_bundle": "downloads",
     "rehearse_restore": "a temporary etcd and API server",
