@@ -10,7 +10,7 @@ import os
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from .._common.changes import Change, ChangeFailed
+from .._common.changes import Change
 from .._common.files import WRITTEN
 from .._common.https_json import split_endpoint
 from . import local_proxy_servers as servers
@@ -111,18 +111,10 @@ def installed() -> list[str]:
 def removal(run: systemd.Runner) -> Iterator[Change]:
     """The changes that remove the proxy. The package stays."""
 
-    def systemctl(*arguments: str) -> None:
-        code, output, error = run(["systemctl", *arguments])
-        if code != 0:
-            raise ChangeFailed(
-                f"systemctl {' '.join(arguments)}: found exit code {code} ({error.strip() or output.strip()}), "
-                "expected 0 [CommandFailed]. Correct the cause."
-            )
-
     def remove_service(name: str) -> None:
-        systemctl("disable", "--now", f"{name}.service")
+        systemd.control(run, "disable", "--now", f"{name}.service")
         os.unlink(UNITS[name])
-        systemctl("daemon-reload")
+        systemd.control(run, "daemon-reload")
 
     for name in installed():
         yield Change(f"{name}.service", "there", "removed", partial(remove_service, name))

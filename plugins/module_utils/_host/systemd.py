@@ -19,7 +19,7 @@ from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._common.changes import Change, file_change
+from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import read_text, write_atomic
 from .._common.problems import Failure
 
@@ -94,6 +94,20 @@ def show(run: Runner, name: str) -> Unit:
         since=time.time() - time.monotonic() + changed if changed else 0.0,
         replaced=_is_replaced(values.get("MainPID", "0")),
     )
+
+
+def control(run: Runner, *arguments: str) -> None:
+    """Run ``systemctl``.
+
+    Raises:
+        ChangeFailed: with its output.
+    """
+    code, output, error = run(["systemctl", *arguments])
+    if code != 0:
+        raise ChangeFailed(
+            f"systemctl {' '.join(arguments)}: found exit code {code} ({error.strip() or output.strip()}), "
+            "expected 0 [CommandFailed]. Correct the cause."
+        )
 
 
 def _is_replaced(pid: str) -> bool:

@@ -157,7 +157,7 @@ class Service:
         with Lock(self._etcd.ask).kept(self._patience), stacked_etcd.patched(self.recorded) as patches:
             own, config, began = self._own(), self._config(patches), time.time()
             refuse([membership.restart_problem(own.name if own else "", self._etcd.members())])
-            kubelet.systemctl(self._run, "disable", "--now", SERVICE)
+            systemd.control(self._run, "disable", "--now", SERVICE)
             try:
                 init_phase.run(self._kubeadm, ["etcd", "local"], config, patches)
 
@@ -177,7 +177,7 @@ class Service:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(constants.ETCD_MANIFEST)
         stopped_pods.end(self._host, ["etcd"], 60.0, name=self._host)
-        kubelet.systemctl(self._run, "enable", "--now", SERVICE)
+        systemd.control(self._run, "enable", "--now", SERVICE)
         wait.until(lambda: self._is_healthy(self._flags["name"]), self._patience, pause=1.0)
 
     def record(self) -> Iterator[Change]:

@@ -87,17 +87,10 @@ def restore(run: systemd.Runner) -> Iterator[Change]:
 def finish(run: systemd.Runner) -> Iterator[Change]:
     timer, path = systemd.show(run, TIMER), constants.KUBESPRAY_KUBELET
     if timer.active or timer.enabled:
-        yield Change(TIMER, "enabled", "disabled", partial(systemctl, run, "disable", "--now", TIMER))
+        yield Change(TIMER, "enabled", "disabled", partial(systemd.control, run, "disable", "--now", TIMER))
     yield Change(path, "there", f"renamed to {path}.kubespray", partial(os.replace, path, f"{path}.kubespray"))
 
 
 def _restart(run: systemd.Runner) -> None:
-    systemctl(run, "daemon-reload")
+    systemd.control(run, "daemon-reload")
     stopped_pods.restart_kubelet(facts.identity() or "", run)
-
-
-def systemctl(run: systemd.Runner, *argv: str) -> None:
-    code, _output, error = run(["systemctl", *argv])
-    if code != 0:
-        subject, found = f"systemctl {' '.join(argv)}", f"an error ({error.strip()})"
-        raise Refusal([Problem(facts.identity() or "", subject, found, "success", "Correct it.", "ServiceFailed")])
