@@ -275,7 +275,9 @@ class Service:
         """
         unit = show(self.module.run_command, self.name)
         unit_files_written = any(change.subject.startswith(UNIT_FOLDERS) for change, _secret in self._changes)
-        if unit.needs_daemon_reload or unit_files_written:
+        # `systemctl enable` and `disable` also reload, which takes 0.3 s of processor time.
+        reloads_later = unit.exists and enabled not in (None, unit.enabled)
+        if (unit.needs_daemon_reload or unit_files_written) and not reloads_later:
             self.act("reload systemd", "systemctl", "daemon-reload")
             if not self.module.check_mode:
                 unit = show(self.module.run_command, self.name)
