@@ -7,7 +7,7 @@
 #   plan_prepare                                   hosts whose configuration differs from the wanted one
 #   plan_virtual_ip, plan_kube_vip                 hosts that can have the virtual IP, with keepalived or kube-vip
 #   plan_local_proxy                               nodes whose own proxy is new, has changed, or lacks a control plane
-#   plan_local_proxy_permissions                   one node, if the nodes have such proxies
+#   plan_local_proxy_permissions                   one node, if such proxies lack their permissions
 #   plan_etcd_client                               control planes that need a client certificate for etcd
 #   plan_etcd_endpoints                            control planes whose API server uses old endpoints of etcd
 #   plan_node_address                              nodes with a wrong address

@@ -81,7 +81,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import appl
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import bridge
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
-PERMISSIONS = bridge.node_readers("kubeadm-ha:local-proxy")
+PERMISSIONS = bridge.OF_PROXIES
 Done = tuple[list[str], list[dict[str, str]]]
 
 
@@ -147,7 +147,7 @@ def revocation() -> Iterable[Change]:
         api.request("DELETE", path)
 
     for one in PERMISSIONS:
-        path = f"/apis/{one['apiVersion']}/{one['kind'].lower()}s/{one['metadata']['name']}"
+        path = bridge.path(one)
         if api.find(path):
             yield Change(kube_objects.title(one), "there", "removed", partial(delete, path))
 

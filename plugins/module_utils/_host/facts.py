@@ -318,6 +318,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``versions``: see ``components.describe``; empty without a version.
         - ``settings``: see ``cluster_settings``; empty without a version.
         - ``servers``: see ``published_servers``; empty without a version.
+        - ``permits_proxies``: this host has a proxy, and the proxies may read the control planes.
         - ``budgets``: see ``disruptions.blocked``; empty unless they were asked for.
     """
     try:
@@ -330,6 +331,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         running = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
         settings = cluster_settings(api, version, kube_proxy) if version else {}
         servers = published_servers(api, kube_proxy=bool(kube_proxy)) if version else {}
+        permits = bool(local_proxy.installed()) and bridge.is_applied(api, bridge.OF_PROXIES)
         blocked = disruptions.blocked(api) if budgets else {}
     except RequestFailed as error:
         # A new server forbids all requests until it is ready. The request for its readiness needs no permissions.
@@ -353,6 +355,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "versions": running or {},
         "settings": {"cluster": configuration, **settings} if version else {},
         "servers": servers,
+        "permits_proxies": permits,
         "budgets": blocked,
     }
 

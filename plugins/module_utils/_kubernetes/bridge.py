@@ -8,6 +8,7 @@ From 1.32 on, kubelets need them to read the other nodes. Source: the feature ga
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 from .client import KubeApi
@@ -31,16 +32,18 @@ def node_readers(name: str) -> list[dict[str, Any]]:
 
 
 OBJECTS = node_readers(_NAME)
-_CONTENT = {one["kind"]: {key: value for key, value in one.items() if key != "metadata"} for one in OBJECTS}
+OF_PROXIES = node_readers("kubeadm-ha:local-proxy")
+"""With these, the proxy of each node finds the control planes."""
 
 
-def is_applied(api: KubeApi) -> bool:
+def path(one: dict[str, Any]) -> str:
+    return f"/apis/{_GROUP}/v1/{one['kind'].lower()}s/{one['metadata']['name']}"
+
+
+def is_applied(api: KubeApi, objects: Iterable[dict[str, Any]] = OBJECTS) -> bool:
     """Whether the cluster has these objects, unchanged.
 
     Raises:
         RequestFailed: the API server does not answer.
     """
-    return all(
-        content.items() <= (api.find(f"/apis/{_GROUP}/v1/{kind.lower()}s/{_NAME}") or {}).items()
-        for kind, content in _CONTENT.items()
-    )
+    return all(one.items() <= {**(api.find(path(one)) or {}), "metadata": one["metadata"]}.items() for one in objects)

@@ -220,7 +220,8 @@ def _proxies(plan: Plan, nodes: Mapping[str, Observation], source: Observation) 
     servers += [source.address, *(step.address for step in new)]
     unprepared = {host for host, step in plan.steps.items() if not step.prepared}
     in_run = {host: nodes[host] for host in plan.steps if host in nodes}
-    return local_proxy.decide(in_run, unprepared, [*filter(None, servers)])
+    decided = local_proxy.decide(in_run, unprepared, [*filter(None, servers)])
+    return replace(decided, permits=not source.permits_proxies)
 
 
 def nodes_of(wanted: Wanted, seen: Mapping[str, Observation | None]) -> dict[str, Observation]:

@@ -118,10 +118,11 @@ def question(variables: Variables, control_planes: Mapping[str, Variables]) -> d
 
 @dataclass(frozen=True)
 class Decision:
-    """The addresses that each proxy needs, and the nodes whose proxy the run configures."""
+    """The addresses that each proxy needs, the nodes whose proxy the run configures, and whether it permits them."""
 
     servers: tuple[str, ...] = ()
     hosts: frozenset[str] = frozenset()
+    permits: bool = False
 
 
 def decide(nodes: Mapping[str, Observation], unprepared: Collection[str], servers: Collection[str]) -> Decision:

@@ -146,7 +146,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_firewall": host in plan.firewalls,
         "plan_local_proxy": host in plan.proxies.hosts,
         # Ansible goes through the whole inventory for each host that gets a group.
-        "plan_local_proxy_permissions": wanted.local_proxy and host == next(nodes, None),
+        "plan_local_proxy_permissions": plan.proxies.permits and host == next(nodes, None),
         "plan_kubespray": host in plan.of_kubespray,
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,

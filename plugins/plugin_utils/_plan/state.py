@@ -26,7 +26,10 @@ from .machine_checks import Needs
 from .runtimes import Runtime
 from .subnets import Network
 
-_OF_API = ("nodes", "labels", "subnets", "network", "dns", "versions", "settings", "budgets", "servers")
+_OF_API = (
+    *("nodes", "labels", "subnets", "network", "dns", "versions", "settings", "budgets", "servers"),
+    "permits_proxies",
+)
 
 
 @dataclass(frozen=True)
@@ -156,6 +159,7 @@ class Observation:
         stray_manifests: see ``static_pods.strays``.
         self_hosted: see ``self_hosted.found``.
         servers: see ``facts.published_servers``.
+        permits_proxies: see ``facts.api_state``.
         security: see there.
         releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
         offline: what it has of a bundle; see ``_offline.state.look``. Empty without one.
@@ -214,6 +218,7 @@ class Observation:
     stray_manifests: Mapping[str, str] = field(default_factory=dict)
     self_hosted: bool = False
     servers: Mapping[str, str] = field(default_factory=dict)
+    permits_proxies: bool = False
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
     offline: Mapping[str, Any] = field(default_factory=dict)

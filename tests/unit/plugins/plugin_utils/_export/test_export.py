@@ -56,6 +56,7 @@ def cluster(recorded=(), manifest=None, shared=(), own=((), ()), version="1.34.3
     node = {"metadata": {"labels": {}, "annotations": {}}, "spec": {"taints": None}}
     api = {
         "answers": True,
+        "permits_proxies": False,
         "nodes": {name: {"control_plane": name == "cp1", "address": one} for name, one in ADDRESSES.items()},
         "labels": json.dumps(dict.fromkeys(ADDRESSES, node)),
         **{key: {} for key in ("etcd", "network", "servers")},

@@ -87,6 +87,14 @@ def test_new_nodes_get_a_proxy_for_the_control_planes_of_this_run():
     assert {*plan.proxies.servers} == {seen["cp1"].address, seen["cp2"].address}
 
 
+@pytest.mark.parametrize(("is_permitted", "hosts"), [(False, ["cp1"]), (True, [])])
+def test_run_gives_the_proxies_their_permissions_only_if_they_lack_them(is_permitted, hosts):
+    cluster = SimulatedCluster(1, 1).converge()
+    seen = {host: replace(look, permits_proxies=is_permitted) for host, look in cluster.looks().items()}
+    plan = site.make(replace(cluster.wanted(), local_proxy=True), seen)
+    assert [host for host, groups in plan.groups.items() if "plan_local_proxy_permissions" in groups] == hosts
+
+
 def test_certificate_has_the_names_for_other_clients_and_those_of_the_user():
     given = {**Details().applied, "cluster_configuration": {"apiServer": {"certSANs": ["own", "k8s.example.com"]}}}
     wanted = replace(
