@@ -334,13 +334,27 @@ def growth() -> list[Figure]:
         return [Figure(*figure) for figure in many_hosts.figures(inventory)]
 
 
-def three_runs(build: Callable[[], None], prepare: Callable[[], None], add: Callable[[], None]) -> list[float]:
-    """The seconds of the first run, of the second, and of one for a further worker."""
-    took = [seconds(build), seconds(build)]
+def idle_seconds() -> float:
+    """How long a processor of this machine has been idle, on average."""
+    idle, waiting_for_disks = map(int, Path("/proc/stat").read_text().split()[4:6])
+    return (idle + waiting_for_disks) / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
+
+
+def with_load(work: Callable[[], None]) -> tuple[float, str]:
+    """The seconds of some work, and a text that also says how busy the processors were. Waits show in it."""
+    before, took = idle_seconds(), seconds(work)
+    text = f"{took:.1f} s ({1 - (idle_seconds() - before) / took:.0%} busy)"
+    say(f"  {text}")
+    return took, text
+
+
+def three_runs(
+    build: Callable[[], None], prepare: Callable[[], None], add: Callable[[], None]
+) -> list[tuple[float, str]]:
+    """The first run, the second, and one for a further worker."""
+    took = [with_load(build), with_load(build)]
     prepare()
-    took.append(seconds(add))
-    say("  " + ", ".join(f"{one:.1f} s" for one in took))
-    return took
+    return [*took, with_load(add)]
 
 
 def over_kubespray() -> list[Figure]:
@@ -373,7 +387,7 @@ def over_kubespray() -> list[Figure]:
         )
     goals = {"first_run": 6, "second_run": 50, "add_worker": 10}
     return [
-        Figure(f"{key}_percent_of_kubespray", 100 / goal, 100 * one / other, f"{one:.1f} s over {other:.1f} s")
+        Figure(f"{key}_percent_of_kubespray", 100 / goal, 100 * one[0] / other[0], f"{one[1]} over {other[1]}")
         for (key, goal), one, other in zip(goals.items(), ours, others, strict=True)
     ]
 
