@@ -82,7 +82,7 @@ def expect_endpoint(endpoint, *nodes):
             peers = (
                 f"""ss -Htnp state established | grep '"{program}"' | awk '$4 ~ /443$|:744.$/ {{print $4}}' | sort -u"""
             )
-            eventually(lambda: host(name).check_output(peers) == endpoint, f"{program} on {name} uses it")  # noqa: B023
+            eventually(lambda: host(name).check_output(peers) == endpoint, f"{program} on {name} uses it")  # noqa: B023, it runs at once
 
 
 def test_refusals_change_nothing(play):

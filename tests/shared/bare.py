@@ -57,15 +57,7 @@ install_programs() {{
 }}
 """
 
-PREPARE = f"""{INSTALL}
-apt-get install -qq -y conntrack ebtables ethtool iptables kmod socat containerd >/dev/null
-swapoff -a
-printf 'net.bridge.bridge-nf-call-iptables = 1\nnet.bridge.bridge-nf-call-ip6tables = 1\nnet.ipv4.ip_forward = 1\n' \
-  > /etc/sysctl.d/90-bare.conf
-sysctl --quiet --load /etc/sysctl.d/90-bare.conf
-for tool in iptables ip6tables arptables ebtables; do update-alternatives --set $tool /usr/sbin/$tool-legacy; done
-mkdir -p /etc/containerd /opt/cni/bin /etc/cni/net.d /etc/systemd/system/kubelet.service.d
-cat > /etc/containerd/config.toml <<'CONF'
+CONTAINERD = f"""cat > /etc/containerd/config.toml <<'CONF'
 version = 2
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = "{RELEASE.image("pause")}"
@@ -75,7 +67,17 @@ version = 2
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
   SystemdCgroup = true
 CONF
-systemctl restart containerd
+systemctl restart containerd"""
+
+PREPARE = f"""{INSTALL}
+apt-get install -qq -y conntrack ebtables ethtool iptables kmod socat containerd >/dev/null
+swapoff -a
+printf 'net.bridge.bridge-nf-call-iptables = 1\nnet.bridge.bridge-nf-call-ip6tables = 1\nnet.ipv4.ip_forward = 1\n' \
+  > /etc/sysctl.d/90-bare.conf
+sysctl --quiet --load /etc/sysctl.d/90-bare.conf
+for tool in iptables ip6tables arptables ebtables; do update-alternatives --set $tool /usr/sbin/$tool-legacy; done
+mkdir -p /etc/containerd /opt/cni/bin /etc/cni/net.d /etc/systemd/system/kubelet.service.d
+{CONTAINERD}
 install_programs kubeadm kubelet kubectl
 cd /tmp
 for archive in {CRICTL} {PLUGINS}; do
@@ -333,11 +335,15 @@ def connect(host: str, found: dict[str, str]) -> None:
     routes = "\n".join(
         f"ip route add {network} via {NODES[other]}" for other, network in found.items() if other != host
     )
-    routing = {"type": "host-local", "ranges": [[{"subnet": found[host]}]], "routes": [{"dst": "0.0.0.0/0"}]}
+    ssh(host, f"{routes}\necho '{conflist(found[host])}' > /etc/cni/net.d/10-bridge.conflist")
+
+
+def conflist(subnet: str) -> str:
+    """The configuration of CNI for a bridge with this subnet."""
+    routing = {"type": "host-local", "ranges": [[{"subnet": subnet}]], "routes": [{"dst": "0.0.0.0/0"}]}
     bridge = {"type": "bridge", "bridge": "cni0", "isGateway": True, "hairpinMode": True, "ipam": routing}
     portmap = {"type": "portmap", "capabilities": {"portMappings": True}}
-    conflist = json.dumps({"cniVersion": "0.4.0", "name": "bridge", "plugins": [bridge, portmap]})
-    ssh(host, f"{routes}\necho '{conflist}' > /etc/cni/net.d/10-bridge.conflist")
+    return json.dumps({"cniVersion": "0.4.0", "name": "bridge", "plugins": [bridge, portmap]})
 
 
 def start_etcd() -> None:

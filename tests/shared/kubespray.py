@@ -50,28 +50,14 @@ FOR_THE_LAB = {
 # The lab's mirror has only the packages that a cluster needs. PREPARE installs them.
 PACKAGES = {"pkgs": {"openssl": []}, "pkgs_to_remove": {}}
 
-PREPARE = f"""
-set -e
-mkdir -p /etc/containerd /etc/systemd/system/etcd.service.d
+PREPARE = """
+mkdir -p /etc/systemd/system/etcd.service.d
 # The lab's etcd does not tell systemd that it is ready.
 printf '[Service]\\nType=exec\\n' > /etc/systemd/system/etcd.service.d/lab.conf
-cat > /etc/containerd/config.toml <<'CONF'
-version = 2
-[plugins."io.containerd.grpc.v1.cri"]
-  sandbox_image = "{RELEASE.image("pause")}"
-  restrict_oom_score_adj = true
-[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
-  runtime_type = "io.containerd.runc.v2"
-[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
-  SystemdCgroup = true
-CONF
-systemctl restart containerd
 curl -sSf $CRICTL | tar -xz -C /usr/local/bin
 echo 'runtime-endpoint: unix:///run/containerd/containerd.sock' > /etc/crictl.yaml
 curl -sSf $FILES/nginx.tar | ctr --namespace k8s.io images import -
-for name in python3-apt iptables conntrack socat openssl iputils-ping ebtables; do
-  apt-get install -qq -y $name >/dev/null </dev/null || true
-done
+apt-get install -qq -y python3-apt iptables conntrack socat openssl iputils-ping ebtables >/dev/null </dev/null
 """
 
 
@@ -81,9 +67,9 @@ def subnet(name):
 
 def bridge(name):
     """Give a host the configuration of its pod network."""
-    addresses = {"type": "host-local", "ranges": [[{"subnet": subnet(name)}]], "routes": [{"dst": "0.0.0.0/0"}]}
-    plugin = {"type": "bridge", "bridge": "cni0", "isGateway": True, "hairpinMode": True, "ipam": addresses}
-    text = json.dumps({"cniVersion": "0.4.0", "name": "bridge", "plugins": [plugin]})
+    import bare  # it reads the variables of the running lab
+
+    text = bare.conflist(subnet(name))
     host(name).check_output("mkdir -p /etc/cni/net.d && echo %s > /etc/cni/net.d/10-own.conflist", text)
 
 
@@ -174,8 +160,9 @@ class Kubespray:
         new = [
             name for name in (*control_planes, *workers) if not host(name).file("/etc/kubernetes/kubelet.env").exists
         ]
+        script = f"set -e\nmkdir -p /etc/containerd\n{bare.CONTAINERD}{PREPARE}"
         given = {"FILES": self._files, "CRICTL": self._downloads["crictl_download_url"]}
-        bare.in_parallel(lambda name: (bare.ssh(name, PREPARE, **given), bridge(name)), new)
+        bare.in_parallel(lambda name: (bare.ssh(name, script, **given), bridge(name)), new)
         routes(*control_planes, *workers)
 
     def play(self, book, *argv):

@@ -8,6 +8,7 @@ import re
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from types import TracebackType
 from typing import Any
 
@@ -101,7 +102,10 @@ class Writer:
 
     def __enter__(self) -> Writer:
         self._clock.start()
-        eventually(lambda: len(self.written) >= self._per_second, "a client writes")
+        with ExitStack() as on_failure:  # a running thread would keep pytest from ending
+            on_failure.push(self)
+            eventually(lambda: len(self.written) >= self._per_second, "a client writes")
+            on_failure.pop_all()
         return self
 
     def __exit__(

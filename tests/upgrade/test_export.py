@@ -79,6 +79,7 @@ NGINX = "/etc/kubernetes/manifests/nginx-proxy.yml"
 # busybox forwards instead of nginx.
 WITH_PROXY = f"""
 set -e
+mkdir -p /etc/kubernetes/manifests
 cat > {NGINX} <<POD
 apiVersion: v1
 kind: Pod

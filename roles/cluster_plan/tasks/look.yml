@@ -15,7 +15,7 @@
   register: cluster_plan_check
 
 # Each template here costs milliseconds for each host. The action plugin adds the options, and the proxy.
-- name: Look at every host # noqa: args[module]
+- name: Look at every host # noqa: args[module] # the action plugin adds them
   kubeadm.ha.node_info:
   vars:
     __cluster_plan_check_in: cluster_plan_check

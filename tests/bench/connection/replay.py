@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-# ruff: noqa: E402
+# ruff: noqa: E402 # Ansible wants DOCUMENTATION before the imports
 
 from __future__ import annotations
 
