@@ -431,6 +431,21 @@ def test_message_of_a_pod_that_has_just_restarted_is_from_its_last_attempt(tmp_p
     assert pod_logs.last_message("etcd", str(tmp_path)) == "unknown flag"
 
 
+@pytest.mark.parametrize(
+    ("lines", "message"),
+    [
+        (["flag provided but not defined: -x", "Usage:", "  etcd [flags]", ""], "flag provided but not defined: -x"),
+        (['invalid value "x" for flag -y: parse error', "Usage:", ""], 'invalid value "x" for flag -y: parse error'),
+        (["started", "ended", " "], "ended"),
+    ],
+)
+def test_message_of_a_pod_is_not_its_usage_or_an_empty_line(tmp_path, lines, message):
+    folder = tmp_path / "kube-system_etcd-cp3_7044" / "etcd"
+    folder.mkdir(parents=True)
+    (folder / "0.log").write_text("".join(f"2020-01-01T00:00:00Z stderr F {line}\n" for line in lines))
+    assert pod_logs.last_message("etcd", str(tmp_path)) == message
+
+
 def test_addresses_of_servers_are_read_from_haproxys_configuration() -> None:
     configuration = """
 backend api_servers
