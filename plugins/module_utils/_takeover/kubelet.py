@@ -26,6 +26,7 @@ TIMER = "k8s-certs-renew.timer"
 
 _OF_THE_DROP_IN = ("--bootstrap-kubeconfig=", "--kubeconfig=", "--config=")
 _SOCKET = re.compile(r"--container-runtime-endpoint=[^\s\"]+")
+_CONFIGURED_SOCKET = re.compile(r"""(?m)^containerRuntimeEndpoint *: *["']?([\w:/.@-]+)""")
 _USUAL = {"config": constants.KUBESPRAY_KUBELET, "kubeconfig": constants.KUBELET_CONF}
 
 
@@ -33,8 +34,10 @@ def is_pending() -> bool:
     return os.path.exists(constants.KUBESPRAY_KUBELET)
 
 
-def flags_file(arguments: Sequence[str], former: str) -> str:
+def flags_file(arguments: Sequence[str], former: str, configuration: str = "") -> str:
     """kubeadm's file with the arguments of the running kubelet. kubeadm finds the runtime's socket in it.
+
+    That flag overrides the kubelet's ``configuration``, so it gets the value from there.
 
     Raises:
         Refusal: systemd would read another value from it.
@@ -46,6 +49,8 @@ def flags_file(arguments: Sequence[str], former: str) -> str:
             found, expected = f"spaces or quotes in {one.partition('=')[0]}", "flags without them"
             raise Refusal([Problem(facts.identity() or "", "kubelet", found, expected, action, "KubeletUnit")])
     socket = [] if _SOCKET.search(" ".join(kept)) else _SOCKET.findall(former)[:1]
+    if socket and (configured := _CONFIGURED_SOCKET.search(configuration)):
+        socket = [f"--container-runtime-endpoint={configured[1]}"]
     return f'KUBELET_KUBEADM_ARGS="{" ".join([*socket, *kept])}"\n'
 
 
@@ -61,11 +66,12 @@ def switch(run: systemd.Runner, drop_in: str, unit: str | None, *, check_mode: b
     """Without a new unit, that of kubespray stays."""
     if check_mode and os.path.exists(constants.KUBESPRAY_UNIT):
         return  # a real run restores the kubelet first
-    flags = flags_file(_arguments(), read_text(programs.FLAGS_FILE) or "")
+    configuration = read_text(constants.KUBESPRAY_KUBELET) or ""
+    flags = flags_file(_arguments(), read_text(programs.FLAGS_FILE) or "", configuration)
     yield from file_change(
         constants.KUBESPRAY_UNIT, read_text(constants.KUBESPRAY_UNIT) or read_text(UNIT) or "", 0o600
     )
-    yield from file_change(constants.KUBELET_CONFIGURATION, read_text(constants.KUBESPRAY_KUBELET) or "", 0o644)
+    yield from file_change(constants.KUBELET_CONFIGURATION, configuration, 0o644)
     yield from file_change(programs.FLAGS_FILE, flags, 0o644)
     yield from file_change(DROP_IN, drop_in, 0o644)
     yield from file_change(UNIT, unit, 0o644) if unit else ()

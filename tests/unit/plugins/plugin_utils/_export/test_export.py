@@ -118,6 +118,12 @@ def test_plan_changes_no_setting_however_hosts_differ_from_the_config_maps(recor
     assert (decided.lines(), decided.objects) == ([], [])
 
 
+def test_bundle_of_the_given_inventory_is_kept():
+    given = {"cluster_bundle": "/srv/bundle"}
+    made = export.make({host: hosts.Source(given, found=one) for host, one in cluster().items()})
+    assert "cluster_bundle: /srv/bundle\n" in written(made)
+
+
 def test_settings_on_which_all_agree_are_exported_and_the_others_are_named():
     shared = {"maxPods": 50, "podPidsLimit": 9}
     made = made_of(cluster([("v", "3")], [("v", "3"), ("event-ttl", "2h")], shared, (shared, {"maxPods": 70})))

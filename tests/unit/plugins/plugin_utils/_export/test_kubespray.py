@@ -129,6 +129,12 @@ def test_flags_stay_with_the_socket_of_kubeadm():
         kubelet.flags_file(["--a=b c"], "")
 
 
+def test_socket_is_spelled_as_in_the_configuration_of_kubespray():
+    former = "--container-runtime-endpoint=unix:///var/run/a.sock"
+    text = kubelet.flags_file([], former, "maxPods: 1\ncontainerRuntimeEndpoint : unix:///run/a.sock\n")
+    assert text == 'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///run/a.sock"\n'
+
+
 def pod(container="1", state="running", policy="Always", uid="u"):
     status = {"name": "c", "containerID": container, "ready": state == "running", "state": {state: {}}}
     metadata = {"namespace": "n", "name": "p", "uid": uid}
