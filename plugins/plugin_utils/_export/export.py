@@ -152,4 +152,4 @@ def _share(made: Export, seen: Mapping[str, Found]) -> None:
             for own in made.hosts.values():
                 own.pop(name, None)
     if any("kubespray" in found["kubelet_unit"] for found in seen.values()):
-        made.note(SUPPLY, "kubespray built this cluster. plan.yml shows how to confirm its takeover")
+        made.note(SUPPLY, "kubespray built this cluster. docs/kubespray.md describes its takeover, also that of etcd")

@@ -28,6 +28,7 @@ KEPT = (
     *(
         "cluster_kubeadm_ignore_preflight_errors",
         "cluster_external_endpoint",
+        "cluster_kubeconfig_path",
         "cluster_bundle",
         "cluster_bundle_images",
     ),
