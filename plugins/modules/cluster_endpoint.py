@@ -11,7 +11,7 @@ short_description: Let kube-proxy and kubeadm's ConfigMaps use another control p
 version_added: 1.0.0
 description:
   - Changes the ConfigMap C(kube-proxy), and replaces its pods, one node at a time. It does not wait for nodes that are
-    not Ready.
+    not Ready. It changes nothing while the controller manager or the scheduler has no leader.
   - Then changes C(cluster-info) and C(kubeadm-config), which joining hosts and upgrades read.
   - Run it on a control plane, after M(kubeadm.ha.node_endpoint) has run on all nodes.
 author:
@@ -25,7 +25,7 @@ options:
     type: str
     required: true
   timeout_seconds:
-    description: How long to wait for each pod of kube-proxy.
+    description: How long to wait for these leaders, and for each pod of kube-proxy.
     type: int
     default: 120
 seealso:
@@ -49,11 +49,22 @@ changed_objects:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+
+
+def expect_leaders(api: kube_api.KubeApi, seconds: int) -> None:
+    """Without the controller manager or the scheduler, a deleted pod of kube-proxy would get no successor."""
+    if not wait.until(lambda: not components.without_leader(api), seconds, pause=1.0):
+        subject = some(components.without_leader(api) or components.electing())
+        action = "kube-proxy keeps its pods. health.yml shows the cause. Correct it, and run again."
+        raise Refusal([Problem(CLUSTER, subject, "no leader", "one", action, "ComponentDown")])
 
 
 def main() -> None:
@@ -71,6 +82,7 @@ def main() -> None:
         changes += published_endpoint.changes(kube_api.local_admin(), endpoint, module.params["timeout_seconds"])
         if changes and not module.check_mode:
             kube_api.kubelet_api(endpoint).get("/version")
+            expect_leaders(kube_api.local_admin(), module.params["timeout_seconds"])
             for change in changes:
                 change.apply()
     subjects = [change.subject for change in changes]

@@ -8,11 +8,26 @@ from __future__ import annotations
 
 import re
 import socket
+import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from kubelab.settings import HOSTS
-from support import api, eventually, findings, host, lab, node_is_ready, playbook, rewritten, succeed
+from support import (
+    INVENTORY,
+    ROOT,
+    ansible_environment,
+    api,
+    eventually,
+    findings,
+    host,
+    lab,
+    node_is_ready,
+    playbook,
+    rewritten,
+    succeed,
+)
 from traffic import Writer, expect_service_across_nodes
 
 pytestmark = pytest.mark.on_demand
@@ -95,6 +110,21 @@ def test_refusals_change_nothing(play):
     ]:
         assert (run.code != 0, run.changes, words in run.output) == (True, set(), True), run.output
     assert succeed(play(SINGLE, address_of(FIRST))).changes == set()
+
+
+def test_module_changes_nothing_while_no_scheduler_runs(play):
+    manifest = "/etc/kubernetes/manifests/kube-scheduler.yaml"
+    options = f"endpoint={address_of(FIRST)} timeout_seconds=1"
+    command = ["ansible", FIRST, "-i", INVENTORY, "-m", "kubeadm.ha.cluster_endpoint", "-a", options]
+    host(FIRST).check_output(f"mv {manifest} /root")
+    try:
+        eventually(lambda: host(FIRST).run("pgrep kube-scheduler").rc != 0, "the scheduler has ended")
+        time.sleep(16)  # its lease lasts 15 s
+        done = subprocess.run(command, cwd=ROOT, env=ansible_environment(), capture_output=True, text=True, check=False)
+    finally:
+        host(FIRST).check_output(f"mv /root/kube-scheduler.yaml {manifest}")
+    assert "kube-scheduler: found no leader" in done.stdout
+    assert "controlPlaneEndpoint" not in recorded()
 
 
 def test_single_control_plane_becomes_highly_available(play):
