@@ -35,8 +35,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._progress.waiting import Watch
 
 MESSAGES = ("debug", "ansible.builtin.debug")
-# The values of a task that failed with a message, and returned nothing else.
-PLAIN_FAILURE = {"changed", "exception", "failed", "invocation", "msg"}
+# The values of a task that failed with a message, and returned nothing else. The first task on a host also has a fact,
+# the path of Python.
+PLAIN_FAILURE = {"ansible_facts", "changed", "exception", "failed", "invocation", "msg"}
 COUNTS = ("ok", "failures", "dark", "changed", "skipped", "rescued", "ignored")
 
 
