@@ -23,6 +23,7 @@ from .._common.files import read_text, write_atomic
 from . import container_runtimes, local_proxy, settings
 
 RECORD = "/var/lib/kubeadm.ha/prepared.json"
+INTERRUPTED = "an interrupted preparation"
 
 _RUNTIMES = container_runtimes.RUNTIMES.values()
 _PATHS = (
@@ -82,7 +83,7 @@ def look(wanted: str, record: str = RECORD) -> dict[str, Any] | None:
     """
     found = compare(wanted, record)
     if found is None and os.path.exists(settings.SYSCTL_CONF):
-        return {"differences": ["an interrupted preparation"], "plan": []}
+        return {"differences": [INTERRUPTED], "plan": []}
     return found
 
 

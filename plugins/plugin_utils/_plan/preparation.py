@@ -9,6 +9,8 @@ import hashlib
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
+
 MOST_NAMED = 3
 """How many differences the plan names for each host."""
 
@@ -64,5 +66,5 @@ def changes(found: Mapping[str, Any] | None, plans: Collection[str]) -> list[str
         return None
     named = list(found["differences"][:MOST_NAMED])
     more = len(found["differences"]) - len(named)
-    moved = _digest(found["plan"]) not in plans
+    moved = _digest(found["plan"]) not in plans and named != [INTERRUPTED]
     return [*named, *([f"{more} more"] if more else []), *(["addresses of hosts"] if moved else [])]

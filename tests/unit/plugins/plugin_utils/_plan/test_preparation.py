@@ -45,3 +45,8 @@ def test_digest_stands_for_the_plan() -> None:
     assert changes(short, PLAN, complete=True, others=[record]) == ["addresses of hosts"]
     assert changes(short, PLAN, complete=False, others=[None, record]) == []
     assert changes(short, PLAN, complete=False) == ["addresses of hosts"]  # in doubt, the run prepares it
+
+
+def test_host_without_a_record_has_no_changed_addresses():
+    interrupted = {"differences": ["an interrupted preparation"], "plan": []}
+    assert changes(interrupted, PLAN, complete=True) == ["an interrupted preparation"]
