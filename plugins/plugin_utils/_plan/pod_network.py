@@ -342,6 +342,8 @@ def check_configurations(host: str, network: str, found: Iterable[str]) -> tuple
     if not others:
         return [], []
     action = "Remove the files of other networks: the container runtime uses the first file by name."
+    if network == NONE:
+        action = "Keep the files of your own pod network, and remove others: the runtime uses the first file by name."
     is_used = network == BRIDGE and others[0] < bridge
     if network != BRIDGE and bridge in others:
         others, action, is_used = [bridge], "Stop and disable bridge-network.service, and remove this file.", True
