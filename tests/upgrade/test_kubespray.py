@@ -128,14 +128,20 @@ def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster
     with_etcd(cluster, **RELEASE.etcd)
     host(THIRD).check_output("systemctl stop etcd")
     started = host(FIRST).check_output("systemctl show --property MainPID etcd")
+    host(SECOND).check_output("systemctl stop kubelet")
     refused = cluster.play("take_over_etcd", *cluster.confirm)
-    assert (refused.code != 0, "quorum" in refused.output) == (True, True), refused.output
+    host(SECOND).check_output("systemctl start kubelet")
+    assert (refused.code != 0, "quorum" in refused.output, refused.changes) == (True, True, set()), refused.output
+    assert f"{THIRD}: etcd member: found not healthy" in refused.output
+    assert f"{SECOND}: kubelet: found stopped" in refused.output
     assert host(FIRST).check_output("systemctl show --property MainPID etcd") == started
     host(THIRD).check_output("systemctl start etcd")
+    eventually(lambda: cluster.play("take_over_etcd", "--check").code == 0, "all control planes work again")
 
     with_etcd(cluster, **RELEASE.etcd, extraArgs={"no-such-flag": "1"})
     failed = cluster.play("take_over_etcd", *cluster.confirm)
     assert "[EtcdMemberUnhealthy]" in failed.output, failed.output
+    assert "not defined: -no-such-flag" in failed.output
     for name in CONTROL_PLANES:
         assert (host(name).service("etcd").is_running, host(name).file(MANIFEST).exists) == (True, False)
 

@@ -80,9 +80,11 @@ class Service:
         return etcd_settings.stacked(self.recorded, {**more, **etcd_settings.local(self._flags, self._given)})
 
     def problems(self, hosts: int) -> Iterator[Problem]:
-        nodes = map(kube_api.describe_node, self._api.get(api_servers.NODES)["items"])
-        members = self._etcd.members()
-        yield from etcd_settings.of_members(members, [one["address"] for one in nodes if one["control_plane"]], hosts)
+        listed = self._api.get(api_servers.NODES)["items"]
+        nodes = {one["metadata"]["name"]: kube_api.describe_node(one) for one in listed}
+        addresses = [one["address"] for one in nodes.values() if one["control_plane"]]
+        yield from etcd_settings.of_members(self._etcd.members(), addresses, hosts)
+        yield from self._faults(is_ready=nodes.get(self._host, {}).get("ready", False))
         yield from etcd_settings.of_service(self._host, self._address, self._flags, self._given)
         if "imageTag" in self._given:
             yield from etcd_settings.of_image(self._host, str(self._given["imageTag"]), self._version())
@@ -98,6 +100,16 @@ class Service:
                 yield Problem(self._host, source, "no file", "that of etcd's CA", action, "MissingCAKey")
             elif read_text(target) not in (None, read_text(source)):
                 yield Problem(self._host, target, "another CA", f"none, or {source}", "Move it away.", "FileExists")
+
+    def _faults(self, *, is_ready: bool) -> Iterator[Problem]:
+        if not (is_ready and systemd.show(self._run, "kubelet.service").active):
+            found, expected = "stopped, or not Ready", "a working one, to run the member's pod"
+            yield Problem(self._host, "kubelet", found, expected, "Start it, and see its journal.", "NodeNotReady")
+        is_moving = os.path.exists(ENVIRONMENT) and not systemd.show(self._run, SERVICE).enabled
+        if (own := self._own()) and not own.healthy and not is_moving:
+            expected = "healthy, to keep the quorum while another one moves"
+            action = f"Start {SERVICE if os.path.exists(ENVIRONMENT) else 'its pod'}, and see its log."
+            yield Problem(self._host, "etcd member", "not healthy", expected, action, "EtcdMemberUnhealthy")
 
     def by_hand(self, recorded: Mapping[str, Any]) -> Iterator[Problem]:
         """kubeadm writes the manifests again."""
