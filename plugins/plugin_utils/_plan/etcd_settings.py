@@ -123,7 +123,7 @@ def check_topology(variables: Mapping[str, Any], groups: Mapping[str, frozenset[
                 subject="cluster_configuration.etcd.local",
                 found="a value",
                 expected="no value, because cluster_etcd_topology is external",
-                action="Set the variables that begin with cluster_etcd_ instead. After take_over_etcd.yml, delete those.",
+                action="Use the variables cluster_etcd_*. After take_over_etcd.yml, delete those instead.",
                 code="ConflictingVariables",
             )
         )
