@@ -43,7 +43,6 @@ def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
     }
     if not (programs / "coredns").exists():
         found["cluster_kubeadm_skip_phases"] += ["addon/coredns"]
-        found["cluster_kubeadm_ignore_preflight_errors"] += ["ImagePull"]
     # Hosts share the control groups of this machine. From 1.31 on, the kubelet needs this setting for version 1.
     if release.minor >= 31 and "memory" in cgroups.hierarchies():
         found["cluster_kubelet_configuration"]["failCgroupV1"] = False

@@ -113,8 +113,8 @@ def _with_libraries(root: Path, programs: dict[str, str]) -> dict[str, Path]:
     return {place: source.resolve() for place, source in files.items()}
 
 
-def _image(reference: str, programs: Path, root: Path) -> Image | None:
-    """The image with this name. Return None for CoreDNS if its program is missing.
+def _image(reference: str, programs: Path, root: Path) -> Image:
+    """The image with this name. That of CoreDNS is a stand-in if its program is missing, so that kubeadm pulls none.
 
     Args:
         reference: the image name, as kubeadm lists it.
@@ -141,7 +141,7 @@ def _image(reference: str, programs: Path, root: Path) -> Image | None:
     if name == "coredns":
         program = programs / name
         if not program.exists():
-            return None
+            return Image(reference, loader)
         if order(shell.output([program, "-version"])) >= (1, 10):
             return Image(reference, {name: program}, entrypoint=(f"/{name}",))
         files = {name: program, "bin/busybox": root / "usr/bin/busybox"}
@@ -161,10 +161,9 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
         for release in sorted(releases, key=lambda one: order(one.version)):  # a shared tag gets the newest etcd
             programs = cache.get(release.programs) / "bin"
             for reference in list_images(programs, release.version, tag):
-                if image := _image(reference, programs, root):
-                    name = reference.rpartition("/")[2]
-                    names.setdefault(name, set()).add(reference)
-                    image.write(target / f"{name}.tar", sorted(names[name]))
+                name = reference.rpartition("/")[2]
+                names.setdefault(name, set()).add(reference)
+                _image(reference, programs, root).write(target / f"{name}.tar", sorted(names[name]))
             for program in programs.glob(OTHER_ETCD):
                 name = program.name.replace("-", ":", 1)
                 Image(f"quay.io/coreos/{name}", {"usr/local/bin/etcd": program}).write(target / f"{name}.tar")
