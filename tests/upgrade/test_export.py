@@ -171,7 +171,8 @@ def report(inventory):
 
 
 def containers():
-    pods = f"{KUBECTL} get pods -A -l k8s-app!=kube-proxy -o jsonpath='{{..containerID}}'"
+    """This cluster has the DNS of kubeadm, whose pods site.yml spreads."""
+    pods = f"{KUBECTL} get pods -A -l 'k8s-app notin (kube-proxy,kube-dns)' -o jsonpath='{{..containerID}}'"
     return host(CONTROL_PLANE).check_output(pods).split()
 
 
@@ -244,8 +245,8 @@ def plain(place):
     line = bare.ssh(CONTROL_PLANE, script, POLICY=POLICY, CONFIGURATION=yaml.safe_dump_all(documents)).strip()
     bare.ssh(WORKER, f"{line}{bare.IGNORED} && sed -i 's/^maxPods: 50/maxPods: 70/' {OF_KUBELET}")
     bare.ssh(WORKER, "systemctl restart kubelet")
-    for number, name in enumerate(NODES):
-        bare.connect(name, {name: f"10.200.{number}.0/24"})
+    for name in NODES:
+        bare.connect(name, {one: f"10.200.{number}.0/24" for number, one in enumerate(NODES)})
     bare.ssh(CONTROL_PLANE, f"{bare.AGAIN}again {KUBECTL} get serviceaccount default\n{BY_HAND}")
     return place
 
