@@ -11,6 +11,9 @@
     - name: Refuse a run without a control plane
       ansible.builtin.import_tasks: tasks/need_control_plane.yml
 
+    - name: Refuse a run whose control planes are all dead
+      ansible.builtin.import_tasks: tasks/need_hosts.yml
+
 # Without any_errors_fatal, which would end the run before it names the hosts that do not answer.
 - name: Plan
   hosts: control_plane:!cluster_dead
@@ -65,7 +68,7 @@
 
     - name: Print the plan
       ansible.builtin.debug:
-        msg: "{{ __self_hosting_look.steps | join(', ') or 'nothing to do' }}"
+        msg: "{{ inventory_hostname }}: {{ __self_hosting_look.steps | join(', ') or 'nothing to do' }}"
 
 # All at once: the kubelet of one host may need the API server of another one.
 - name: Start the control planes that have stopped

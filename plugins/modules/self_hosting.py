@@ -65,6 +65,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import systemd
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting import control_plane, decisions, lost_manifests
 
@@ -95,14 +96,17 @@ def main() -> None:
     )
     with reported(module), alone(module.check_mode) as lock:
         if (seconds := module.params["timeout_seconds"]) < 1:
-            raise Refusal(
-                [Problem(CLUSTER, "timeout", f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")]
-            )
+            subject = "self_hosting_timeout_seconds"
+            raise Refusal([Problem(CLUSTER, subject, f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")])
         look = control_plane.look()
         plan = STATES[module.params["state"]](look, module.params["confirm"])
         if plan.write:
             lost_manifests.cluster_configuration(look.node)  # check mode refuses, too
         steps = plan.steps()
+        if steps and not systemd.show(module.run_command, "kubelet.service").active:  # its node stays Ready for a while
+            raise Refusal(
+                [Problem(look.node, "kubelet", "a stopped one", "a running one", "Start it.", "NodeNotReady")]
+            )
         if steps and not module.check_mode:
             apply(module, lock, look, plan)
     diff = difference("control plane", "", "\n".join(steps))

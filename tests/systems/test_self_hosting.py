@@ -157,6 +157,19 @@ def test_way_back_after_kubeadms_own_command_and_a_reboot(play, before):
     assert succeed(play()).changes == set()
 
 
+def test_stopped_kubelet_is_refused_and_a_manifest_by_hand_is_not_lost(play, confirm, before):
+    node, kept = host(HOSTS[1]), "/etc/kubernetes/kube-scheduler.yaml.by-hand"
+    node.check_output("systemctl stop kubelet")
+    run = play(*confirm, book=BOOK)
+    node.check_output("systemctl start kubelet")
+    assert (run.code != 0, run.changes, "kubelet: found a stopped one" in run.output) == (True, set(), True)
+    succeed(play(*confirm, book=BOOK))
+    node.check_output(f"sed '1i # mine' {KEPT}/kube-scheduler.yaml > /etc/kubernetes/manifests/kube-scheduler.yaml")
+    succeed(play(*BACK, book=BOOK))
+    assert node.check_output(f"head -n 1 {kept} && rm {kept}") == "# mine"
+    assert manifests() == before
+
+
 def test_reset_removes_a_self_hosted_cluster(play, confirm):
     succeed(play(*confirm, book=BOOK))
     succeed(play("-e", confirm[1].replace("self_hosting", "reset"), book="playbooks/reset.yml"))

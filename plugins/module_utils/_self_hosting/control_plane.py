@@ -108,6 +108,8 @@ def _serves(name: str) -> bool:
 
 def put_back(pods: Iterable[str]) -> None:
     for pod in pods:
+        with contextlib.suppress(FileNotFoundError):
+            os.replace(stopped_pods.manifest(pod), decisions.BY_HAND.format(pod))
         os.replace(self_hosted.kept(pod), stopped_pods.manifest(pod))
     with contextlib.suppress(OSError):
         os.rmdir(self_hosted.FOLDER)

@@ -15,6 +15,7 @@ from .._host import self_hosted, static_pods
 from . import daemon_sets
 
 COMPONENTS = constants.CONTROL_PLANE_PODS
+BY_HAND = "/etc/kubernetes/{}.yaml.by-hand"
 
 
 @dataclass(frozen=True)
@@ -55,6 +56,7 @@ class Plan:
     """The steps, in their order.
 
     Attributes:
+        aside: components with a manifest that somebody has written beside the kept one.
         put_back: components that get their kept manifest.
         write: components for which kubeadm writes a manifest, because its own command has deleted it.
         create: DaemonSets.
@@ -62,6 +64,7 @@ class Plan:
         leaves: the DaemonSets and the self-hosted pods of this node are deleted.
     """
 
+    aside: Sequence[str] = ()
     put_back: Sequence[str] = ()
     write: Sequence[str] = ()
     create: Sequence[Document] = ()
@@ -70,6 +73,7 @@ class Plan:
 
     def steps(self) -> list[str]:
         return [
+            *(f"move the present manifest of {pod} to {BY_HAND.format(pod)}" for pod in self.aside),
             *(f"put back the manifest of {pod}" for pod in self.put_back),
             *(f"let kubeadm write the manifest of {pod}" for pod in self.write),
             *(f"create the DaemonSet {one['metadata']['name']}" for one in self.create),
@@ -87,7 +91,7 @@ def to_static_pods(look: Look, confirm: str) -> Plan:
     refuse([_unconfirmed(look, confirm) if confirm else None])
     own = {*look.hosted, *look.daemon_sets, *look.pods.get(look.node, ()), *look.labelled}
     write = [pod for pod in COMPONENTS if pod in own and pod not in (*look.manifests, *look.kept)]
-    return Plan(put_back=look.kept, write=write, leaves=bool(own or look.kept))
+    return Plan(aside=_twice(look), put_back=look.kept, write=write, leaves=bool(own or look.kept))
 
 
 def to_daemon_sets(look: Look, confirm: str) -> Plan:
@@ -101,7 +105,7 @@ def to_daemon_sets(look: Look, confirm: str) -> Plan:
     refuse([_other_version(look)])
     refuse([_unconfirmed(look, confirm)])
     if not look.ready and look.kept:  # after a reboot, static pods have to start the DaemonSets again
-        return Plan(put_back=look.kept, switch=COMPONENTS)
+        return Plan(aside=_twice(look), put_back=look.kept, switch=COMPONENTS)
     if not look.ready:
         raise Refusal([no_api_server(look.node, "Repair the cluster with recover.yml first.")])
     missing = [pod for pod in COMPONENTS if pod not in look.daemon_sets]
@@ -115,6 +119,10 @@ def to_daemon_sets(look: Look, confirm: str) -> Plan:
     refuse(_not_running(node, pod) for node, pod in lacking if node not in look.mirrors.get(pod, {}))
     addresses = {node: found["address"] for node, found in look.nodes.items()}
     return Plan(create=[daemon_sets.build(pod, look.mirrors[pod], addresses) for pod in missing], switch=static)
+
+
+def _twice(look: Look) -> Sequence[str]:
+    return tuple(pod for pod in look.kept if pod in look.manifests)
 
 
 def no_api_server(node: str, action: str) -> Problem:

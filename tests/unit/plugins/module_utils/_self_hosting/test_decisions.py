@@ -182,3 +182,9 @@ def test_files_show_a_pivot_by_hand_but_not_after_a_reset(tmp_path, monkeypatch)
     (tmp_path / "MANIFESTS").mkdir()
     (tmp_path / "MANIFESTS/kube-apiserver.yaml").write_text("    image: registry.example/kube-apiserver:v1.34.3\n")
     assert not self_hosted.found()
+
+
+@pytest.mark.parametrize(("decide", "look"), [(to_static_pods, HOSTED), (to_daemon_sets, REBOOTED)])
+def test_manifest_that_was_written_by_hand_is_moved_aside(decide, look):
+    steps = decide(replace(look, manifests={SCHEDULER: "mine"}), ID).steps()
+    assert steps[0] == f"move the present manifest of {SCHEDULER} to /etc/kubernetes/{SCHEDULER}.yaml.by-hand"
