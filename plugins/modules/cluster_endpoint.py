@@ -53,18 +53,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, published_endpoint
 
 
 def expect_leaders(api: kube_api.KubeApi, seconds: int) -> None:
     """Without the controller manager or the scheduler, a deleted pod of kube-proxy would get no successor."""
     if not wait.until(lambda: not components.without_leader(api), seconds, pause=1.0):
-        subject = some(components.without_leader(api) or components.electing())
-        action = "kube-proxy keeps its pods. health.yml shows the cause. Correct it, and run again."
-        raise Refusal([Problem(CLUSTER, subject, "no leader", "one", action, "ComponentDown")])
+        refuse(leaders.missing(components.without_leader(api)))
 
 
 def main() -> None:
