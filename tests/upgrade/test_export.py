@@ -46,6 +46,9 @@ set -e
 {KUBECTL} taint node {WORKER} example.com/slow=yes:PreferNoSchedule
 {KUBECTL} taint node {CONTROL_PLANE} node-role.kubernetes.io/control-plane-
 {KUBECTL} run workload --image={RELEASE.image("pause")} --overrides='{{"spec": {{"nodeName": "{WORKER}"}}}}'
+{KUBECTL} wait --for=condition=Ready --timeout=3m --all nodes
+# With both nodes Ready, the pods of DNS spread. Otherwise site.yml would move one.
+{KUBECTL} --namespace kube-system delete pods --selector k8s-app=kube-dns
 {KUBECTL} wait --for=condition=Ready --timeout=3m --all pods --all-namespaces
 """
 
@@ -171,8 +174,7 @@ def report(inventory):
 
 
 def containers():
-    """This cluster has the DNS of kubeadm, whose pods site.yml spreads."""
-    pods = f"{KUBECTL} get pods -A -l 'k8s-app notin (kube-proxy,kube-dns)' -o jsonpath='{{..containerID}}'"
+    pods = f"{KUBECTL} get pods -A -l k8s-app!=kube-proxy -o jsonpath='{{..containerID}}'"
     return host(CONTROL_PLANE).check_output(pods).split()
 
 
