@@ -8,6 +8,7 @@ import json
 import shlex
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ PLANES, WORKERS = ("cp1", "cp2", "cp3"), ("w1", "w2")
 NODES = (*PLANES, *WORKERS)
 ADDRESS = {name: settings.HOSTS[name].address for name in NODES}
 VIRTUAL_IP = "10.210.0.10"
+CURL_TIMEOUT = 28
 ROLE = "tests/endpoint/role.yml"
 
 
@@ -76,14 +78,14 @@ def cluster(boot, keeps_lab, tmp_path_factory):
     return Cluster(tmp_path_factory.mktemp("inventory"), searched=not keeps_lab)
 
 
-def statistics(name):
-    """HAProxy's own view of its servers, by address."""
+def statistics(name, *, spare=False):
+    """HAProxy's own view of its servers with checks, or of those without, by address."""
     ask = (
         "import socket; s = socket.socket(socket.AF_UNIX); s.connect('/var/lib/haproxy/local-proxy.sock');"
         "s.sendall(b'show stat\\n'); print(s.makefile().read())"
     )
     titles, *rows = (line.split(",") for line in host(name).run("python3 -c %s", ask).stdout.splitlines() or [""])
-    found = (dict(zip(titles, row)) for row in rows)
+    found = (dict(zip(titles, row)) for row in rows if row[1:] and row[1].startswith("spare") == spare)
     return {one["addr"].rpartition(":")[0]: one for one in found if one.get("addr") and one["status"] != "MAINT"}
 
 
@@ -169,7 +171,7 @@ def test_control_plane_prefers_its_own_api_server(cluster):
     before = statistics("cp2")
     with clients("cp2"):
         after = statistics("cp2")
-    assert [address for address in after if after[address]["lbtot"] != before[address]["lbtot"]] == [ADDRESS["cp2"]]
+    assert [address for address in after if after[address]["stot"] != before[address]["stot"]] == [ADDRESS["cp2"]]
 
 
 @pytest.mark.parametrize("lost", PLANES)
@@ -197,6 +199,29 @@ def test_nodes_reach_the_api_within_five_seconds_after_a_server_freezes(cluster)
     for seen in (worker, own):
         assert seen["lost"]
         assert seen["gap"] < 5
+
+
+def test_nodes_use_slow_api_servers_until_one_is_quick_again(cluster):
+    wait_for_servers(NODES, PLANES)
+    processes = {name: host(name).check_output("pgrep -x kube-apiserver") for name in PLANES}
+    watch = (
+        "curl -s --max-time 60 -o /dev/null --cacert /etc/kubernetes/pki/ca.crt"
+        " --cert /var/lib/kubelet/pki/kubelet-client-current.pem https://127.0.0.1:7445/api/v1/nodes?watch=true"
+    )
+    with ThreadPoolExecutor() as pool:
+        try:
+            for name, process in processes.items():
+                host(name).check_output(f"kill -STOP {process}")
+            eventually(lambda: {one["status"] for one in statistics("w1").values()} == {"DOWN"}, "all checks fail")
+            asked = pool.submit(host("w1").run, watch)
+            time.sleep(2)
+            assert not asked.done(), "the proxy has closed the connection"
+        finally:
+            for name, process in processes.items():
+                pool.submit(host(name).run, f"kill -CONT {process}")
+    # No check would end this connection if its server died later.
+    assert asked.result().rc != CURL_TIMEOUT
+    assert [one["scur"] for one in statistics("w1", spare=True).values()] == ["0"] * len(PLANES)
 
 
 def test_cold_start(cluster):

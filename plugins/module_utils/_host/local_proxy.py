@@ -51,16 +51,19 @@ frontend {servers.BACKEND}
 
 backend {servers.BACKEND}
     balance roundrobin
+    use-server {servers.OWN} if TRUE
     option allbackups
     # With anonymous requests disabled, an API server answers 401, and counts as ready.
     option httpchk GET /readyz
     http-check expect rstatus ^(200|401)$
     # A dead or frozen server loses its connections after at most 4 s: one interval, and two checks of 1 s with a pause.
     default-server check check-ssl verify none inter 1500ms fastinter 500ms fall 2 rise 2
-    default-server on-marked-down shutdown-sessions
+    default-server on-marked-down shutdown-sessions on-marked-up shutdown-backup-sessions
     # {FOLLOWER}.service fills these slots from {servers.STATE}.
     server {servers.OWN} 127.0.0.1:{servers.API_PORT} disabled
-    server-template other {len(servers.OTHERS)} 127.0.0.1:{servers.API_PORT} disabled backup
+    server-template other {len(servers.OTHERS)} 127.0.0.1:{servers.API_PORT} disabled
+    # An overloaded server also fails its checks. If all fail, these slots reach the same servers without checks.
+    server-template spare {len(servers.SPARES)} 127.0.0.1:{servers.API_PORT} disabled backup no-check
 """
 
 

@@ -32,6 +32,7 @@ API_PORT = 6443
 BACKEND = "kube_apiserver"
 OWN = "own"
 OTHERS = tuple(f"other{number}" for number in range(1, 32))
+SPARES = tuple(f"spare{number}" for number in range(1, 32))
 NODES = "/api/v1/nodes?labelSelector=node-role.kubernetes.io%2Fcontrol-plane"
 JOIN_SECONDS = 86400
 WATCH_SECONDS = 300
@@ -90,7 +91,7 @@ def following(servers: Servers, listed: Collection[str], now: float, answers: Ca
 
 
 def commands(used: Mapping[str, str], addresses: Collection[str], is_own: Callable[[str], bool]) -> list[str]:
-    """What gives HAProxy these servers. A server that stays keeps its slot, and so its connections.
+    """What gives HAProxy these servers, with and without checks. One that stays keeps its slots and connections.
 
     Args:
         used: the addresses of HAProxy's enabled servers, by slot.
@@ -103,11 +104,12 @@ def commands(used: Mapping[str, str], addresses: Collection[str], is_own: Callab
         for slot in sorted(used.keys() - kept.keys())
         for verb in ("disable", "shutdown sessions")
     ]
-    for address in sorted({*addresses} - {*kept.values()}):
-        free = (slot for slot in ((OWN, *OTHERS) if is_own(address) else OTHERS) if slot not in kept)
-        if slot := next(free, None):
-            kept[slot] = address
-            found += [f"set server {BACKEND}/{slot} addr {address}", f"enable server {BACKEND}/{slot}"]
+    for slots in ((OWN, *OTHERS), SPARES):
+        for address in sorted({*addresses}.difference(map(kept.get, slots))):
+            free = (slot for slot in slots if slot not in kept and (slot != OWN or is_own(address)))
+            if slot := next(free, None):
+                kept[slot] = address
+                found += [f"set server {BACKEND}/{slot} addr {address}", f"enable server {BACKEND}/{slot}"]
     return found
 
 

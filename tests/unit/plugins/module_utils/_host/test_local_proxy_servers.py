@@ -37,13 +37,20 @@ def test_server_goes_only_if_it_is_silent_and_another_one_answers(before, listed
 
 
 def test_commands_leave_the_servers_that_stay():
-    assert servers.commands({"other1": "a", "other2": "b"}, ["b", "c", "me"], "me".__eq__) == [
+    used = {"other1": "a", "other2": "b", "spare1": "b", "spare2": "a"}
+    assert servers.commands(used, ["b", "c", "me"], "me".__eq__) == [
         "disable server kube_apiserver/other1",
         "shutdown sessions server kube_apiserver/other1",
+        "disable server kube_apiserver/spare2",
+        "shutdown sessions server kube_apiserver/spare2",
         "set server kube_apiserver/other1 addr c",
         "enable server kube_apiserver/other1",
         "set server kube_apiserver/own addr me",
         "enable server kube_apiserver/own",
+        "set server kube_apiserver/spare2 addr c",
+        "enable server kube_apiserver/spare2",
+        "set server kube_apiserver/spare3 addr me",
+        "enable server kube_apiserver/spare3",
     ]
 
 
