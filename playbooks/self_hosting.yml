@@ -29,6 +29,14 @@
       when: self_hosting_state | default('daemon_sets') not in ['daemon_sets', 'static_pods']
       run_once: true
 
+    - name: Refuse a timeout that is no number
+      ansible.builtin.fail:
+        msg: >-
+          cluster: self_hosting_timeout_seconds: found {{ self_hosting_timeout_seconds }}, expected whole seconds, such as 300
+          [InvalidVariable]. Correct it.
+      when: self_hosting_timeout_seconds is defined and self_hosting_timeout_seconds | string is not match('[0-9]+$')
+      run_once: true
+
     - name: Refuse a limit that leaves out control planes
       ansible.builtin.fail:
         msg: >-

@@ -492,6 +492,12 @@ CASES = [
         book="playbooks/snapshot.yml",
     ),
     Case(
+        "self-hosting with a unit in its timeout",
+        ("cluster: self_hosting_timeout_seconds: found 5m, expected whole seconds, such as 300 [InvalidVariable].",),
+        arguments=("-e", "self_hosting_timeout_seconds=5m"),
+        book="playbooks/self_hosting.yml",
+    ),
+    Case(
         "a limit without hosts of the cluster",
         ("cluster: --limit: found no host of the cluster, expected at least one [MissingHosts].",),
         groups={"control_plane": ["cp1"], "others": ["bastion"]},
