@@ -324,14 +324,15 @@ def bundle() -> list[Figure]:
 
 
 def growth() -> list[Figure]:
-    """plan.yml on ten hosts with SSH, and on more that are simulated."""
+    """plan.yml on ten hosts with SSH, and on more that are simulated, before and after the build."""
     more = ["w3", "w4", "w5"]
     new_lab("stacked")
     lab("up", *more)
     with tempfile.TemporaryDirectory() as folder:
         inventory = extended(Path(folder), workers=more)
+        of_new = [*many_hosts.figures(inventory)]
         site(inventory=inventory)
-        return [Figure(*figure) for figure in many_hosts.figures(inventory)]
+        return [Figure(*figure) for figure in (*of_new, *many_hosts.figures(inventory))]
 
 
 def idle_seconds() -> float:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compares plan.yml with Ansible's ping, on a built cluster and on larger ones that replay its answers.
+"""Compares plan.yml with Ansible's ping, on a new or built cluster and on larger ones that replay its answers.
 
 ``make bench BENCH=hosts`` builds the cluster. For one that exists: ``hosts.py INVENTORY [NUMBER OF HOSTS ...]``.
 """
@@ -38,12 +38,13 @@ def measure(*argv: str | Path) -> tuple[float, float, str]:
     return usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024 / 1e6, text
 
 
-def compare(inventory: Path) -> tuple[float, float, str]:
+def compare(inventory: Path, *, is_new: bool) -> tuple[float, float, str]:
     """The ratio of the processor times, the plan's largest process, and both times as text."""
     ping = measure("ansible", "all", "-m", "ping", "-i", inventory)[0]
     plan, memory, printed = measure("ansible-playbook", "playbooks/plan.yml", "-i", inventory)
-    if "already joined" not in printed or any(word in printed for word in ("join as", "prepares it", "to change")):
-        sys.exit(f"The plan is not that of a built cluster:\n{printed}")
+    has_work = any(word in printed for word in ("join as", "prepares it", "to change"))
+    if ("already joined" not in printed, has_work) != (is_new, is_new):
+        sys.exit(f"The plan is not that of a {'new' if is_new else 'built'} cluster:\n{printed}")
     return plan / ping, memory, f"{plan:.1f} s over {ping:.1f} s"
 
 
@@ -61,12 +62,14 @@ def figures(inventory: Path, counts: Sequence[int] = SIMULATED) -> Iterator[tupl
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         recorded = record(inventory, folder)  # it also opens the connections of SSH
-        ratio, _memory, how = compare(inventory)
-        yield "plan_over_ping_ssh", math.inf, ratio, how
+        is_new = not recorded[0]["control_plane"]["api"]
+        kind = "new_plan" if is_new else "plan"
+        ratio, _memory, how = compare(inventory, is_new=is_new)
+        yield f"{kind}_over_ping_ssh", math.inf, ratio, how
         for count in counts:
-            ratio, memory, how = compare(simulation.simulate(folder / str(count), count, *recorded))
-            yield f"plan_over_ping_{count}", RATIO_GOAL, ratio, how
-            yield f"plan_process_mb_{count}", MEMORY_GOAL_MB, memory, "the largest process"
+            ratio, memory, how = compare(simulation.simulate(folder / str(count), count, *recorded), is_new=is_new)
+            yield f"{kind}_over_ping_{count}", RATIO_GOAL, ratio, how
+            yield f"{kind}_process_mb_{count}", MEMORY_GOAL_MB, memory, "the largest process"
 
 
 if __name__ == "__main__":

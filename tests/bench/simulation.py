@@ -17,7 +17,7 @@ ENVIRONMENT = {"ANSIBLE_CONNECTION_PLUGINS": str(Path(__file__).parent / "connec
 
 
 def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dict) -> Path:
-    """Write the inventory of a built cluster, and the answers of its hosts.
+    """Write the inventory of a built or a new cluster, and the answers of its hosts.
 
     Args:
         folder: a new one.
@@ -40,18 +40,8 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
         text = re.sub(own, addresses[name], json.dumps(part(real)))
         return json.loads(re.sub(rf"\b{re.escape(real['node_name'])}\b", name, text))
 
-    api, etcd = recorded["control_plane"]["api"], recorded["control_plane"]["etcd"]
-    api = json.loads(json.dumps(api).replace(variables.get("cluster_pod_subnet", "10.244.0.0/16"), PODS))
-    labels = json.loads(api["labels"])
-    member = next(one for one in etcd["members"] if one["name"] == recorded["control_plane"]["node_name"])
-    members = [
-        of(name, lambda _real: member) | {"id": str(number), "leader": number == 1}
-        for number, name in enumerate(groups["control_plane"], start=1)
-    ]
-    of_cluster = {
-        "nodes": {name: of(name, lambda real: api["nodes"][real["node_name"]]) for name in group_of},
-        "labels": json.dumps({name: of(name, lambda real: labels[real["node_name"]]) for name in group_of}),
-    }
+    is_built = bool(recorded["control_plane"]["api"])
+    api, members = _cluster(recorded, variables, groups, of) if is_built else ({}, [])
     plan = preparation.given(addresses, {name: addresses[name] for name in groups["control_plane"]}, ())
     answers = folder / "answers"
     (answers / "node_info").mkdir(parents=True)
@@ -61,11 +51,12 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
         mac = "02:" + ":".join(f"{byte:02x}" for byte in number.to_bytes(5, "big"))
         if answer["machine"]:
             answer["machine"] |= {"machine_id": f"{number:032x}", "product_uuid": None, "mac": mac, "time": "NOW"}
-        answer["preparation"] = {"differences": [], "plan": plan}
-        if local_proxy.is_on(variables):
+        if is_built:
+            answer["preparation"] = {"differences": [], "plan": plan}
+        if is_built and local_proxy.is_on(variables):
             answer["proxy_servers"] = [addresses[one] for one in groups["control_plane"]]
         if answer["api"]:
-            answer["api"] = api | of_cluster
+            answer["api"] = api
             answer["etcd"] |= {"members": members}
         (answers / "node_info" / f"{name}.json").write_text(json.dumps(answer))
     inventory = folder / "inventory"
@@ -78,3 +69,21 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
     }
     (inventory / "hosts.json").write_text(json.dumps({"all": {"children": children}}))
     return inventory
+
+
+def _cluster(recorded, variables, groups, of):
+    """What each control plane of a built cluster says about the API, and the members of etcd."""
+    names = [*groups["control_plane"], *groups["workers"]]
+    api, etcd = recorded["control_plane"]["api"], recorded["control_plane"]["etcd"]
+    api = json.loads(json.dumps(api).replace(variables.get("cluster_pod_subnet", "10.244.0.0/16"), PODS))
+    labels = json.loads(api["labels"])
+    member = next(one for one in etcd["members"] if one["name"] == recorded["control_plane"]["node_name"])
+    members = [
+        of(name, lambda _real: member) | {"id": str(number), "leader": number == 1}
+        for number, name in enumerate(groups["control_plane"], start=1)
+    ]
+    of_cluster = {
+        "nodes": {name: of(name, lambda real: api["nodes"][real["node_name"]]) for name in names},
+        "labels": json.dumps({name: of(name, lambda real: labels[real["node_name"]]) for name in names}),
+    }
+    return api | of_cluster, members
