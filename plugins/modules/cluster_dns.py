@@ -59,7 +59,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, message
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 
@@ -170,7 +170,7 @@ def main() -> None:
             spread.run(module.params["timeout_seconds"])
             changed = bool(moved)
     except (RequestFailed, Refusal, ValueError) as error:
-        module.fail_json(msg=str(error), changed=bool(moved), moved=moved)
+        module.fail_json(msg=message(error), changed=bool(moved), moved=moved)
     if spread.refused:
         module.warn(
             f"cluster DNS: found a refused eviction ({spread.refused}), expected a moved pod [ClusterDNSOnOneNode]. "

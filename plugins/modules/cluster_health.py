@@ -306,7 +306,7 @@ def main() -> None:
         found["user_bindings"] = [one.as_dict() for one in users.bound(kube_api.local_admin())]
     except RequestFailed as error:
         if not module.check_mode:
-            module.fail_json(msg=str(error))
+            module.fail_json(msg=error.explained())
         found.update(user_bindings=[], workloads={})
     for problem in warnings + cluster_dns.crowding(found["dns"]) + network_policies.ignored(found["network"]):
         module.warn(str(problem))

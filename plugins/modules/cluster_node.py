@@ -149,7 +149,7 @@ def main() -> None:
             if time.monotonic() < deadline and (error.status in (0, 409, 429) or error.status >= 500):
                 time.sleep(PAUSE_SECONDS)
                 continue
-            module.fail_json(msg=str(error))
+            module.fail_json(msg=error.explained())
         diffs = list(removal.diffs.values())
         module.exit_json(changed=bool(diffs), node=removal.node, diff=diffs)
 

@@ -78,7 +78,13 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import JsonClient, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    Refusal,
+    message,
+    refuse,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
@@ -225,7 +231,7 @@ def main() -> None:
             with alone(module.check_mode):
                 done, after = work.run(), work.look()
     except (KubeadmFailed, RequestFailed, Refusal, OSError) as error:
-        module.fail_json(msg=str(error), **result)
+        module.fail_json(msg=message(error), **result)
     for problem in maintenance.warnings(after):
         module.warn(str(problem))
     module.exit_json(

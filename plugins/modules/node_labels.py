@@ -167,7 +167,7 @@ def main() -> None:
                 if change:
                     changes[one.name] = change
     except (RequestFailed, Refusal) as error:
-        module.fail_json(msg=str(error), changed=bool(changes), changed_nodes=sorted(changes))
+        module.fail_json(msg=error.explained(), changed=bool(changes), changed_nodes=sorted(changes))
     diff = [difference(f"node {name}", change.before, change.after) for name, change in sorted(changes.items())]
     module.exit_json(changed=bool(changes), changed_nodes=sorted(changes), diff=diff)
 

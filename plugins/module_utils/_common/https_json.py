@@ -15,10 +15,11 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .files import secret_file
-from .problems import Failure
+from .problems import Failure, Problem
 
 Document = dict[str, Any]
 
+_REQUEST = re.compile(r"([A-Z]+ https://\S+): (.*)", re.DOTALL)
 _LONGEST_LINE = 4 << 20
 _LONGEST_REASON = 1 << 16
 # A load balancer ends all connections to a server that fails its health checks.
@@ -35,6 +36,13 @@ class RequestFailed(Failure):
     def __init__(self, message: str, status: int = 0) -> None:
         self.status = status
         super().__init__(message)
+
+    def explained(self) -> str:
+        # The plain text has no code, because other messages quote it as their reason.
+        if not (plain := _REQUEST.fullmatch(str(self))):
+            return str(self)
+        action = "Run the same command again. If the error stays, run health.yml, and see the log of this server."
+        return str(Problem(socket.gethostname(), plain[1], f'"{plain[2]}"', "success", action, "RequestFailed"))
 
 
 class NoAnswer(RequestFailed):

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .problems import Failure, Refusal, describe
+from .problems import Failure, Refusal, describe, message
 
 NO_CRYPTOGRAPHY = (
     f"cryptography: found none for {sys.executable}, expected the distribution's [MissingPackage]. "
@@ -37,4 +37,4 @@ def reported(module: AnsibleModule) -> Iterator[None]:
         problems = (replace(one, host=one.host or socket.gethostname()) for one in refusal.problems)
         module.fail_json(msg=describe(problems))
     except (Failure, ValueError, OSError) as error:
-        module.fail_json(msg=str(error))
+        module.fail_json(msg=message(error))

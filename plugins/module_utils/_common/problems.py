@@ -59,6 +59,10 @@ def without_secrets(text: str) -> str:
 class Failure(Exception):
     """An expected error. Its message has the form of a ``Problem``, and is all that the user needs."""
 
+    def explained(self) -> str:
+        """The message if this error ends a module."""
+        return str(self)
+
 
 class Refusal(Failure):
     """The run does not continue because of these problems."""
@@ -66,6 +70,11 @@ class Refusal(Failure):
     def __init__(self, problems: Iterable[Problem]) -> None:
         self.problems = sorted(set(problems))
         super().__init__(describe(self.problems))
+
+
+def message(error: Exception) -> str:
+    """What a module prints if this error ends it."""
+    return error.explained() if isinstance(error, Failure) else str(error)
 
 
 def refuse(problems: Iterable[Problem | None]) -> None:

@@ -7,11 +7,13 @@ import socket
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_json
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import JsonClient, RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import Identity, authority
 
@@ -46,6 +48,15 @@ def client(server: https_server.Server, ca: Identity) -> JsonClient:
 )
 def test_request_returns_the_answer(client: JsonClient, path: str, answer: dict[str, Any]) -> None:
     assert client.request("GET", path) == answer
+
+
+def test_request_that_ends_a_module_gets_one_code(client, server):
+    module = mock.Mock()
+    with reported(module):
+        client.request("GET", "/refused")
+    shown = module.fail_json.call_args.kwargs["msg"]
+    assert f'GET {server.url}/refused: found "403 nodes is forbidden", expected success [RequestFailed]. Run' in shown
+    assert RequestFailed(shown).explained() == shown
 
 
 def test_request_sends_method_path_and_body(client: JsonClient, server: https_server.Server) -> None:
