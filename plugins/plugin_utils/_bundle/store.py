@@ -93,9 +93,9 @@ class Store:
             if index["format"] != FORMAT:
                 found, action = f"format {index['format']}", "Use the release of kubeadm.ha that has made it."
                 raise Refusal([Problem(CLUSTER, path, found, f"format {FORMAT}", action, DAMAGED)])
-            if all(map(_is_entry, index["files"], index["files"].values())):
-                return dict(index["files"])
-            raise ValueError(path)
+            if not all(map(_is_entry, index["files"], index["files"].values())):
+                raise ValueError(path)
+            return dict(index["files"])
         except OSError as error:
             found, code = f"no file ({error.strerror})", MISSING
         except (ValueError, LookupError, TypeError, AttributeError):

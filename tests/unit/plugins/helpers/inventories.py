@@ -3,13 +3,15 @@
 
 from __future__ import annotations
 
+from types import MappingProxyType
+
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
 
 from .hostvars import task_vars
 
-USUAL = {"control_plane": ["cp1"], "workers": ["w1"]}
+USUAL = MappingProxyType({"control_plane": ["cp1"], "workers": ["w1"]})
 
 
 def inventory(groups=USUAL, dead=(), **variables):
