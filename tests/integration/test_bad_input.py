@@ -498,6 +498,18 @@ CASES = [
         book="playbooks/self_hosting.yml",
     ),
     Case(
+        "a move of etcd with a dead control plane",
+        ("cluster: group cluster_dead: found cp3, expected no control plane [HostLeftOut].",),
+        groups={"cluster_dead": ["cp3"]},
+        book="playbooks/take_over_etcd.yml",
+    ),
+    Case(
+        "a move of etcd on hosts that do not answer",
+        ("cp1, cp2, cp3: connection: found no answer, expected one [Unreachable].",),
+        {"ansible_host": "127.0.0.1", "ansible_port": 9},
+        book="playbooks/take_over_etcd.yml",
+    ),
+    Case(
         "a limit without hosts of the cluster",
         ("cluster: --limit: found no host of the cluster, expected at least one [MissingHosts].",),
         groups={"control_plane": ["cp1"], "others": ["bastion"]},
