@@ -288,7 +288,8 @@ def judge(
     errors += _one_cluster(looks)
     if endpoints is not None:
         looks = {host: look.of(endpoints) for host, look in looks.items()}
-    for endpoint in sorted({endpoint for look in looks.values() for endpoint in look.answers}):
+    listed = {endpoint for look in looks.values() for endpoint in look.answers}
+    for endpoint in sorted(listed):
         answers = {host: look.answers[endpoint] for host, look in looks.items() if endpoint in look.answers}
         if begins or any(answer.failure != NO_CONNECTION for answer in answers.values()):
             for hosts, problem in _failures(endpoint, answers):
@@ -303,7 +304,7 @@ def judge(
     found(_alarms(answering))
     if begins:
         errors += _holds_another(answering)
-    warnings += _unlike_members(answering) + _unchecked(by_endpoint)
+    warnings += _unlike_members(answering, listed) + _unchecked(by_endpoint)
     return errors, warnings
 
 
@@ -471,7 +472,7 @@ def _holds_another(answers: Mapping[str, Answer]) -> list[Problem]:
     return [Problem(CLUSTER, "etcd", found, "no keys before kubeadm init", action, "EtcdNotEmpty")]
 
 
-def _unlike_members(answers: Mapping[str, Answer]) -> list[Problem]:
+def _unlike_members(answers: Mapping[str, Answer], listed: set[str]) -> list[Problem]:
     """Differences between the endpoints and the members' client URLs. They can be intended."""
     members = {one[0]: one for answer in answers.values() for one in answer.members}
     advertised = {url.rstrip("/") for _id, _name, urls in members.values() for url in urls}
@@ -483,7 +484,7 @@ def _unlike_members(answers: Mapping[str, Answer]) -> list[Problem]:
         found, wanted = f"{', '.join(others)}, not advertised by a member", "client URLs of members"
         action = "If this is a load balancer or another name, check that it reaches all members."
         problems.append(Problem(CLUSTER, "etcd endpoints", found, wanted, action, "EtcdEndpoints"))
-    elif left := {_id: one for _id, one in members.items() if not {url.rstrip("/") for url in one[2]} & {*answers}}:
+    elif left := {_id: one for _id, one in members.items() if not {url.rstrip("/") for url in one[2]} & listed}:
         names = ", ".join(sorted(name or hexadecimal(_id) for _id, name, _urls in left.values()))
         action = "API servers do not use these members. Add their client URLs to cluster_etcd_endpoints."
         problems.append(Problem(CLUSTER, "etcd endpoints", f"none of {names}", "all members", action, "EtcdEndpoints"))

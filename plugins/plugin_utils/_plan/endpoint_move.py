@@ -156,8 +156,11 @@ def left_out(
         found = f"{some(names)} left out"
         return [Problem(CLUSTER, SUBJECT, found, "all hosts", action, "HostLeftOut")] * bool(names)
 
-    action = "Run without --limit, with all nodes in the inventory. kube-proxy moves on all nodes."
-    later = "They are not Ready, and keep the former endpoint. When they are back, run the same command again."
+    action = (
+        "Run without --limit, with all nodes in the inventory. kube-proxy moves on all nodes. "
+        "If a node has just died, wait until the cluster shows it as not Ready."
+    )
+    later = "They are not Ready, and keep the former endpoint. When they are back, run the command again with them."
     return problems(running, action), problems(down, later)
 
 

@@ -400,6 +400,7 @@ class Inventory:
             image_repository=cluster["cluster_image_repository"] or "",
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             confirmed_endpoint=cluster["cluster_endpoint_confirm"] or "",
+            has_dead=bool(groups.get("cluster_dead")),
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),

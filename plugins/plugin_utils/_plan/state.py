@@ -318,6 +318,7 @@ class Details:
         image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the one to which a running cluster may move.
+        has_dead: the group ``cluster_dead`` has hosts. The other groups lack them.
         warnings: those that follow from the inventory alone.
     """
 
@@ -335,6 +336,7 @@ class Details:
     image_repository: str = ""
     sealed: bool = False
     confirmed_endpoint: str = ""
+    has_dead: bool = False
     warnings: tuple[Problem, ...] = ()
 
 

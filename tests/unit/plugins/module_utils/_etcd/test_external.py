@@ -138,7 +138,7 @@ def test_endpoint_that_is_down_is_an_error_only_for_a_new_cluster() -> None:
     unreachable = (CLUSTER, f"etcd endpoint {URLS[2]}", "EtcdUnreachable")
     assert short(errors(found)) == {unreachable}
     assert errors(found, begins=False) == []
-    assert unreachable in short(warnings(found, new=["cp2"]))
+    assert short(warnings(found, new=["cp2"])) == {unreachable}
 
 
 @pytest.mark.parametrize(

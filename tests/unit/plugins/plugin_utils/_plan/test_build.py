@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, machine_checks, site, subnets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Details
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import complete, observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     ADMIN_CONF,
@@ -997,6 +998,12 @@ def test_even_number_of_control_planes_is_a_warning(count: int, warns: bool) -> 
 
 def test_even_number_is_no_warning_with_external_etcd() -> None:
     assert not SimulatedCluster(2, 0).plan(external_etcd=True).warnings
+
+
+def test_node_of_a_dead_host_is_not_called_unlisted():
+    cluster = SimulatedCluster(3, 1).converge()
+    cluster.nodes["dead"] = dict(cluster.nodes["w1"])
+    assert not cluster.plan(details=Details(has_dead=True)).warnings
 
 
 def test_node_outside_the_inventory_is_a_warning() -> None:
