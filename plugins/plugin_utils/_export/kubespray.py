@@ -66,7 +66,7 @@ def check(
             found = settings.damage(_text(look)) or "staticPodURLHeader"
             problems.append(Problem(host, constants.KUBESPRAY_KUBELET, found, "settings", action, "KubeletUnit"))
         elif lost := _lost(wanted, host, look, source):
-            action = "An upgrade would drop them. Use the inventory that export.yml writes."
+            action = "An upgrade would drop them. Run export.yml while this host answers, and use that inventory."
             expected = "all of them in the inventory"
             found = f"{some(lost)} only in {constants.KUBESPRAY_KUBELET}"
             problems.append(Problem(host, "settings of the kubelet", found, expected, action, "ChangedByHand"))

@@ -160,7 +160,9 @@ def left_out(
         "Run without --limit, with all nodes in the inventory. kube-proxy moves on all nodes. "
         "If a node has just died, wait until the cluster shows it as not Ready."
     )
-    later = "They are not Ready, and keep the former endpoint. When they are back, run the command again with them."
+    later = "They are not Ready, and their kubelets keep the former endpoint. When they are back, run again with them."
+    if wanted.local_proxy:  # all pods of kube-proxy have the same ConfigMap
+        later += " Until then, they lack the proxy, so Services do not work there. Cordon them before they start."
     return problems(running, action), problems(down, later)
 
 

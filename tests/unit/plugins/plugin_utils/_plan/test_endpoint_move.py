@@ -123,6 +123,12 @@ def test_only_a_node_that_is_down_can_be_left_out():
     assert (plan.refusals, codes(plan.warnings)) == ([], {"HostLeftOut"})
 
 
+@pytest.mark.parametrize("local", [False, True])
+def test_plan_warns_that_a_node_returns_without_its_proxy(local):
+    plan = planned(scope={*NODES[:3]}, down=["w1"], local_proxy=local)
+    assert ["Cordon them" in one.action for one in plan.warnings if one.code == "HostLeftOut"] == [local]
+
+
 def test_programs_of_a_control_plane_keep_their_own_api_server():
     own, files = "https://10.0.0.1:6443", (constants.ADMIN_CONF, constants.KUBELET_CONF, constants.SCHEDULER_CONF)
     for server in (own, "https://127.0.0.1:6443"):
