@@ -177,6 +177,17 @@ def make_binding(api: kube_api.KubeApi, binding: Binding) -> None:
     api.create(collection, binding.document())
 
 
+def _create_request(api: kube_api.KubeApi, document: dict[str, Any]) -> None:
+    """Try twice, because an API server can still have a connection to a dead member of etcd."""
+    try:
+        api.create(REQUESTS, document)
+    except RequestFailed as error:
+        if error.status not in (0, 500):
+            raise
+        if api.find(f"{REQUESTS}/{document['metadata']['name']}") is None:
+            api.create(REQUESTS, document)
+
+
 def sign(api: kube_api.KubeApi, request: str, days: int | None, timeout: float) -> str:
     """Approve this request, and return its certificate.
 
@@ -192,8 +203,8 @@ def sign(api: kube_api.KubeApi, request: str, days: int | None, timeout: float) 
     }
     if days is not None:
         spec["expirationSeconds"] = days * 86400
-    api.create(
-        REQUESTS,
+    _create_request(
+        api,
         {
             "apiVersion": "certificates.k8s.io/v1",
             "kind": "CertificateSigningRequest",

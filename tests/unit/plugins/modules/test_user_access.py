@@ -61,6 +61,21 @@ def test_certificate_has_the_requested_lifetime_and_its_request_is_deleted(
     assert api.objects == {}
 
 
+@pytest.mark.parametrize("stored", [False, True])
+def test_request_survives_a_connection_to_a_dead_member_of_etcd(stored):
+    api = Api()
+
+    def fail_once(path, document):
+        del api.create
+        if stored:
+            api.create(path, document)
+        raise RequestFailed("keepalive ping failed", 500)
+
+    api.create = fail_once
+    assert user_access.sign(api, "CSR", None, 1) == "PEM"
+    assert api.objects == {}
+
+
 def test_unsigned_request_is_an_error_and_is_deleted() -> None:
     api: Any = Api(signs=False)
     with pytest.raises(RequestFailed, match="NotSigned"):
