@@ -10,3 +10,6 @@ bugfixes:
   - remove_node - finds a control plane whose host also runs a member of an existing etcd with another name. It never removes such a member.
   - kubeadm_join - the reset before a repeated join no longer empties ``/var/lib/etcd`` on workers and with external etcd.
   - site - a kubelet setting that all kubelets have, and that only ``kubelet-config`` lacks, is no longer among the changed settings.
+  - Modules report a request that the API or etcd did not answer, or rejected, with the code ``RequestFailed``.
+  - site - does not call a host of ``cluster_dead`` missing from the inventory, or a member that is down missing from ``cluster_etcd_endpoints``.
+  - user_access - repeats a certificate request that failed because a member of etcd is dead.
