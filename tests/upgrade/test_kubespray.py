@@ -7,6 +7,7 @@ take_over_etcd.yml runs the module kubespray_etcd.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import re
@@ -16,7 +17,7 @@ import subprocess
 import kubespray
 import pytest
 import yaml
-from kubelab.settings import HOSTS
+from kubelab.settings import HOSTS, STATE
 from release import RELEASE, upgrade_target, variables
 from support import KUBECONFIG, ROOT, ansible_environment, api, eventually, host, lab, node_is_ready, playbook, succeed
 from traffic import PODS, Writer, expect_service_across_nodes, pod
@@ -94,6 +95,20 @@ def members():
     return {one["ID"]: one["name"] for one in json.loads(answer)["members"]}
 
 
+@contextlib.contextmanager
+def through_proxy(name):
+    """Clients use this node's proxy. The kubeconfig names only one API server, which the run restarts."""
+    text, here = KUBECONFIG.read_text(), "127.0.0.1:17445"
+    argv = ["ssh", "-F", STATE / "ssh_config", "-S", "none", "-L", f"{here}:127.0.0.1:7445", name, "echo; cat"]
+    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as tunnel:
+        assert tunnel.stdout.readline()
+        KUBECONFIG.write_text(re.sub(r"https://[\d.:]+", f"https://{here}", text))
+        try:
+            yield
+        finally:
+            KUBECONFIG.write_text(text)
+
+
 def expect_no_loss(writer):
     print(f"\n{len(writer.written)} writes, the longest gap was {writer.longest_gap:.1f} s")
     assert (writer.lost(), writer.wrong) == ([], [])
@@ -149,12 +164,14 @@ def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster
 def test_etcd_becomes_stacked_through_kills_and_keeps_its_members(cluster):
     with_etcd(cluster, **RELEASE.etcd)
     before = members()
-    with Writer("etcd", per_second=3) as writer:
-        cluster.kill_when(SECOND, "! systemctl is-active etcd", "take_over_etcd")
-        cluster.kill_when(SECOND, "pgrep -a kube-apiserver | grep servers=https://127.0.0.1:2379", "take_over_etcd")
-        succeed(cluster.play("take_over_etcd", *cluster.confirm))
-        writer.goes_on()
-    expect_no_loss(writer)
+    with through_proxy(WORKER):
+        with Writer("etcd", per_second=3) as writer:
+            cluster.kill_when(SECOND, "! systemctl is-active etcd", "take_over_etcd")
+            cluster.kill_when(SECOND, "pgrep -a kube-apiserver | grep servers=https://127.0.0.1:2379", "take_over_etcd")
+            succeed(cluster.play("take_over_etcd", *cluster.confirm))
+            writer.goes_on()
+        expect_no_loss(writer)
+    assert writer.longest_gap < 5
     assert (set(members()), sorted(members().values())) == (set(before), [*CONTROL_PLANES])
     assert not any(host(name).service("etcd").is_enabled for name in CONTROL_PLANES)
     assert succeed(cluster.play("take_over_etcd", *cluster.confirm)).changes == set()
