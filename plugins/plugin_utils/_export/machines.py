@@ -157,7 +157,7 @@ def services(made: Export, host: str, found: Found) -> None:
     own = {"haproxy.service": found["haproxy"], "keepalived.service": found["keepalived"]}
     for name in found["services"]:
         if name.endswith(".timer"):
-            made.note(LEFT_OUT, f"{name}. A takeover stops it. Use certificates.yml instead", [host])
+            made.note(LEFT_OUT, f"{name}. A takeover stops it. Schedule a renewal with certificates.yml", [host])
         elif not own.get(name):
             made.note(UNMANAGED, f"The service {name}", [host])
     for name in found["static_pods"]:
