@@ -100,7 +100,8 @@ def through_proxy(name):
     """Clients use this node's proxy. The kubeconfig names only one API server, which the run restarts."""
     text, here = KUBECONFIG.read_text(), "127.0.0.1:17445"
     argv = ["ssh", "-F", STATE / "ssh_config", "-S", "none", "-L", f"{here}:127.0.0.1:7445", name, "echo; cat"]
-    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as tunnel:
+    # ssh would make a shared stream non-blocking, which Ansible refuses.
+    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as tunnel:
         assert tunnel.stdout.readline()
         KUBECONFIG.write_text(re.sub(r"https://[\d.:]+", f"https://{here}", text))
         try:
