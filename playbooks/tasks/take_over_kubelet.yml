@@ -28,7 +28,7 @@
           {{ lookup('ansible.builtin.template', __templates ~ 'kubelet.service.j2', template_vars=__names)
           if cluster_install_method | default('binaries', true) == 'binaries' else omit }}
       vars:
-        __templates: "{{ playbook_dir }}/../roles/kubernetes_packages/templates/"
+        __templates: "{{ playbook_dir }}/../../roles/kubernetes_packages/templates/"
         __names:
           kubernetes_packages_bin_dir: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
 

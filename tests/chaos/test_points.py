@@ -92,7 +92,7 @@ def test_points_of_the_sample_exist(point: Point) -> None:
     scenario = SCENARIOS[point.scenario]()
     if point.how == BOUNDARY:
         play, task, _number = task_of(point)
-        books = "".join(path.read_text() for path in (ROOT / "playbooks").glob("*.yml"))
+        books = "".join(path.read_text() for path in (ROOT / "playbooks").rglob("*.yml"))
         assert f"- name: {play}\n" in books
         assert task.partition(" : ")[0] in books
     else:

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
+PLAYBOOKS = sorted([*ROOT.glob("playbooks/*.yml"), *ROOT.glob("playbooks/phases/*.yml")])
 DOWNLOADERS = {
     *(f"ansible.builtin.{name}" for name in ("apt", "dnf", "get_url", "package", "pip", "rpm_key", "uri")),
     *(f"kubeadm.ha.{name}" for name in ("held_packages", "host_packages", "verified_binaries")),

@@ -20,7 +20,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import variables 
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(folder.name for folder in (ROOT / "roles").iterdir() if folder.is_dir())
-PLAYBOOKS = [ROOT / "site.yml", *sorted((ROOT / "playbooks").glob("*.yml"))]
+PHASES = sorted(ROOT.glob("playbooks/phases/*.yml"))
+PLAYBOOKS = [ROOT / "site.yml", *sorted((ROOT / "playbooks").glob("*.yml")), *PHASES]
 VARIABLES = ROOT / "docs" / "variables.md"
 
 # The folders with a role's work, without its metadata and README.
@@ -181,7 +182,9 @@ def commands_in(path: Path) -> list[str]:
 def readers(names: Iterable[str]) -> dict[str, set[str]]:
     """The roles and playbooks that read each of these variables."""
     places = {role: {name for path in working_files(role) for name in names_read(path)} for role in ROLES}
-    places.update((playbook.name, names_read(playbook)) for playbook in PLAYBOOKS if playbook.parent != ROOT)
+    for playbook in PLAYBOOKS[1:]:
+        whole = "recover.yml" if playbook.name.startswith("restore") else "site.yml"
+        places.setdefault(whole if playbook in PHASES else playbook.name, set()).update(names_read(playbook))
     return {name: {place for place, read in places.items() if name in read} for name in names}
 
 

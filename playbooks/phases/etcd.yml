@@ -1,0 +1,27 @@
+---
+- name: Run etcd on its own hosts
+  hosts: etcd:&plan_prepare:!cluster_dead
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.etcd
+      etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"
+      etcd_hosts: "{{ cluster_plan_made.hosts }}"
+      etcd_packages: [] # preflight has installed them
+      etcd_initial_cluster: "{{ cluster_plan_made.etcd.initial_cluster if cluster_plan_made.hosts[inventory_hostname].action == 'start' else '' }}"
+      etcd_endpoints: "{{ cluster_plan_made.etcd.external.endpoints }}"
+
+- name: Create the etcd client certificate of the first control plane
+  hosts: plan_etcd_client
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Request the certificate
+      ansible.builtin.import_role:
+        name: kubeadm.ha.etcd
+        tasks_from: certificates
+      vars:
+        etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"
+        etcd_hosts: "{{ cluster_plan_made.hosts }}"
+        etcd_packages: [] # preflight has installed them
+        etcd_profiles: [apiserver-etcd-client]

@@ -1,0 +1,156 @@
+---
+- name: Install the charts
+  hosts: plan_charts
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Change one release after the other
+      kubeadm.ha.helm_release:
+        planned: "{{ item }}"
+      loop: "{{ cluster_plan_made.charts }}"
+      loop_control:
+        label: "{{ item.action }} {{ item.name }}"
+        break_when: __site_charts is failed
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      register: __site_charts
+      vars:
+        ansible_pipelining: true # otherwise Ansible writes the values to a temporary file on the host
+      # With a pod network, the run goes on and fails at its end. The user needs the kubeconfig to find the cause.
+      ignore_errors: true # noqa: ignore-errors
+
+    - name: Fail without a pod network
+      ansible.builtin.fail: &chart_failure
+        msg: "{{ (__site_charts.results | last).msg }}"
+      run_once: true
+      when: __site_charts is failed and cluster_plan_made.charts[__site_charts.results | length - 1 :] | selectattr('is_network') is truthy
+
+- name: Spread cluster DNS over several nodes
+  hosts: plan_dns
+  gather_facts: false
+  tasks:
+    - name: Move pods that share a node
+      kubeadm.ha.cluster_dns:
+        nodes: "{{ cluster_plan_made.nodes }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+
+- name: Encrypt the Secrets of a running cluster
+  hosts: plan_encryption
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Write them again with one key
+      ansible.builtin.import_role:
+        name: kubeadm.ha.encryption
+      vars:
+        __encryption_action: rewrite
+      when: not ansible_check_mode # the API servers do not have the flag yet
+
+- name: Finish the security of hosts
+  hosts: plan_security_end
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Protect new files, turn off former parts, and check the kubelet's certificate
+      kubeadm.ha.node_security:
+        approver: "{{ lookup('ansible.builtin.file', '../files/kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
+        etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
+        parts: "{{ cluster_plan_made.security.parts[inventory_hostname].after }}"
+        verify: true
+
+- name: Release images that the inventory no longer needs
+  hosts: plan_old_images:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Let the kubelet delete them when it needs the space
+      kubeadm.ha.bundle_images:
+        files: "{{ cluster_plan_made.hosts[inventory_hostname].images }}"
+        socket: "{{ cluster_cri_socket | default(omit, true) }}"
+        exclusive: true
+      when: __site_charts | default({}) is not failed
+
+# After the charts, because a pod network can use the endpoint.
+- name: Stop serving the former endpoint
+  hosts: plan_former_endpoint
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.load_balancer
+      load_balancer_backends: "{{ cluster_plan_made.control_plane_addresses }}"
+      load_balancer_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      load_balancer_packages: "{{ ['haproxy'] + cluster_plan_made.hosts[inventory_hostname].packages }}"
+    - role: kubeadm.ha.virtual_ip
+      virtual_ip_packages: [] # load_balancer has installed them
+      virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
+      virtual_ip_router_id: "{{ cluster_plan_made.virtual_ip.router_id }}"
+      virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
+      when: "'plan_virtual_ip' in group_names"
+
+- name: Remove the proxies of the former endpoint
+  hosts: plan_former_proxy
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    local_proxy_state: absent
+  tasks:
+    - name: Withdraw their permissions from a control plane
+      ansible.builtin.import_role:
+        name: kubeadm.ha.local_proxy
+        tasks_from: cluster
+        rolespec_validate: false # it would run for each host
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+
+    - name: Remove the proxy
+      ansible.builtin.import_role:
+        name: kubeadm.ha.local_proxy
+
+- name: Stop the proxies of kubespray
+  hosts: plan_kubespray_proxy
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Put the static pod aside, unless something uses it
+      kubeadm.ha.kubespray_node:
+        step: proxy
+
+- name: Record which hosts are prepared
+  hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
+  gather_facts: false
+  tasks:
+    - name: Record the settings and the state of each host
+      kubeadm.ha.host_prepared:
+        settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
+        plan: "{{ cluster_plan_made.given }}"
+      vars:
+        ansible_pipelining: true # the settings have passwords
+      changed_when: false # the record is for the next run, and changes nothing on the host
+
+- name: Verify
+  hosts: control_plane:workers:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Verify the cluster from a control plane
+      ansible.builtin.include_role:
+        name: kubeadm.ha.cluster_verify
+        apply:
+          delegate_to: "{{ cluster_plan_made.api_host }}"
+      vars:
+        cluster_verify_nodes: "{{ cluster_plan_made.nodes }}"
+        cluster_verify_members: "{{ cluster_plan_made.members }}"
+        cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+      run_once: true
+
+- name: Report a chart that has failed
+  hosts: plan_charts
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Fail with its error
+      ansible.builtin.fail: *chart_failure
+      run_once: true
+      when: __site_charts is failed

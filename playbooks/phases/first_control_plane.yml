@@ -1,0 +1,81 @@
+---
+- name: Configure the virtual IP on the first control plane
+  hosts: plan_initialise:&plan_kube_vip
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Add the kube-vip pod
+      ansible.builtin.import_role:
+        name: kubeadm.ha.virtual_ip
+        tasks_from: kube_vip
+      vars:
+        virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
+        virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
+        virtual_ip_kubeconfig: "{{ cluster_plan_made.virtual_ip.first_kubeconfig }}"
+
+- name: Give the first control plane its files
+  hosts: plan_initialise:&plan_files
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Encrypt the secret files of the inventory for this host
+      kubeadm.ha.control_plane_files:
+        state: sealed
+      register: __site_files
+
+    - name: Write the files
+      kubeadm.ha.control_plane_files:
+        files: "{{ __site_files.files }}"
+        envelope: "{{ __site_files.envelope | default(omit) }}"
+
+- name: Initialise the cluster
+  hosts: plan_initialise
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.control_plane_init
+      control_plane_init_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+      control_plane_init_address: "{{ cluster_plan_made.hosts[inventory_hostname].address }}"
+      control_plane_init_node_ip: "{{ cluster_plan_made.hosts[inventory_hostname].node_ip }}"
+      control_plane_init_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+      vars:
+        __control_plane_init_additions: "{{ cluster_plan_made.security.additions }}"
+
+- name: Name the kubelets of a new cluster
+  hosts: plan_initialise:&plan_kubelet_names
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Record the names and addresses that their certificates may have
+      kubeadm.ha.kubernetes_objects:
+        objects: "{{ cluster_plan_made.security.objects }}"
+      when: not ansible_check_mode
+
+- name: Let the proxies follow the cluster
+  hosts: plan_local_proxy_permissions
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Give them permissions from a control plane
+      ansible.builtin.import_role:
+        name: kubeadm.ha.local_proxy
+        tasks_from: cluster
+        rolespec_validate: false # it would run for each host
+      vars:
+        local_proxy_state: present
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+
+- name: Apply the objects of the pod network
+  hosts: plan_network
+  gather_facts: false
+  tasks:
+    - name: Apply them from a control plane
+      ansible.builtin.include_role:
+        name: kubeadm.ha.cni
+        tasks_from: cluster
+        apply:
+          delegate_to: "{{ cluster_plan_made.api_host }}"
+      vars:
+        __cni_plan: "{{ cluster_plan_made.network }}"
+      run_once: true
