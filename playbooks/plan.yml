@@ -13,7 +13,7 @@
       ansible.builtin.import_tasks: tasks/need_hosts.yml
 
 - name: Plan
-  hosts: control_plane:workers:load_balancers:etcd:!cluster_dead
+  hosts: control_plane:workers:load_balancers:etcd:!cluster_dead:!restore_hosts # a restore has its own plan
   gather_facts: false
   tasks:
     - name: Decide what each host needs

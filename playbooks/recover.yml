@@ -18,6 +18,23 @@
         tasks_from: look
         rolespec_validate: false # it would run on each host before the variables are checked
 
+    - name: Read the data that a host could restore
+      kubeadm.ha.cluster_restore:
+        step: look
+        snapshot: "{{ omit if key else named or omit }}"
+        data_dir: "{{ omit if named or not is_down else cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
+      register: __recover_look
+      ignore_unreachable: true
+      vars:
+        named: "{{ recover_snapshot | default('', true) }}"
+        key: "{{ recover_private_key | default('', true) }}"
+        seen: "{{ __cluster_plan_observation }}"
+        members: "{{ seen.etcd.members | default([]) }}"
+        is_down: "{{ not members or members | rejectattr('healthy') is truthy or seen.etcd_files.restore.unfinished | default(false) }}"
+      when:
+        - inventory_hostname in cluster_plan_control_plane + cluster_plan_etcd and seen.kubeadm_files is defined
+        - (seen.security.keyring.configuration is truthy or not key) if named else is_down
+
     - name: Find the problems
       ansible.builtin.import_role:
         name: kubeadm.ha.recover
@@ -29,6 +46,10 @@
         recover_observation: __cluster_plan_observation
         recover_looked_since: "{{ cluster_plan_check.checked_at }}"
         recover_network_objects: "{{ cluster_plan_check.network_objects }}"
+        __recover_sources:
+          observation: __recover_look
+          snapshot: "{{ __snapshot_latest | default(recover_snapshot | default('', true)) }}"
+          private_key: "{{ recover_private_key | default('', true) }}"
 
 - name: Delete snapshots that earlier runs have decrypted
   hosts: control_plane:etcd:!cluster_dead
@@ -38,169 +59,42 @@
     - name: Delete the decrypted snapshot
       ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
 
-- name: Decrypt the snapshot
-  hosts: recover_open_snapshot
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
-  gather_facts: false
-  any_errors_fatal: true
-  roles:
-    - role: kubeadm.ha.open_snapshot
-      open_snapshot_file: "{{ recover_snapshot }}"
-      open_snapshot_private_key: "{{ recover_private_key }}"
-      open_snapshot_cluster_id: "{{ recover_made.cluster_id }}"
-      open_snapshot_dest: /var/backups/kubeadm.ha/recover.db
-      vars:
-        __open_snapshot_kept: false
+- name: Repair members and nodes
+  ansible.builtin.import_playbook: phases/recover_repairs.yml
 
-- name: Check if etcd can be restored
-  hosts: recover_restore
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Check, and leave no decrypted snapshot after an error
-      block:
-        - name: Check the host and the data
-          ansible.builtin.import_role:
-            name: kubeadm.ha.etcd_restore
-            tasks_from: verify
-          vars: &restore
-            etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
-            __etcd_restore_replaces: "{{ (recover_confirm | default('', true) | string).partition('-')[2] }}"
-            etcd_restore_source: "{{ recover_made.source }}"
-            etcd_restore_snapshot: >-
-              {{ '/var/backups/kubeadm.ha/recover.db' if inventory_hostname in groups.recover_open_snapshot | default([])
-              else recover_snapshot | default('', true) }}
-            etcd_restore_data_dir: "{{ recover_made.places[inventory_hostname].data_dir }}"
-      rescue:
-        - name: Delete the decrypted snapshot
-          ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
-
-        - name: End the run with the error of the check
-          ansible.builtin.fail:
-            msg: "{{ ansible_failed_result.msg }}"
-
-- name: Stop API servers that have old data
-  hosts: recover_stop_api_server
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Stop the API server
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd_restore
-        tasks_from: stop
-      vars:
-        etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
-
-- name: Remove lost etcd members
-  hosts: recover_members
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Take a snapshot, and remove the members
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: members
-
-- name: Restart the kubelets, which have cached objects of the API
-  hosts: recover_kubelets
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Restart the kubelet
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd_restore
-        tasks_from: nodes
-
-- name: Rename the data of the other members
-  hosts: recover_rejoin
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Stop the member, and rename its data
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd_restore
-        tasks_from: others
-      vars:
-        etcd_restore_cluster_id: "{{ recover_made.cluster_id }}"
-        etcd_restore_data_dir: "{{ recover_made.places[inventory_hostname].data_dir }}"
-
-- name: Restore etcd
-  hosts: recover_restore
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Restore, and leave no decrypted snapshot
-      block:
-        - name: Restore etcd with a single member
-          ansible.builtin.import_role:
-            name: kubeadm.ha.etcd_restore
-            tasks_from: begin
-          vars: *restore
-      always:
-        - name: Delete the decrypted snapshot # a repeated run decrypts it again
-          ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
-
-# With etcd on the same host, restoring or joining etcd also starts the API server.
-- name: Start API servers on hosts without an etcd member
-  hosts: recover_start_api_server
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Start the API server
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd_restore
-        tasks_from: start
-
-- name: Rename the data of members that have lost their data
-  hosts: recover_wipe
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Stop the member, and rename its data
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: wipe
-
-- name: Delete lost nodes
-  hosts: recover_nodes
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Delete their Node objects
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: nodes
-
-- name: Give kubelets new certificates
-  hosts: recover_kubelet_certificate
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Renew them through the API server
-      ansible.builtin.import_tasks: tasks/renew_kubelet_certificate.yml
-      vars:
-        __kubelet_api_host: "{{ recover_made.api_host }}"
-        __kubelet_days: 0
-        __kubelet_other_ca: false
-
-- name: Create missing ConfigMaps of kubeadm
-  hosts: recover_config_maps
-  gather_facts: false
-  any_errors_fatal: true
-  roles:
-    - role: kubeadm.ha.control_plane_init
-      control_plane_init_node_name: "{{ recover_made.config_maps.node_name }}"
-      control_plane_init_address: "{{ recover_made.config_maps.address }}"
-      control_plane_init_external_etcd: "{{ recover_made.config_maps.external_etcd }}"
-      vars:
-        __control_plane_init_phases: "{{ recover_made.config_maps.phases }}"
-        __control_plane_init_additions: "{{ recover_made.config_maps.additions }}"
-
-# Without recover_apply or with --check, all hosts are in the group cluster_dead, so that this playbook contacts none. The
-# condition also skips its check of the groups, which would find no control plane.
-- name: Join the hosts that answer, and verify the cluster
-  ansible.builtin.import_playbook: site.yml
+# Without recover_apply or with --check, all hosts are in the group cluster_dead, so that no play contacts one. The
+# condition also skips the check of the groups, which would find no control plane.
+- name: Plan the rest of a repair
+  ansible.builtin.import_playbook: plan.yml
   when: recover_apply | default(false) | bool and not ansible_check_mode
+
+# From here on, these are the phases of site.yml, with those of a restore between them.
+- name: Begin the restore
+  ansible.builtin.import_playbook: phases/recover_begin.yml
+
+- name: Prepare the hosts
+  ansible.builtin.import_playbook: phases/hosts.yml
+
+- name: Restore the data
+  ansible.builtin.import_playbook: phases/recover_data.yml
+
+- name: Run etcd on its own hosts
+  ansible.builtin.import_playbook: phases/etcd.yml
+
+- name: Build the first control plane on the restored data
+  ansible.builtin.import_playbook: phases/recover_control_plane.yml
+
+- name: Change the settings of the running nodes
+  ansible.builtin.import_playbook: phases/settings.yml
+
+- name: Complete the first control plane
+  ansible.builtin.import_playbook: phases/first_control_plane.yml
+
+- name: Join the other nodes
+  ansible.builtin.import_playbook: phases/joins.yml
+
+- name: Install the charts, clean up, and verify
+  ansible.builtin.import_playbook: phases/finish.yml
 
 - name: Return the result
   hosts: localhost
@@ -210,12 +104,13 @@
     # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
     nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
     made: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
+    restore: "{{ made.restore | default({}) | dict2items | selectattr('key', 'in', ['source', 'age_seconds', 'differences', 'steps']) | items2dict }}"
     started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"
   tasks:
     - name: Set the statistic recover_made
       ansible.builtin.set_stats:
         data:
-          recover_result: &result "{{ made | combine({'seconds': now().strftime('%s') | int - started | int}) }}"
+          recover_result: &result "{{ made | combine({'seconds': now().strftime('%s') | int - started | int, 'restore': restore}) }}"
           recovery_made: *result # its name in release 0.1
 
     - name: Print a summary

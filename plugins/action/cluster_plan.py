@@ -30,6 +30,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import input as cluster_input
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     CLUSTER_OPTIONS,
+    UNCHANGED,
     PlanAction,
     gather,
     input_problems,
@@ -43,6 +44,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile import steps
 
 COLLECTION = Path(__file__).resolve().parents[2]
+RESTORED = "The data is restored, and one control plane runs. Correct this, and run the same command again."
 
 
 class ActionModule(PlanAction):
@@ -79,10 +81,18 @@ class ActionModule(PlanAction):
         alone = "recover_made" not in task_vars
         if alone:
             wanted = kubespray.confirming(wanted, seen, str(self._templar.template(task_vars.get("take_over_confirm"))))
+        else:
+            wanted = replace(wanted, details=replace(wanted.details, recovers=True))
+        # The command of a restore is repeated until the cluster has all that the inventory has.
+        restores = not alone and bool(self._templar.template(task_vars.get("recover_confirm")))
+        restores = restores and any(look and look.etcd.restore for look in seen.values())
+        has_begun = bool(task_vars["groups"].get("restore_hosts"))
+        if has_begun:
+            wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
-        supplies.add_to_site(made, inventory, wanted, seen, repairs="recover_made" in task_vars)
+        supplies.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
         Display().display(site.text(wanted, made))
-        refuse(made.refusals)
+        refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
         return {**site.result(wanted, seen, made), "network": network}
 

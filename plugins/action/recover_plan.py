@@ -15,11 +15,11 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, certificates, recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, certificates, recover, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -29,6 +29,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.effective import Effective
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import diagnosis, reading, sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import report as restore_report
 
 DEAD = "cluster_dead"
 KEPT = "cluster_kept"
@@ -42,6 +44,7 @@ _GROUPS = {
     recover.WIPE: "recover_wipe",
     recover.RESTORE: "recover_restore",
     recover.REJOIN: "recover_rejoin",
+    recover.CLEAR: "recover_returned",
     recover.START: "recover_start_api_server",
     recover.RENEW: "recover_kubelet_certificate",
     recover.UPLOAD: "recover_config_maps",
@@ -60,6 +63,7 @@ class ActionModule(PlanAction):
         "private_key": {"type": "bool", "default": False, "no_log": False},
         "survivor": {"type": "str", "default": ""},
         "forget": {"type": "list", "elements": "str", "default": []},
+        "sources": {"type": "dict"},
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
@@ -76,13 +80,60 @@ class ActionModule(PlanAction):
             names=inventory.node_names(),
             silence={host: _why(look) for host, look in looks.items() if look.get("unreachable")},
         )
-        expired, expiring = certificates.check_looks(seen)
         seconds = time.time() - (options["looked_since"] or time.time())
-        made = recover.diagnose(wanted, seen, ask, seconds, expired=expired, expiring=expiring)
-        made.refusals += supplies.of_site(inventory, wanted, seen, made.after or build.Plan(), repairs=True).errors
-        Display().display(recover.text(wanted, made, apply=options["apply"]))
+
+        def repair(state: diagnosis.Seen, asked: recover.Ask) -> recover.Recovery:
+            expired, expiring = certificates.check_looks(state)
+            return recover.diagnose(wanted, state, asked, seconds, expired=expired, expiring=expiring)
+
+        if options["sources"]:
+            read = dataclasses.replace(reading.read(options, task_vars, seen), looked_for_seconds=seconds)
+            found = diagnosis.diagnose(wanted, seen, ask, read, repair)
+        else:
+            found = diagnosis.Diagnosis(repair(seen, ask))
+        made, restore, lines = found.made, found.restore, []
+        if restore and not restore.refusals:
+            supplies.add_to_site(restore.built, inventory, restore.wanted, restore.seen, repairs=True)
+            restore.refusals += restore.built.refusals
+        if restore:
+            made.refusals += restore.refusals if found.restores else ()
+            others = {*restore.refusals} - {*made.refusals}
+            lines = [
+                *restore_report.lines(restore, time.time()),
+                *report({*restore.warnings} - {*(made.after or build.Plan()).warnings}, others),
+            ]
+        if not found.restores:
+            made.refusals += supplies.of_site(inventory, wanted, seen, made.after or build.Plan(), repairs=True).errors
+        Display().display(recover.text(wanted, made, apply=options["apply"], restore=lines))
         refuse(made.refusals if options["apply"] else ())
-        return answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)
+        result = answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)
+        return result | _of_restore(found, inventory, wanted, seen, result)
+
+
+def _of_restore(
+    found: diagnosis.Diagnosis,
+    inventory: Inventory,
+    wanted: recover.Wanted,
+    seen: diagnosis.Seen,
+    result: Mapping[str, Any],
+) -> dict[str, Any]:
+    """The return values for the module cluster_restore."""
+    restore, values = found.restore, {}
+    looks = {host: look for host, look in seen.items() if look and host in inventory.with_kubelet}
+    if restore and not restore.refusals:
+        values["restore"] = restore_report.result(restore, time.time(), inventory.values(restore.data_host))
+    if restore and found.restores and result["applied"]:
+        values["restore"]["build"] = site.result(restore.wanted, restore.seen, restore.built)
+        values["groups"] = result["groups"] | restore_report.groups(restore)
+    elif found.back.record and result["applied"]:
+        open_records = {host for host, record in sides.records(looks).items() if record.get("unfinished")}
+        told = looks.keys() if found.back.hosts else open_records
+        hosts = {host: restore_report.of_host(wanted, host, looks[host]) for host in told}
+        values["returned"] = {"plan": {"record": found.back.record}, "hosts": hosts}
+        values["groups"] = {
+            host: [*names, *["recover_record"] * (host in told)] for host, names in result["groups"].items()
+        }
+    return values
 
 
 def _left_out(options: Mapping[str, Any]) -> list[Problem]:

@@ -95,7 +95,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names, restore_record, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_DATA_DIR, ETCD_MANIFEST
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
@@ -161,7 +161,8 @@ class StaticPod:
 
 def start(pod: StaticPod, initial_cluster: str, check_mode: bool) -> str | None:
     """Start this member of a new cluster, or continue an interrupted start."""
-    first_start = {"initial-cluster": initial_cluster, "initial-cluster-state": etcd_pod.NEW}
+    state = etcd_pod.EXISTING if restore_record.read().get("unfinished") else etcd_pod.NEW
+    first_start = {"initial-cluster": initial_cluster, "initial-cluster-state": state}
     half_started = data_dir.is_half_started(pod.place.data_dir)
     if not pod.differs(first_start) and not half_started:
         return None

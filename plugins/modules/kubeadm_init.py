@@ -102,8 +102,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, read_text
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, restore_record, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
@@ -124,6 +124,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.join_tokens import new_token
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.users import ADMINS
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 
 # Kubeconfigs with client certificates that kubeadm init creates.
 CONFS = (
@@ -196,7 +197,8 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     refuse(patches.check("patches", options["patches"], version))
     added = options["additions"]
     kubelet = {**added.get("kubelet", {}), **options["kubelet"]}
-    options = {**options, "cluster": control_plane.extended(options["cluster"], added), "kubelet": kubelet}
+    cluster = {**control_plane.extended(options["cluster"], added), **added.get("cluster", {})}
+    options = {**options, "cluster": cluster, "kubelet": kubelet}
     options = {**options, "node": patches.named_in(options["node"], options["patches"] or options["kubelet_patch"])}
     description = kubeadm_config.Description.from_options(options)
     module.no_log_values.update(kubeadm_config.secrets([description.node]))
@@ -239,7 +241,22 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
             half_started = etcd_first_start.put_aside(node_name or "this host", data)
         for change in files:
             change.apply()
-        ignored = [*options["ignore_preflight_errors"], *(own_remains(data) if again else ())]
+        if not external_etcd and restore_record.read().get("unfinished"):
+            # If a restored member loses its data, it must not start an empty cluster.
+            phase_of_etcd = [
+                "init",
+                "phase",
+                "etcd",
+                "local",
+                *kubeadm_config.arguments(description.node, kubeadm_version),
+            ]
+            kubeadm.run(phase_of_etcd, config=kubeadm_config.dump(documents), secrets=kubeadm_config.secrets(documents))
+            manifest = restore_steps.protected(read_text(constants.ETCD_MANIFEST) or "")
+            write_atomic(constants.ETCD_MANIFEST, manifest.encode(), 0o600)
+            skip_phases.append("etcd")
+        ignored = [*options["ignore_preflight_errors"]]
+        if again and "all" not in map(str.lower, ignored):  # kubeadm refuses other names beside this one
+            ignored += own_remains(data)
         kubeadm.run(
             [
                 *("init", "--skip-token-print"),

@@ -107,7 +107,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, restore_record, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
@@ -299,11 +299,16 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         secrets = [secret for secret in (str(token), token.secret, options["certificate_key"]) if secret]
         config = kubeadm_config.dump(documents)
         refuse(credential_problems(options, token))
+        ignored = [*options["ignore_preflight_errors"]]
+        if restore_record.read().get("reused") and "all" not in map(str.lower, ignored):
+            # They can have static pods of the user, and the former data of etcd.
+            folders = (constants.MANIFESTS, etcd_join.data_dir(options["cluster_configuration"]))
+            ignored += [f"DirAvailable-{folder.replace('/', '-')}" for folder in folders]
 
         def run(skip_phases: Iterable[str]) -> None:
             # The argument --skip-phases replaces the list in the configuration, so it needs both lists.
             skipped = [*(description.node.get("skipPhases") or ()), *skip_phases]
-            arguments = flags(skip_phases=skipped, ignore_preflight_errors=options["ignore_preflight_errors"])
+            arguments = flags(skip_phases=skipped, ignore_preflight_errors=ignored)
             try:
                 kubeadm.run(["join", *own_arguments, *arguments], config=config, secrets=secrets)
             except KubeadmFailed as error:

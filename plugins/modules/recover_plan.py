@@ -58,6 +58,14 @@ options:
     type: list
     elements: str
     default: []
+  sources:
+    description:
+      - For C(recover.yml). It has the paths C(snapshot) and C(private_key), and in C(observation) the name of the variable
+        with the result of M(kubeadm.ha.cluster_restore).
+      - With it, a restore builds the control plane again from the inventory. Without it, the actions replace etcd's data
+        under the present manifests, with the role C(etcd_restore).
+    type: dict
+    version_added: 1.1.0
 seealso:
   - module: kubeadm.ha.cluster_plan
 """
@@ -167,6 +175,18 @@ groups:
   description: The groups of each host that the plays of the run use.
   returned: success
   type: dict
+restore:
+  description:
+    - The C(source) of a restore, its C(age_seconds), its C(differences) from the restored cluster, and the C(steps).
+    - The other fields are for the plays of C(recover.yml).
+  returned: with O(sources), if a restore is possible
+  type: dict
+  version_added: 1.1.0
+returned:
+  description: For the plays of C(recover.yml). The plan for hosts that have missed a restore.
+  returned: with O(sources), for a repair
+  type: dict
+  version_added: 1.1.0
 refusals:
   description: The errors of the plan.
   returned: success

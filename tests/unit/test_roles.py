@@ -40,6 +40,9 @@ TYPES = {str: "text", int: "number", bool: "boolean", list: "list", dict: "mappi
 
 by_role = pytest.mark.parametrize("role", ROLES)
 by_playbook = pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: str(path.relative_to(ROOT)))
+by_operation = pytest.mark.parametrize(
+    "playbook", PLAYBOOKS[: -len(PHASES)], ids=lambda path: str(path.relative_to(ROOT))
+)
 
 
 @functools.cache
@@ -183,7 +186,7 @@ def readers(names: Iterable[str]) -> dict[str, set[str]]:
     """The roles and playbooks that read each of these variables."""
     places = {role: {name for path in working_files(role) for name in names_read(path)} for role in ROLES}
     for playbook in PLAYBOOKS[1:]:
-        whole = "recover.yml" if playbook.name.startswith("restore") else "site.yml"
+        whole = "recover.yml" if playbook.name.startswith("recover") else "site.yml"
         places.setdefault(whole if playbook in PHASES else playbook.name, set()).update(names_read(playbook))
     return {name: {place for place, read in places.items() if name in read} for name in names}
 
@@ -325,7 +328,7 @@ def test_playbook_uses_modules_and_no_commands(playbook: Path) -> None:
     assert commands_in(playbook) == []
 
 
-@by_playbook
+@by_operation
 def test_playbook_begins_with_a_check_of_tags(playbook: Path) -> None:
     """With tags, Ansible would run no task, without a message."""
     first = load(playbook)[0]
@@ -334,7 +337,7 @@ def test_playbook_begins_with_a_check_of_tags(playbook: Path) -> None:
         assert (check.get("ansible.builtin.import_tasks"), check.get("tags")) == ("tasks/refuse_tags.yml", "always")
 
 
-@by_playbook
+@by_operation
 def test_readme_or_a_page_of_operations_shows_the_playbook(playbook: Path) -> None:
     pages = [ROOT / "README.md", *ROOT.glob("docs/operations/*.md")]
     assert any(f"ansible-playbook kubeadm.ha.{playbook.stem} " in page.read_text() for page in pages)

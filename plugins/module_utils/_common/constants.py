@@ -57,6 +57,7 @@ HAPROXY = "/etc/haproxy/haproxy.cfg"
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 # Where runs keep snapshots of etcd before they change it.
 SNAPSHOTS = "/var/backups/kubeadm.ha"
+RESTORE_RECORD = f"{KUBERNETES}/kubeadm.ha-restore.json"
 
 CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
 KUBEADM_CONFIG = f"{CONFIG_MAPS}/kubeadm-config"

@@ -20,7 +20,7 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from .._common import constants, https_json, versions
+from .._common import constants, https_json, restore_record, versions
 from .._common.files import read_each, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import client as etcd
@@ -535,7 +535,8 @@ def kubelet() -> dict[str, Any]:
         ``node_ip``: the flag of the running process. ``names``: of all its flags; none if ``flags`` has changed since
         its start, as it does in an interrupted upgrade. ``flags``: the content of kubeadm-flags.env.
         ``configuration``: its YAML. ``restarts``: it has to restart to read it. ``patched``: see
-        ``patches.kubelet_fields``. ``patch``: the text of ``patches.OF_NODE``. Missing ones are left out.
+        ``patches.kubelet_fields``. ``patch``: the text of ``patches.OF_NODE``. ``other_cas``: the public key hashes
+        of the CAs that it trusts besides the first one. Missing ones are left out.
     """
     running = next((flags for _pid, flags in static_pods.processes("kubelet")), {})
     flags_file = f"{constants.KUBELET}/kubeadm-flags.env"
@@ -548,6 +549,8 @@ def kubelet() -> dict[str, Any]:
         "patched": patches.kubelet_fields(),
         "patch": read_text(f"{patches.FOLDER}/{patches.OF_NODE}"),
     }
+    with contextlib.suppress(x509.MalformedCertificate, OSError):
+        found["other_cas"] = [one.public_key_hash for one in x509.parse_all(read_text(constants.CLUSTER_CA) or "")[1:]]
     return {name: value for name, value in found.items() if value}
 
 
@@ -650,6 +653,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         - ``process``: its process exists.
         - ``service_manager``: the kubelet runs it without a cluster.
         - ``ca_in_the_making``: kubeadm was interrupted while it created etcd's CA or certificates.
+        - ``restore``: see ``restore_record``.
     """
     manifest = read_text(constants.ETCD_MANIFEST) or ""
     flags = static_pods.flags_of(manifest)
@@ -667,4 +671,5 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         "process": silent and any(static_pods.is_trusted(pid, "etcd") for pid, _flags in static_pods.processes("etcd")),
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
+        "restore": restore_record.read(),
     }

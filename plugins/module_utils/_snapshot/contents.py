@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read the keys in etcd's database, for the return values of release 0.1.
+"""Read the keys in etcd's database.
 
 The database is a B+tree of pages. Pages 0 and 1 have the last two transactions. Branch pages point to other pages. Leaf
 pages have keys and values, and a value can be a bucket with a tree of its own. Only little-endian files are supported.
@@ -14,12 +14,11 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
-import mmap
 import os
 import socket
 import struct
 from collections.abc import Collection, Iterator
-from typing import Any
+from typing import IO, Any
 
 from .._common.problems import Problem, Refusal
 from .._etcd import protobuf
@@ -49,23 +48,27 @@ def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tu
     """
     size, digest = os.path.getsize(path), hashlib.sha256()
     namespace, client_ca = prefix.rstrip("/") + KUBE_SYSTEM, prefix.rstrip("/") + CLIENT_CA
-    try:
-        with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-            end = size - size % 512
-            for start in range(0, end, database.PIECE_BYTES):
-                digest.update(data[start : min(end, start + database.PIECE_BYTES)])
-            if data[end:] not in (b"", digest.digest()):
-                raise ValueError("wrong checksum")
-            found, values = _sweep(_Tree(data), {*keys, namespace, client_ca})
-            found |= {"path": path, "size_bytes": size, "sha256": digest.hexdigest(), "digest": data[end:].hex()}
-    except (*_MALFORMED, struct.error, OverflowError) as error:
-        what, action = f"a damaged file or another one ({error})", "Use another copy."
-        raise Refusal(
-            [Problem(socket.gethostname(), path, what, "a database of etcd", action, "SnapshotChecksum")]
-        ) from None
+    with open(path, "rb") as file, refusing_damage(socket.gethostname(), path):
+        data, end = View(file), size - size % 512
+        for start in range(0, end, database.PIECE_BYTES):
+            digest.update(data[start : min(end, start + database.PIECE_BYTES)])
+        if data[end:size] not in (b"", digest.digest()):
+            raise ValueError("wrong checksum")
+        found, values = _sweep(Tree(data), {*keys, namespace, client_ca})
+        found |= {"path": path, "size_bytes": size, "sha256": digest.hexdigest(), "digest": data[end:size].hex()}
     found["cluster_id"] = min(database.cluster_ids(values.get(client_ca, b"")), default="")
     found["kube_system_uid"] = uid(values.get(namespace, b""))
     return found, {key: values[key] for key in keys if key in values}
+
+
+@contextlib.contextmanager
+def refusing_damage(host: str, path: str) -> Iterator[None]:
+    """Turn the errors of reading a damaged database into a refusal."""
+    try:
+        yield
+    except (*_MALFORMED, struct.error, OverflowError) as error:
+        what, action = f"a damaged file or another one ({error})", "Use another copy."
+        raise Refusal([Problem(host, path, what, "a database of etcd", action, "SnapshotChecksum")]) from None
 
 
 def uid(value: bytes) -> str:
@@ -89,21 +92,19 @@ def _object(value: bytes) -> bytes:
     return bytes(protobuf.message(value[4:]).get(2, b"")) if value.startswith(b"k8s\0") else b""
 
 
-def _sweep(tree: _Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[str, bytes]]:
+def _sweep(tree: Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[str, bytes]]:
     alive: set[int] = set()  # hashes, because there can be a million keys
     values: dict[str, bytes] = {}
     revision, revisions = 1, 0
-    for change, stored in tree.bucket(b"key"):
-        fields = protobuf.message(stored)
-        key = fields[1].decode(errors="replace")
-        revision, revisions = int.from_bytes(change[:8], "big"), revisions + 1
-        if change[17:] == _DELETED:
+    for number, key, value in tree.changes():
+        revision, revisions = number, revisions + 1
+        if value is None:
             alive.discard(hash(key))
             values.pop(key, None)
             continue
         alive.add(hash(key))
         if key in wanted:
-            values[key] = b"" + fields.get(5, b"")  # refuses a number
+            values[key] = value
     meta = {name: int.from_bytes(value[:8], "big") for name, value in tree.bucket(b"meta")}
     compacted = max(meta.get(b"finishedCompactRev", 0), meta.get(b"scheduledCompactRev", 0))
     members = [
@@ -128,19 +129,44 @@ def _sweep(tree: _Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[s
     return found, values
 
 
-class _Tree:
+class View:
+    """Slices of a file. A memory map would make the process as large as the database."""
+
+    def __init__(self, file: IO[bytes]) -> None:
+        self._descriptor, self._size = file.fileno(), os.fstat(file.fileno()).st_size
+
+    def __len__(self) -> int:
+        return self._size
+
+    def __getitem__(self, part: slice) -> bytes:
+        start, end, _step = part.indices(self._size)
+        return os.pread(self._descriptor, end - start, start)
+
+
+def _unpack(form: str, data: bytes | View, start: int) -> tuple[int, ...]:
+    return struct.unpack(form, data[start : start + struct.calcsize(form)])
+
+
+class Tree:
     """The buckets of the last transaction."""
 
-    def __init__(self, data: mmap.mmap) -> None:
-        magic, _version, self._page_bytes = struct.unpack_from("<III", data, _HEAD_BYTES)
+    def __init__(self, data: View) -> None:
+        magic, _version, self._page_bytes = _unpack("<III", data, _HEAD_BYTES)
         if magic != _MAGIC:
             raise ValueError("unknown format")
         self._data = data
-        states = (struct.unpack_from("<32xQ16xQQ", data, start) for start in (0, self._page_bytes))
+        states = (_unpack("<32xQ16xQQ", data, start) for start in (0, self._page_bytes))
         root, pages, _transaction = max(states, key=lambda state: state[2])
         if pages * self._page_bytes > len(data):
             raise ValueError("cut off")
         self._buckets = dict(self._items(data, root * self._page_bytes, set()))
+
+    def changes(self) -> Iterator[tuple[int, str, bytes | None]]:
+        """The revision, key and value of each change, the oldest first. A deletion has no value."""
+        for change, stored in self.bucket(b"key"):
+            fields = protobuf.message(stored)
+            value = None if change[17:] == _DELETED else b"" + fields.get(5, b"")  # refuses a number
+            yield int.from_bytes(change[:8], "big"), fields[1].decode(errors="replace"), value
 
     def bucket(self, name: bytes) -> Iterator[tuple[bytes, bytes]]:
         """Keys and values in their order. A small bucket has its page in its value."""
@@ -149,18 +175,18 @@ class _Tree:
         data, page = (self._data, root * self._page_bytes) if root else (value, _HEAD_BYTES)
         return self._items(data, page, set())
 
-    def _items(self, data: bytes | mmap.mmap, page: int, seen: set[int]) -> Iterator[tuple[bytes, bytes]]:
+    def _items(self, data: bytes | View, page: int, seen: set[int]) -> Iterator[tuple[bytes, bytes]]:
         if page in seen:
             raise ValueError("a page twice")
         seen.add(page)
-        kind, count = struct.unpack_from("<8xHH", data, page)
+        kind, count = _unpack("<8xHH", data, page)
         if kind not in (_BRANCH, _LEAF):
             raise ValueError("unknown page")
         for element in range(page + _HEAD_BYTES, page + (count + 1) * _HEAD_BYTES, _HEAD_BYTES):
             if kind == _BRANCH:
-                yield from self._items(data, struct.unpack_from("<8xQ", data, element)[0] * self._page_bytes, seen)
+                yield from self._items(data, _unpack("<8xQ", data, element)[0] * self._page_bytes, seen)
                 continue
-            distance, key_bytes, value_bytes = struct.unpack_from("<4xIII", data, element)
+            distance, key_bytes, value_bytes = _unpack("<4xIII", data, element)
             value = element + distance + key_bytes
             if value + value_bytes > len(data):
                 raise ValueError("a value beyond the end")

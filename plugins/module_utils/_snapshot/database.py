@@ -14,7 +14,6 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
-import mmap
 import re
 import socket
 from collections.abc import Iterable, Iterator
@@ -41,6 +40,15 @@ def pieces_of(file: IO[bytes]) -> Iterator[bytes]:
     return iter(lambda: file.read(PIECE_BYTES), b"")
 
 
+def _windows(file: IO[bytes]) -> Iterator[bytes]:
+    """Pieces from the start of a file. They overlap by more than the length of anything that is searched here."""
+    file.seek(0)
+    window = b""
+    for piece in pieces_of(file):
+        window = window[-PIECE_BYTES // 16 :] + piece
+        yield window
+
+
 def checked(pieces: Iterable[bytes], name: str) -> Iterator[bytes]:
     """Pass on a snapshot, and verify its checksum at the end.
 
@@ -65,7 +73,7 @@ def checked(pieces: Iterable[bytes], name: str) -> Iterator[bytes]:
         )
 
 
-def cluster_ids(data: bytes | mmap.mmap) -> set[str]:
+def cluster_ids(data: bytes) -> set[str]:
     """The IDs of the clusters whose CA is published in this part of a database. One cluster may have had several."""
     found = set()
     for match in _CLIENT_CA.finditer(data):
@@ -89,9 +97,8 @@ def verify(path: str, cluster_id: str) -> list[Problem]:
         with open(path, "rb") as file:
             for _piece in checked(pieces_of(file), path):
                 pass
-            with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-                found = cluster_ids(data)
-                encrypted = not found and bool(_ENCRYPTED.search(data))
+            found = {one for data in _windows(file) for one in cluster_ids(data)}
+            encrypted = not found and any(map(_ENCRYPTED.search, _windows(file)))
     except Refusal as error:
         return error.problems
     except OSError as error:
@@ -113,9 +120,9 @@ def client_urls(path: str, port: int) -> set[str]:
     """
     found: set[str] = set()
     try:
-        with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-            entries = [match[0] for match in _MEMBER.finditer(data)]
-    except (OSError, ValueError):  # there is no database, or an empty one
+        with open(path, "rb") as file:
+            entries = [match[0] for data in _windows(file) for match in _MEMBER.finditer(data)]
+    except OSError:  # there is no database
         return found
     for entry in entries:
         with contextlib.suppress(ValueError):  # a piece of a former entry

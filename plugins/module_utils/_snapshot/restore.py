@@ -182,7 +182,10 @@ class Restorer:
                 prepared=os.path.isdir(f"{self._target}/member"),
                 kept=kept,
                 member=os.path.isdir(self._own),
-                agrees=kept and not aside and bool(voters_that_agree([self._local], self._context, _START_SECONDS)),
+                agrees=kept
+                and not aside
+                and bool(voters_that_agree([self._local], self._context, _START_SECONDS))
+                and not self._is_replaced(),  # then the folder is that of an earlier restore
             )
         )
 
@@ -365,51 +368,10 @@ class Restorer:
             read_only=os.path.dirname(os.path.realpath(wanted.snapshot)) if how == SNAPSHOT else "",
         )
         write_atomic(ONE_SHOT, json.dumps(pod, indent=1).encode(), 0o600)
-        self._watch(uid)
+        watch(self.host, uid, self._target, self._is_alone, self._wanted.timeout)
         self._end_one_shot()
         _give_to_owner_of(self._data_dir, self._target)
         os.sync()
-
-    def _watch(self, uid: str) -> None:
-        """Wait until the new etcd answers as the only member.
-
-        Raises:
-            Refusal: the restore or etcd failed, or took too long. The message has the end of the log.
-        """
-        deadline = time.monotonic() + self._wanted.timeout
-        while True:
-            with contextlib.suppress(RequestFailed):
-                if self._is_alone():
-                    return
-            logs = self._logs(uid)
-            # The pod does not restart its containers, so an etcd with a log and without a process has failed.
-            ended = restore_steps.ETCD_CONTAINER in logs and not stopped_pods.runs(
-                stopped_pods.ETCD, data_dir=self._target
-            )
-            failed = ended or restore_steps.has_failed(logs.get(restore_steps.RESTORE_CONTAINER, ""))
-            if failed or time.monotonic() > deadline:
-                raise Refusal([self._failure(logs, timed_out=not failed)])
-            time.sleep(0.3)
-
-    def _failure(self, logs: dict[str, str], *, timed_out: bool) -> Problem:
-        log = logs.get(restore_steps.ETCD_CONTAINER, "") or logs.get(restore_steps.RESTORE_CONTAINER, "")
-        if log:
-            state = f"no answer within {self._wanted.timeout:.0f} s" if timed_out else "a failure"
-            found = f"{state}. Its log ends with:\n{pod_logs.words(log)}\n"
-        else:
-            found = f"that the kubelet did not start it within {self._wanted.timeout:.0f} s"
-        action = "The old data and manifests are unchanged. See also the kubelet's journal."
-        subject, expected = f"pod {restore_steps.POD}", "etcd with the restored data"
-        return Problem(self.host, subject, found, expected, action, "RestoreFailed")
-
-    def _logs(self, uid: str) -> dict[str, str]:
-        """The logs of the pod's containers that have written something, by name."""
-        found = {}
-        for path in sorted(glob.glob(f"{POD_LOGS}/*_{uid}/*/*.log")):
-            text = read_text(path)
-            if text:
-                found[os.path.basename(os.path.dirname(path))] = text
-        return found
 
     def _end_one_shot(self) -> None:
         with contextlib.suppress(FileNotFoundError):
@@ -453,6 +415,47 @@ class Restorer:
         found = f"no answer within {self._wanted.timeout:.0f} s"
         action = "The restored data is in place. See the container's log and the kubelet's journal, and run again."
         return Problem(self.host, subject, found, "an answer", action, code)
+
+
+def watch(host: str, uid: str, target: str, answers: Callable[[], bool], timeout: float) -> None:
+    """Wait until the etcd in the temporary pod with this UID answers with the data in ``target``.
+
+    Raises:
+        Refusal: the restore or etcd failed, or took too long. The message has the end of the log.
+    """
+    deadline = time.monotonic() + timeout
+    while True:
+        with contextlib.suppress(RequestFailed):
+            if answers():
+                return
+        logs = _logs(uid)
+        # The pod does not restart its containers, so an etcd with a log and without a process has failed.
+        ended = restore_steps.ETCD_CONTAINER in logs and not stopped_pods.runs(stopped_pods.ETCD, data_dir=target)
+        failed = ended or restore_steps.has_failed(logs.get(restore_steps.RESTORE_CONTAINER, ""))
+        if failed or time.monotonic() > deadline:
+            raise Refusal([_failure(host, logs, timeout, timed_out=not failed)])
+        time.sleep(0.3)
+
+
+def _failure(host: str, logs: dict[str, str], timeout: float, *, timed_out: bool) -> Problem:
+    log = logs.get(restore_steps.ETCD_CONTAINER, "") or logs.get(restore_steps.RESTORE_CONTAINER, "")
+    if log:
+        state = f"no answer within {timeout:.0f} s" if timed_out else "a failure"
+        found = f"{state}. Its log ends with:\n{pod_logs.words(log)}\n"
+    else:
+        found = f"that the kubelet did not start it within {timeout:.0f} s"
+    action = "The old data and manifests are unchanged. See also the kubelet's journal."
+    return Problem(host, f"pod {restore_steps.POD}", found, "etcd with the restored data", action, "RestoreFailed")
+
+
+def _logs(uid: str) -> dict[str, str]:
+    """The logs of the pod's containers that have written something, by name."""
+    found = {}
+    for path in sorted(glob.glob(f"{POD_LOGS}/*_{uid}/*/*.log")):
+        text = read_text(path)
+        if text:
+            found[os.path.basename(os.path.dirname(path))] = text
+    return found
 
 
 def _rewrite(path: str, change: Any) -> None:

@@ -189,7 +189,7 @@ def method(source: str, etcd_release: Release) -> str:
 
 
 def restore_command(
-    how: str, etcd_release: Release, member: Member, *, database: str, target: str, token: str
+    how: str, etcd_release: Release, member: Member, *, database: str, target: str, token: str, bump: int = BUMP
 ) -> list[str]:
     """The command in etcd's image that creates a data directory from a database.
 
@@ -200,6 +200,7 @@ def restore_command(
         database: path of the file in the container.
         target: the new data directory.
         token: of the new cluster. A new token gives it a new ID, so that old members cannot join it.
+        bump: what is added to the revision.
     """
     arguments = [
         f"--data-dir={target}",
@@ -209,7 +210,7 @@ def restore_command(
         f"--initial-advertise-peer-urls={member.peer_url}",
     ]
     arguments += ["--skip-hash-check=true"] if how == DATABASE else []
-    arguments += [f"--bump-revision={BUMP}", "--mark-compacted=true"] if bumps(etcd_release) else []
+    arguments += [f"--bump-revision={bump}", "--mark-compacted=true"] if bumps(etcd_release) else []
     return ["etcdutl" if etcd_release >= (3, 6) else "etcdctl", "snapshot", "restore", database, *arguments]
 
 

@@ -54,10 +54,19 @@ def _source(seen: Mapping[str, Observation | None], api_host: str | None) -> Obs
 
 
 def add_to_site(
-    plan: build.Plan, inventory: Inventory, wanted: Wanted, seen: Mapping[str, Observation | None], *, repairs: bool
+    plan: build.Plan,
+    inventory: Inventory,
+    wanted: Wanted,
+    seen: Mapping[str, Observation | None],
+    *,
+    repairs: bool,
+    restores: bool = False,
 ) -> None:
-    """Complete a plan of site.yml."""
-    made = of_site(inventory, wanted, seen, plan, repairs=repairs)
+    """Complete a plan of site.yml. A run that ``restores`` changes charts, unless one of them would stop it."""
+    made = of_site(inventory, wanted, seen, plan, repairs=repairs and not restores)
+    if restores and made.errors:
+        plan.warnings += [replace(one, action=f"{one.action} The charts wait for site.yml.") for one in made.errors]
+        made = of_site(inventory, wanted, seen, plan, repairs=True)
     plan.refusals += made.errors
     plan.warnings += made.warnings
     plan.charts, plan.images, plan.supply_lines = made.charts, made.images, made.lines

@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import
 
 from .._plan import conflicts
 from .._plan.state import Observation, Wanted
+from .._restore import sides
 
 FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
 """The worst one first."""
@@ -76,7 +77,7 @@ class State:
     def control_planes(self) -> dict[str, Observation]:
         """Those whose API server shows the cluster. One with an etcd of its own would show an empty one."""
         able = {host: look for host, look in self.looks.items() if host in self.wanted.control_plane}
-        lone = conflicts.lone_members(able)
+        lone = conflicts.lone_members(able) | sides.stale(self.looks)
         return {host: one for host, one in able.items() if one.api_answers and not one.api_emptied and host not in lone}
 
     @property

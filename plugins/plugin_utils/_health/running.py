@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
 from .._plan import conflicts, host_changes
+from .._restore import sides
 from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
 
 _RESTARTS, _RESTART_SECONDS = 5, 600
@@ -30,7 +31,7 @@ def hosts(state: State) -> Iterator[Finding]:
 
 @check("NoAPIServer", "API servers", "an answer")
 def api_servers(state: State) -> Iterator[Finding]:
-    yield from each(FAIL, conflicts.empty_etcd(state.looks))
+    yield from each(FAIL, sides.problems(state.looks) or conflicts.empty_etcd(state.looks))
     unreadable = {host for host, look in state.looks.items() if look.api_error.startswith(constants.ADMIN_CONF)}
     if not unreadable and not any(look.api_answers for look in state.looks.values()):
         yield Finding(FAIL, conflicts.no_api_server(state.wanted.control_plane))

@@ -37,6 +37,8 @@ from . import input as cluster_input
 from .inventory import GROUPS, Inventory
 from .state import Observation, Wanted
 
+UNCHANGED = "Nothing was changed."
+
 # The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
 CLUSTER_OPTIONS: dict[str, Any] = {
     **{group: {"type": "list", "elements": "str", "required": True} for group in GROUPS},
@@ -78,14 +80,14 @@ class PlanAction(ActionBase):
         raise NotImplementedError
 
 
-def refuse(problems: Collection[Problem]) -> None:
+def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
     """End the run if there are errors.
 
     Raises:
         AnsibleActionFail: there are some.
     """
     if problems:
-        raise AnsibleActionFail("\n".join(["Nothing was changed.", *report((), problems)]))
+        raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
 
 
 def refuse_self_hosted(results: Iterable[Mapping[str, Any] | None]) -> None:

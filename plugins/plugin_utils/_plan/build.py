@@ -46,6 +46,7 @@ from . import (
 )
 from . import endpoint as endpoint_checks
 from .endpoint_move import Move
+from .installation import EXISTING, Installation
 from .settings import Decision as ChangedSettings
 from .state import Observation, Wanted
 
@@ -209,8 +210,27 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
         plan.cordoned = [name for name in rolling.cordoned(nodes[plan.api_host]) if name in names]
         plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns)
     _pass_over_prepared(plan, seen)
+    for host in with_other_version(plan, wanted, seen):  # only upgrade.yml changes their binaries
+        plan.steps[host] = replace(
+            plan.steps[host], prepared=True, reason="a member of the cluster, with another version"
+        )
     if wanted.local_proxy and plan.api_host:
         plan.proxies = _proxies(plan, nodes, nodes[plan.api_host])
+
+
+def with_other_version(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[str]:
+    """The members that a repair leaves as they are, because an upgrade is unfinished."""
+    return [
+        host
+        for host, step in plan.steps.items()
+        if wanted.details.recovers and step.action == phases.NOTHING and (look := seen.get(host))
+        if wanted.installations.get(host, Installation()).method != EXISTING
+        if any(
+            one["version"] not in (None, str(wanted.version))
+            for name, one in look.programs.items()
+            if name != "kubectl"
+        )
+    ]
 
 
 def _proxies(plan: Plan, nodes: Mapping[str, Observation], source: Observation) -> local_proxy.Decision:
@@ -241,6 +261,8 @@ def joining(plan: Plan) -> set[str]:
 
 def is_new(step: Step, look: Observation) -> bool:
     """Whether a host becomes a node or an etcd host, and has not begun to."""
+    if look.is_reused:
+        return False
     if step.action in (phases.START, phases.ADD):
         return not etcd_hosts.has_begun(look)
     return step.action in (phases.INITIALISE, phases.JOIN)
@@ -365,7 +387,7 @@ def _initialise(
         plan.refusals += etcd_hosts.check_unused({host: look for host in wanted.etcd if (look := seen.get(host))})
     # An etcd outside of the inventory can be reached only from hosts that have its client certificate.
     given = external_etcd.holders({host: look for host in candidates if (look := nodes[host].external_etcd)})
-    first = (with_files or (given if wanted.foreign_etcd else []) or candidates)[0]
+    first = wanted.details.first or (with_files or (given if wanted.foreign_etcd else []) or candidates)[0]
     action, reason = phases.INITIALISE, "there is no cluster yet"
     if with_files:
         action, reason = phases.RESUME, "kubeadm init was interrupted on this host"

@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
@@ -29,6 +29,7 @@ from .._health import drift, restarts
 from .._health.finding import State
 from .._profile import steps as profile_steps
 from .._profile.effective import Effective
+from .._restore import sides
 from . import (
     build,
     certificates,
@@ -94,6 +95,18 @@ class Run:
         """The observation of ``plan.api_host``; an empty one without such a host."""
         return self.nodes[self.plan.api_host] if self.plan.api_host else Observation("", "")
 
+    @property
+    def is_between_versions(self) -> bool:
+        """Whether this is a repair of a cluster in which some parts have the inventory's version, and others do not."""
+        if not self.wanted.details.recovers:
+            return False
+        found = [node["kubelet"] for node in self.source.nodes.values()]
+        found += [
+            look.programs.get("kubeadm", {}).get("version") for look in self.with_kubelet.values() if look.is_member
+        ]
+        present = {*map(versions.find, [*found, self.effective.recorded.get("kubernetesVersion")])} - {None}
+        return self.wanted.version in present and len(present) > 1
+
     def doing(self, *actions: str, role: str = "") -> list[str]:
         """The hosts whose step is one of these actions, optionally only those with this role."""
         return [host for host, step in self.plan.steps.items() if step.action in actions and role in ("", step.role)]
@@ -119,7 +132,7 @@ def _identities(run: Run) -> Found:
 
 def _one_etcd(run: Run) -> Found:
     split = [] if run.wanted.external_etcd else conflicts.split_etcd(run.nodes, run.wanted.control_plane)
-    return split or conflicts.empty_etcd(run.nodes), []
+    return sides.problems(run.with_kubelet) or split or conflicts.empty_etcd(run.nodes), []
 
 
 def _one_cluster(run: Run) -> Found:
@@ -132,6 +145,13 @@ def _one_cluster(run: Run) -> Found:
 
 def _version(run: Run) -> Found:
     version = f"v{run.wanted.version}"
+    if run.is_between_versions:
+        recorded = run.effective.recorded.get("kubernetesVersion", version)
+        if recorded == version or not build.joining(run.plan):
+            return [], []
+        expected = f"{recorded}, with which hosts join until the upgrade goes on"
+        action = f"Repair the cluster with -e cluster_kubernetes_version={recorded.lstrip('v')}, then run upgrade.yml."
+        return [Problem(CLUSTER, "cluster_kubernetes_version", version, expected, action, "FixedSetting")], []
     found = {node["kubelet"] for node in run.source.nodes.values() if node["control_plane"]} - {None, version}
     if not found:
         return [], []
@@ -361,7 +381,10 @@ def _opened(run: Run, host: str, look: Observation) -> machine_checks.Machine:
 
 def _networks(run: Run) -> Found:
     """Compare the cluster's subnets with the networks of hosts. An overlap is an error only on new nodes."""
-    wanted, new = run.wanted, {*run.doing(phases.INITIALISE, phases.JOIN)}
+    wanted, new = (
+        run.wanted,
+        {host for host in run.doing(phases.INITIALISE, phases.JOIN) if not run.nodes[host].is_reused},
+    )
     errors: list[Problem] = []
     warnings: list[Problem] = []
     for host in sorted(new | ((wanted.load_balancers | wanted.etcd) & wanted.scope)):
@@ -388,7 +411,7 @@ def _networks(run: Run) -> Found:
 
 def _programs(run: Run) -> Found:
     """The installed kubeadm, kubelet and kubectl."""
-    version = run.wanted.version
+    version, is_between_versions = run.wanted.version, run.is_between_versions
     errors: list[Problem] = []
     warnings: list[Problem] = []
     for host, step in run.plan.steps.items():
@@ -397,8 +420,10 @@ def _programs(run: Run) -> Found:
         look, method = run.with_kubelet[host], run.installation_of(host)
         unit = etcd_hosts.kubelet_unit(look) if step.role == build.ETCD_MEMBER else look.kubelet_unit
         if step.action != phases.NOTHING:
-            errors += installation.check_new_node(host, method, version, look.programs, unit, look.package_manager)
-        elif method.method == installation.EXISTING:
+            found = installation.check_new_node(host, method, version, look.programs, unit, look.package_manager)
+            is_ours = run.wanted.details.recovers and (look.is_reused or look.is_member)
+            errors += [one for one in found if not (is_ours and one.code in ("HeldPackage", "Downgrade"))]
+        elif method.method == installation.EXISTING or is_between_versions:
             warnings += installation.check_skew(host, version, look.programs)
         else:
             errors += installation.check_member(host, method, version, look.programs, unit)

@@ -26,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice as advise
 
+from .._restore import sides
 from .machine_checks import OWN_ADDRESS
 from .node_registration import KEEP_ADDRESS, has_own_name, lost_address, restore_name
 from .state import Observation, Wanted
@@ -258,7 +259,8 @@ def lone_members(looks: Mapping[str, Observation]) -> set[str]:
     led = {host: look.members for host, look in looks.items() if look.etcd.answers and look.etcd.leader}
     if not any(len(membership.voters(members)) > 1 and membership.has_quorum(members) for members in led.values()):
         return set()
-    return {host for host, members in led.items() if [member.name for member in members] == [looks[host].node_name]}
+    alone = {host for host, members in led.items() if [member.name for member in members] == [looks[host].node_name]}
+    return alone.difference(*sides.with_quorum(looks))  # a restored member is alone, too
 
 
 def split_etcd(nodes: Mapping[str, Observation], control_plane: frozenset[str]) -> list[Problem]:

@@ -27,6 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._health import checks as health
 from .._health import formats, reserves, restarts, running
 from .._health.finding import FAIL, PASS, UNKNOWN, Finding, State, as_record
+from .._restore import sides
 from . import build, conflicts, etcd_hosts, host_changes, repairs, settings, site
 from .state import EtcdLook, Observation, Wanted
 
@@ -56,6 +57,7 @@ DELETE_NODE = "delete node"
 WIPE = "rename data"
 RESTORE = "restore etcd"
 REJOIN = "rename data and join again"
+CLEAR = "move aside and join again"
 START = "start API server"
 STOP = "stop API server"
 RENEW = "renew kubelet certificate"
@@ -78,6 +80,7 @@ class Ask:
         survivor: the host on which to restore etcd; empty for the one with the latest data.
         names: node names from the inventory, by host.
         silence: why a host did not answer, by host.
+        rebuilds: ``_restore`` plans the restore. Otherwise, etcd is restored in place, under the present manifests.
     """
 
     forget: frozenset[str] = frozenset()
@@ -87,6 +90,7 @@ class Ask:
     survivor: str = ""
     names: Mapping[str, str] = field(default_factory=dict)
     silence: Mapping[str, str] = field(default_factory=dict)
+    rebuilds: bool = False
 
 
 @dataclass(frozen=True, order=True)
@@ -135,6 +139,7 @@ class Action:
             WIPE: f"stop etcd on {self.on}, and rename its data",
             RESTORE: f"restore etcd on {self.on} from {self.title}",
             REJOIN: f"rename the data of etcd on {self.on}, so that it joins again",
+            CLEAR: f"move kubeadm's files and etcd's data aside on {self.on}, so that it joins again",
             STOP: f"stop the API server on {self.on}, because {self.title}",
             RENEW: f"give the kubelet of {self.on} a new certificate",
             UPLOAD: f"create the ConfigMap {self.title} from the inventory",
@@ -311,6 +316,9 @@ def diagnose(
     elif several := conflicts.several_clusters(authorities, nodes):
         made.refusals += several
         return made
+    if not ask.rebuilds and (split := sides.problems({**nodes, **looks})):
+        made.refusals += split
+        return made
     is_down = lost_quorum or not made.api_host
     if made.api_host and not is_down:
         made.small = repairs.decide(wanted, seen, made.api_host)
@@ -399,7 +407,7 @@ def _no_api_server(diagnosis: _Diagnosis) -> Problem:
             subject="hosts",
             found="no cluster",
             expected="a cluster to recover",
-            action="Run site.yml to create one.",
+            action="Run site.yml to create one. To restore one, set recover_snapshot and recover_private_key.",
             code="NoCluster",
         )
     details = [f"{', '.join(silent)} unreachable"] if silent else []
@@ -482,7 +490,8 @@ def _is_empty(wanted: Wanted, host: str, look: Observation) -> bool:
 def _check_empty(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
     """An empty host is new, or it was reinstalled with the name of an existing member or node."""
     member, node = diagnosis.member(host), diagnosis.node(host)
-    if member is None and node is None:
+    # A restore keeps the node for its host, with its subnet and its labels.
+    if member is None and (node is None or (look.is_reused and not node["ready"])):
         return
     details = ["no files of a cluster"]
     details += [_state_of_member(member)] if member else []
@@ -696,6 +705,7 @@ def _plan_build(
     made, dead = diagnosis.made, frozenset(diagnosis.made.skipped_hosts)
     groups = ("control_plane", "workers", "load_balancers", "etcd", "scope")
     wanted = replace(diagnosis.wanted, **{group: getattr(diagnosis.wanted, group) - dead for group in groups})
+    wanted = replace(wanted, details=replace(wanted.details, recovers=True))
     seen = {host: _repaired(diagnosis, host, look) for host, look in diagnosis.seen.items() if host not in dead}
     made.after = site.make(wanted, seen, looked_for_seconds, expired=expired, expiring=expiring)
     # That plan has no dead hosts, so it would advise to remove their nodes. The diagnosis names unlisted nodes itself.
@@ -742,7 +752,7 @@ def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Obs
 
 def _way_back(made: Recovery, look: Observation) -> str:
     """The confirmation. A restore gives etcd another ID, so the same command does not restore a second time."""
-    return f"{made.cluster_id}-{hexadecimal(look.etcd.cluster_id)}"
+    return sides.confirmation(made.cluster_id, look)
 
 
 def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence[Problem]) -> None:
@@ -858,7 +868,7 @@ def _ways_to_restore(cluster_id: str) -> str:
     return (
         "If you can start another member, do that: then no data is lost. Otherwise restore etcd. Changes that only the "
         f"other members have are lost. From the latest remaining data: {confirm}. From a snapshot: {confirm} "
-        "-e recover_snapshot=FILE -e recover_private_key=FILE. Never start the lost hosts again with their old disks."
+        "-e recover_snapshot=FILE -e recover_private_key=FILE."
     )
 
 
@@ -872,18 +882,18 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
         action = "Confirm the restore only if the other members are lost. You cannot undo it."
         problem = Problem(CLUSTER, "recover_confirm", found, expected, action, "Confirmation")
     elif not hosts:
-        action = "Restore a backup of an etcd host, including /etc/kubernetes, and run again."
+        action = "Restore a snapshot: add -e recover_snapshot=FILE -e recover_private_key=FILE."
         problem = Problem(CLUSTER, "etcd", "no host with data", "a host on which to restore it", action, "EtcdDataLost")
     elif ask.survivor and ask.survivor not in hosts:
         expected = f"one of {', '.join(hosts)}"
         problem = Problem(CLUSTER, "recover_survivor", ask.survivor, expected, "Set one of them.", "InvalidVariable")
-    elif moved := _moved_data(diagnosis, ask.survivor or hosts[0]):
+    elif not ask.rebuilds and (moved := _moved_data(diagnosis, ask.survivor or hosts[0])):
         problem = moved
     elif not ask.snapshot and len(hosts) >= quorum(voters):
         found = f"data of {len(hosts)} of {voters} voters, on {', '.join(hosts)}"
         action = "You do not need a restore. Start these members: see their kubelet, containers, disk and clock."
         problem = Problem(CLUSTER, "etcd quorum", found, "data of too few voters", action, "EtcdQuorum")
-    else:
+    elif not ask.rebuilds:
         problem = _joins_with_unfinished_ca(diagnosis, ask.survivor or hosts[0])
     if problem:
         made.refusals.append(problem)
@@ -936,18 +946,18 @@ def _other_findings(made: Recovery) -> list[Finding]:
     ]
 
 
-def text(wanted: Wanted, made: Recovery, *, apply: bool = True) -> str:
-    """The printed diagnosis: problems, actions, the plan of site.yml, and errors."""
+def text(wanted: Wanted, made: Recovery, *, apply: bool = True, restore: Sequence[str] = ()) -> str:
+    """The printed diagnosis: problems, actions, the plan of site.yml, the lines of a restore, and errors."""
     cluster = f"cluster {made.cluster_id}" if made.ca else "a cluster"
     lines = [f"Diagnosis of {cluster}, endpoint {wanted.endpoint}"]
     found = [f"  {one}" for one in (*sorted(made.cases), *formats.lines(map(as_record, _other_findings(made))))]
     lines += found or ([] if made.refusals or made.findings else ["  No problems."])
-    if len(made.actions) > 1:
+    if len(made.actions) > 1 and not (restore and made.subjects(RESTORE)):
         lines.append("Actions")
         lines += [f"  {number}. {action}" for number, action in enumerate(made.actions, start=1)]
     if made.after:
         lines.append(site.text(wanted, made.after))
-    lines += report((), made.refusals)
+    lines += [*report((), made.refusals), *restore] if made.after else [*restore, *report((), made.refusals)]
     if (len(made.actions) > 1 or made.small.hosts or made.small.labels) and not apply:
         lines.append("This run has changed nothing. To repair the cluster, add -e recover_apply=true.")
     return "\n".join(lines)

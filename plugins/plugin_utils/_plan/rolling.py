@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from .._health import checks as health
 from .._health.finding import State
+from .._restore import sides
 from . import conflicts
 from .machine_checks import Finding, Needs, sort_out
 from .state import Observation, Wanted
@@ -66,7 +67,7 @@ def begin(made: Rolling, wanted: Wanted, looks: Mapping[str, Observation]) -> Ob
         for host, look in looks.items()
         if host in wanted.control_plane and look.api_answers and look.node_name in look.nodes
     ]
-    emptied = conflicts.empty_etcd(looks)
+    emptied = sides.problems(looks) or conflicts.empty_etcd(looks)
     if emptied or not able:
         made.refusals += emptied or [conflicts.no_api_server(wanted.control_plane)]
         return None

@@ -111,7 +111,7 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
     nodes = build.joined(run.plan, run.nodes) | kubespray.moved(run.of_kubespray)
     endpoints = wanted.foreign_etcd.get("endpoints") or run.plan.etcd.endpoints
     complete = wanted.scope >= wanted.control_plane
-    recorded = run.source.settings
+    recorded = {} if run.is_between_versions else run.source.settings  # then the settings wait for site.yml
     return settings.decide(
         endpoint_move.with_name(run.plan.move, wanted.endpoint, run.effective.applied),
         wanted.version,
@@ -258,7 +258,9 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "kernel_packages": list(look.machine.get("kernel_packages", ())) if look else [],
         "upstream_runtime": host_software.needs_upstream(look, wanted.details.packaged_runtimes.get(host)),
         "has_runtime": host_software.has_runtime(look, wanted.details.runtimes.get(host, CONTAINERD)),
-        "runtime_version": runtime.for_site(look.release_of(runtime), is_member=look.is_member) if look else "",
+        "runtime_version": runtime.for_site(look.release_of(runtime), is_member=look.is_member or look.is_reused)
+        if look
+        else "",
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "settings_parts": plan.settings.parts(host),

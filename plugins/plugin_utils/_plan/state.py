@@ -56,6 +56,7 @@ class EtcdLook:
         process: the member does not answer, but its process exists.
         service_manager: the kubelet is configured to run static pods without a cluster.
         ca_in_the_making: kubeadm was interrupted while it created etcd's CA, or certificates for this host.
+        restore: see ``restore_record``.
     """
 
     answers: bool = False
@@ -77,6 +78,7 @@ class EtcdLook:
     process: bool = False
     service_manager: bool = False
     ca_in_the_making: bool = False
+    restore: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def lost(self) -> bool:
@@ -96,6 +98,7 @@ class EtcdLook:
             **{name: etcd[name] if etcd else None for name in ("answers", "leader", "keys")},
             "cluster_id": (etcd and etcd["cluster_id"]) or (data and data["cluster_id"]),
             "data": bool(data),
+            "restore": files.get("restore"),
             "formed": data and data["formed"],
             "member_id": data and data["member_id"],
             "data_cluster": data and data["initial_cluster"],
@@ -231,6 +234,11 @@ class Observation:
         """Whether the host has run as a node or as a member of etcd."""
         return self.has_run or bool(self.etcd.flags)
 
+    @property
+    def is_reused(self) -> bool:
+        """Whether a restore has worked on the host. It can have pods and routes of the cluster without being a node."""
+        return bool(self.etcd.restore.get("reused"))
+
     def flags_of(self, pod: str = "kube-apiserver") -> dict[str, str]:
         """The flags in a manifest of this host."""
         return dict(text.partition("=")[::2] for text in self.control_plane.get("arguments", {}).get(pod, ()))
@@ -319,6 +327,8 @@ class Details:
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the one to which a running cluster may move.
         has_dead: the group ``cluster_dead`` has hosts. The other groups lack them.
+        recovers: the plan is for recover.yml, which also works between two versions.
+        first: the control plane on which a restore begins.
         warnings: those that follow from the inventory alone.
     """
 
@@ -337,6 +347,8 @@ class Details:
     sealed: bool = False
     confirmed_endpoint: str = ""
     has_dead: bool = False
+    recovers: bool = False
+    first: str = ""
     warnings: tuple[Problem, ...] = ()
 
 

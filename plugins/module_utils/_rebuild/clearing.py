@@ -1,0 +1,135 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Take a host out of its cluster, so that kubeadm can build it again. No key and no data is deleted.
+
+Unlike ``kubeadm reset``, this needs no cluster, and the containers of applications can keep running.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import json
+import os
+import shutil
+import signal
+import time
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+from .._common import constants
+from .._common.files import finish_together, read_text, write_atomic
+from .._etcd import data_dir as etcd_data
+from .._etcd import static_pod
+from .._host import container_runtimes, endpoint_use, facts, leftovers, static_pods, stopped_pods
+from .._host.virtual_ip_probe import KUBE_VIP_MANIFEST
+from .._pki import files as pki
+from .._pki import x509
+from .._snapshot import restore
+from . import new_data
+
+_PODS = (*static_pods.NAMES, "kube-vip")
+_SECONDS = 60.0
+
+
+def stop_servers() -> bool:
+    """Stop the control plane but not etcd, and return whether it ran."""
+    moved = stopped_pods.put_aside(stopped_pods.CONTROL_PLANE)
+    _kill(stopped_pods.CONTROL_PLANE)
+    return bool(moved)
+
+
+def _kill(programs: Iterable[str]) -> None:
+    """An API server would wait half a minute for its clients. Applications can have programs with the same names."""
+    for name in programs:
+        for pid in stopped_pods.pids(name):
+            with contextlib.suppress(ProcessLookupError):
+                if static_pods.is_trusted(pid, name):
+                    os.kill(pid, signal.SIGKILL)
+
+
+def clear(module: AnsibleModule, own: Mapping[str, Any], restored: str) -> list[str]:
+    """Stop the kubelet and the control plane, and move kubeadm's files and etcd's data away. Return their new places.
+
+    Args:
+        module: runs programs.
+        own: the part of the plan for this host.
+        restored: the ID of the etcd cluster whose data stays.
+    """
+    module.run_command(["systemctl", "stop", "kubelet.service"])
+    folders = sorted({*filter(None, (own["data_dir"], own["old_data_dir"]))})
+    _kill([*stopped_pods.CONTROL_PLANE, "kube-vip"] if own["serves"] else [])
+    _remove_pods(module, own)
+    for folder in folders:
+        new_data.end_temporary_pod(module, folder)
+        stopped_pods.end("", [stopped_pods.ETCD], _SECONDS, data_dir=folder)
+    if held := leftovers.kube_vip(read_text(KUBE_VIP_MANIFEST) or ""):
+        module.run_command(["ip", "address", "delete", held[0], "dev", held[1]])
+    if own["loses_pods"]:
+        _remove_network(module)
+    # The manifests go first. After a power failure, etcd would otherwise start without its data.
+    places = _move_files(own)
+    return places + [place for folder in folders for place in _move_data(folder, restored)]
+
+
+def _remove_pods(module: AnsibleModule, own: Mapping[str, Any]) -> None:
+    program = module.get_bin_path("crictl", opt_dirs=["/usr/local/bin", "/opt/bin"])
+    crictl = [program, "--timeout=30s", "--runtime-endpoint", f"unix://{container_runtimes.socket_path(own['socket'])}"]
+    code, output, _error = module.run_command([*crictl, "pods", "--output", "json"]) if program else (1, "", "")
+    static = {("kube-system", f"{pod}-{name}") for pod in _PODS for name in (own["name"], facts.identity())}
+    for pod in json.loads(output)["items"] if code == 0 else ():
+        named = pod["metadata"]
+        if own["loses_pods"] or (named["namespace"], named["name"]) in static:
+            # Some pod networks fail without an API server. The containers have stopped by then.
+            module.run_command([*crictl, "rmp", "--force", pod["id"]])
+
+
+def _remove_network(module: AnsibleModule) -> None:
+    """The node may get another subnet. With the former address on its bridge, no pod would start."""
+    module.run_command(["systemctl", "try-restart", "bridge-network.service"])
+    for path in (f"{constants.CNI_CONFIGURATIONS}/{constants.BRIDGE_CONFIGURATION}", "/run/flannel/subnet.env"):
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(path)
+    for link in leftovers.links(os.listdir("/sys/class/net")):
+        module.run_command(["ip", "link", "delete", link])
+
+
+def _move_files(own: Mapping[str, Any]) -> list[str]:
+    finish_together(pki.FOLDER)
+    paths = [*map(stopped_pods.manifest, _PODS), stopped_pods.FOLDER, static_pod.CONFIGURATION, endpoint_use.FORMER]
+    paths += [f"{constants.KUBELET}/{name}" for name in ("pki", "instance-config.yaml", "kubeadm-flags.env")]
+    paths += [os.path.dirname(pki.NEXT_CA.public)]
+    # An older kubelet does not start with the checkpoints of a newer one.
+    paths += glob.glob(f"{constants.KUBELET}/*_state") if own["other_version"] else []
+    paths += [path for path in facts.kubeadm_files() if not path.endswith("/member")]
+    found = [path for path in dict.fromkeys(paths) if os.path.lexists(path) and path not in own["keeps"]]
+    # A reset empties this folder, so no key outlasts the cluster.
+    place = f"{constants.KUBERNETES}/before-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
+    for path in found:
+        os.makedirs(place, mode=0o700, exist_ok=True)
+        os.makedirs(os.path.dirname(place + path), exist_ok=True)
+        shutil.move(path, place + path)
+    return [place] if found else []
+
+
+def _move_data(folder: str, restored: str) -> list[str]:
+    work, away = f"{folder}/{new_data.WORK}", f"{folder}/kubeadm.ha-wipe"
+    names = [etcd_data.WORK, *(["member"] if new_data.cluster_of(folder) != restored or not restored else [])]
+    for name in (name for name in names if os.path.isdir(f"{folder}/{name}")):
+        os.makedirs(away, mode=0o700, exist_ok=True)
+        is_taken = os.path.exists(f"{away}/{name}")
+        os.rename(f"{folder}/{name}", f"{away}/{name}-{time.time_ns()}" if is_taken else f"{away}/{name}")
+    if restored and new_data.cluster_of(f"{work}/ready") == restored:
+        os.rename(f"{work}/ready/member", f"{folder}/member")
+    shutil.rmtree(work, ignore_errors=True)
+    return [restore.keep(away, folder)] if os.path.isdir(away) else []
+
+
+def end_ca_rotation() -> None:
+    """Trust only the CA that signs. With two, kubeadm would write a controller manager that cannot sign."""
+    text = read_text(constants.CLUSTER_CA)
+    if text and len(found := x509.parse_all(text)) > 1:
+        write_atomic(constants.CLUSTER_CA, found[0].pem.encode(), 0o644)
