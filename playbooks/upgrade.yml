@@ -66,7 +66,8 @@
         ca_file: "{{ upgrade_made.external_etcd.caFile | default(omit) }}"
         cert_file: "{{ upgrade_made.external_etcd.certFile | default(omit) }}"
         key_file: "{{ upgrade_made.external_etcd.keyFile | default(omit) }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
+      loop: "{{ upgrade_made.snapshot_hosts }}"
+      delegate_to: "{{ item }}"
 
 - name: Pull a newer patch release of etcd for members that are too old for the next minor version
   hosts: upgrade_old_etcd:upgrade_old_etcd_last
@@ -84,17 +85,23 @@
   serial: 1
   any_errors_fatal: true
   tasks:
-    - name: Wait until all control planes and etcd members are healthy
-      kubeadm.ha.cluster_health: &health
-        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-        nodes: "{{ upgrade_made.control_planes }}"
-        members: "{{ upgrade_made.members }}"
-        external_etcd: "{{ upgrade_made.external_etcd }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
+    - name: Restart the member, or say how to roll back
+      block:
+        - name: Wait until all control planes and etcd members are healthy
+          kubeadm.ha.cluster_health: &health
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+            nodes: "{{ upgrade_made.control_planes }}"
+            members: "{{ upgrade_made.members }}"
+            external_etcd: "{{ upgrade_made.external_etcd }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
 
-    - name: Restart the member
-      kubeadm.ha.etcd_image:
-        image: "{{ upgrade_made.etcd_images[inventory_hostname] }}"
+        - name: Restart the member
+          kubeadm.ha.etcd_image:
+            image: "{{ upgrade_made.etcd_images[inventory_hostname] }}"
+      rescue: &advice
+        - name: End the run with the error, and with the command for a rollback
+          ansible.builtin.fail:
+            msg: "{{ ansible_failed_result.msg | default('The upgrade has stopped.') }}\n{{ upgrade_made.rollback }}"
 
 - name: Upgrade the etcd hosts, one at a time, the leader last
   hosts: upgrade_etcd:upgrade_etcd_last
@@ -103,28 +110,31 @@
   serial: 1
   any_errors_fatal: true
   tasks:
-    - name: Wait until all control planes and etcd members are healthy
-      kubeadm.ha.cluster_health: *health
-      delegate_to: "{{ upgrade_made.api_host }}"
+    - name: Upgrade the host, or say how to roll back
+      block:
+        - name: Wait until all control planes and etcd members are healthy
+          kubeadm.ha.cluster_health: *health
+          delegate_to: "{{ upgrade_made.api_host }}"
 
-    - name: Install kubeadm, kubelet and kubectl
-      ansible.builtin.import_role:
-        name: kubeadm.ha.kubernetes_packages
-      vars:
-        kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+        - name: Install kubeadm, kubelet and kubectl
+          ansible.builtin.import_role:
+            name: kubeadm.ha.kubernetes_packages
+          vars:
+            kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
-    - name: Upgrade the container runtime, and configure it for this version
-      ansible.builtin.import_role:
-        name: kubeadm.ha.container_runtime
-      vars: *runtime
+        - name: Upgrade the container runtime, and configure it for this version
+          ansible.builtin.import_role:
+            name: kubeadm.ha.container_runtime
+          vars: *runtime
 
-    - name: Run the new kubelet and etcd
-      ansible.builtin.import_role:
-        name: kubeadm.ha.etcd
-      vars:
-        etcd_hosts: "{{ upgrade_made.etcd_hosts }}"
-        etcd_packages: [] # the host has them
-        etcd_endpoints: "{{ upgrade_made.external_etcd.endpoints }}"
+        - name: Run the new kubelet and etcd
+          ansible.builtin.import_role:
+            name: kubeadm.ha.etcd
+          vars:
+            etcd_hosts: "{{ upgrade_made.etcd_hosts }}"
+            etcd_packages: [] # the host has them
+            etcd_endpoints: "{{ upgrade_made.external_etcd.endpoints }}"
+      rescue: *advice
 
 - name: Upgrade the control plane pods to the first version, one host at a time
   hosts: upgrade_round_1
@@ -136,25 +146,28 @@
   vars:
     upgrade_version: "{{ upgrade_made.path[0] }}"
   tasks: &round
-    - name: Wait until all control planes are healthy
-      kubeadm.ha.cluster_health: *health
+    - name: Upgrade the host, or say how to roll back
+      block:
+        - name: Wait until all control planes are healthy
+          kubeadm.ha.cluster_health: *health
 
-    - name: Install this version of kubeadm
-      ansible.builtin.import_role:
-        name: kubeadm.ha.kubernetes_packages
-      vars:
-        kubernetes_packages_version: "v{{ upgrade_version }}"
-        kubernetes_packages_only_kubeadm: true
-        kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+        - name: Install this version of kubeadm
+          ansible.builtin.import_role:
+            name: kubeadm.ha.kubernetes_packages
+          vars:
+            kubernetes_packages_version: "v{{ upgrade_version }}"
+            kubernetes_packages_only_kubeadm: true
+            kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
-    - name: Import images of the bundle that the kubelet has deleted meanwhile
-      kubeadm.ha.bundle_images: *images
-      when: inventory_hostname in upgrade_made.images
+        - name: Import images of the bundle that the kubelet has deleted meanwhile
+          kubeadm.ha.bundle_images: *images
+          when: inventory_hostname in upgrade_made.images
 
-    - name: Upgrade the control plane pods
-      kubeadm.ha.kubeadm_upgrade:
-        version: "{{ upgrade_version }}"
-        ignore_preflight_errors: "{{ cluster_kubeadm_ignore_preflight_errors | default([]) }}"
+        - name: Upgrade the control plane pods
+          kubeadm.ha.kubeadm_upgrade:
+            version: "{{ upgrade_version }}"
+            ignore_preflight_errors: "{{ cluster_kubeadm_ignore_preflight_errors | default([]) }}"
+      rescue: *advice
 
 - name: Upgrade the control plane pods to the second version, one host at a time
   hosts: upgrade_round_2
@@ -186,84 +199,87 @@
   serial: 1
   any_errors_fatal: true
   tasks: &kubelet
-    - name: Wait until all control planes are healthy
-      kubeadm.ha.cluster_health:
-        <<: *health
-        leaders: true # a new kubelet restarts the static pods of its host
-        drains: "{{ ansible_play_batch | select('in', upgrade_made.names) | map('extract', upgrade_made.names) | list }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
-      run_once: true
-      register: __upgrade_before
-
-    - name: Let cluster DNS survive the drain
-      kubeadm.ha.cluster_dns:
-        nodes: "{{ upgrade_made.nodes }}"
-        after_drains: "{{ upgrade_made.kubelets is truthy }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
-      run_once: true
-
-    - name: Upgrade the node, and uncordon it in any case
+    - name: Upgrade the nodes, or say how to roll back
       block:
-        - name: Drain the node
-          kubeadm.ha.node_drain:
-            name: "{{ upgrade_made.names[inventory_hostname] }}"
-            timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}"
+        - name: Wait until all control planes are healthy
+          kubeadm.ha.cluster_health:
+            <<: *health
+            leaders: true # a new kubelet restarts the static pods of its host
+            drains: "{{ ansible_play_batch | select('in', upgrade_made.names) | map('extract', upgrade_made.names) | list }}"
           delegate_to: "{{ upgrade_made.api_host }}"
+          run_once: true
+          register: __upgrade_before
 
-        - name: Install kubeadm
-          ansible.builtin.import_role:
-            name: kubeadm.ha.kubernetes_packages
-          vars:
-            kubernetes_packages_only_kubeadm: true
-            kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
-
-        - name: Upgrade the container runtime, and configure it for this version
-          ansible.builtin.import_role:
-            name: kubeadm.ha.container_runtime
-          vars: *runtime
-
-        - name: Wait until the node is Ready with the new container runtime
-          kubeadm.ha.node_ready:
-            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-            runtime_version: "{{ upgrade_made.runtimes[inventory_hostname] }}"
-          # An old kubelet may not work with it. Then the wait for the new kubelet follows.
-          when: >-
-            inventory_hostname in upgrade_made.runtimes and upgrade_made.names[inventory_hostname] in upgrade_made.nodes
-            and upgrade_made.kubelets[inventory_hostname] is version('v1.23', '>=')
-
-        # If the host reboots after the installation, it starts the new kubelet. So its configuration comes first.
-        - name: Configure the new kubelet
-          kubeadm.ha.kubelet_upgrade:
-            version: "{{ cluster_kubernetes_version }}"
-            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-            restart: false
-
-        - name: Install kubelet and kubectl
-          ansible.builtin.import_role:
-            name: kubeadm.ha.kubernetes_packages
-          vars:
-            kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
-
-        - name: Run the new kubelet
-          kubeadm.ha.kubelet_upgrade:
-            version: "{{ cluster_kubernetes_version }}"
-            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-      always:
-        - name: Uncordon the node, unless it was cordoned before
-          kubeadm.ha.node_drain:
-            name: "{{ upgrade_made.names[inventory_hostname] }}"
-            state: schedulable
+        - name: Let cluster DNS survive the drain
+          kubeadm.ha.cluster_dns:
+            nodes: "{{ upgrade_made.nodes }}"
+            after_drains: "{{ upgrade_made.kubelets is truthy }}"
           delegate_to: "{{ upgrade_made.api_host }}"
+          run_once: true
 
-    - name: Wait until the workloads of the evicted pods are available again
-      kubeadm.ha.cluster_health:
-        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-        workloads: "{{ __upgrade_before.workloads }}"
-        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
-        timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(300) }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
-      run_once: true
-      when: __upgrade_before.workloads is truthy
+        - name: Upgrade the node, and uncordon it in any case
+          block:
+            - name: Drain the node
+              kubeadm.ha.node_drain:
+                name: "{{ upgrade_made.names[inventory_hostname] }}"
+                timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}"
+              delegate_to: "{{ upgrade_made.api_host }}"
+
+            - name: Install kubeadm
+              ansible.builtin.import_role:
+                name: kubeadm.ha.kubernetes_packages
+              vars:
+                kubernetes_packages_only_kubeadm: true
+                kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+
+            - name: Upgrade the container runtime, and configure it for this version
+              ansible.builtin.import_role:
+                name: kubeadm.ha.container_runtime
+              vars: *runtime
+
+            - name: Wait until the node is Ready with the new container runtime
+              kubeadm.ha.node_ready:
+                endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+                runtime_version: "{{ upgrade_made.runtimes[inventory_hostname] }}"
+              # An old kubelet may not work with it. Then the wait for the new kubelet follows.
+              when: >-
+                inventory_hostname in upgrade_made.runtimes and upgrade_made.names[inventory_hostname] in upgrade_made.nodes
+                and upgrade_made.kubelets[inventory_hostname] is version('v1.23', '>=')
+
+            # If the host reboots after the installation, it starts the new kubelet. So its configuration comes first.
+            - name: Configure the new kubelet
+              kubeadm.ha.kubelet_upgrade:
+                version: "{{ cluster_kubernetes_version }}"
+                endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+                restart: false
+
+            - name: Install kubelet and kubectl
+              ansible.builtin.import_role:
+                name: kubeadm.ha.kubernetes_packages
+              vars:
+                kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+
+            - name: Run the new kubelet
+              kubeadm.ha.kubelet_upgrade:
+                version: "{{ cluster_kubernetes_version }}"
+                endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+          always:
+            - name: Uncordon the node, unless it was cordoned before
+              kubeadm.ha.node_drain:
+                name: "{{ upgrade_made.names[inventory_hostname] }}"
+                state: schedulable
+              delegate_to: "{{ upgrade_made.api_host }}"
+
+        - name: Wait until the workloads of the evicted pods are available again
+          kubeadm.ha.cluster_health:
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+            workloads: "{{ __upgrade_before.workloads }}"
+            ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+            timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(300) }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
+          run_once: true
+          when: __upgrade_before.workloads is truthy
+      rescue: *advice
 
 - name: Upgrade the workers in batches
   hosts: upgrade_workers
@@ -282,8 +298,11 @@
   serial: 1
   any_errors_fatal: true
   tasks:
-    - name: Restart static pods
-      kubeadm.ha.static_pod_restart:
+    - name: Restart them, or say how to roll back
+      block:
+        - name: Restart static pods
+          kubeadm.ha.static_pod_restart:
+      rescue: *advice
 
 - name: Release the images of the former version
   hosts: upgrade_old_images
@@ -299,35 +318,38 @@
   hosts: upgrade_end
   gather_facts: false
   tasks:
-    - name: Uncordon nodes that an interrupted run left cordoned
-      kubeadm.ha.node_drain:
-        name: "{{ item }}"
-        state: schedulable
-      loop: "{{ upgrade_made.cordoned }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
+    - name: Verify the cluster, or say how to roll back
+      block:
+        - name: Uncordon nodes that an interrupted run left cordoned
+          kubeadm.ha.node_drain:
+            name: "{{ item }}"
+            state: schedulable
+          loop: "{{ upgrade_made.cordoned }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
 
-    - name: Spread cluster DNS over several nodes
-      kubeadm.ha.cluster_dns:
-        nodes: "{{ upgrade_made.nodes }}"
-        after_drains: "{{ upgrade_made.kubelets is truthy }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
+        - name: Spread cluster DNS over several nodes
+          kubeadm.ha.cluster_dns:
+            nodes: "{{ upgrade_made.nodes }}"
+            after_drains: "{{ upgrade_made.kubelets is truthy }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
 
-    - name: Wait until everything is healthy that was healthy before
-      kubeadm.ha.cluster_health:
-        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-        nodes: "{{ upgrade_made.nodes }}"
-        members: "{{ upgrade_made.members }}"
-        external_etcd: "{{ upgrade_made.external_etcd }}"
-        works: true
-        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
-      delegate_to: "{{ upgrade_made.api_host }}"
-      register: __upgrade_after
+        - name: Wait until everything is healthy that was healthy before
+          kubeadm.ha.cluster_health:
+            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+            nodes: "{{ upgrade_made.nodes }}"
+            members: "{{ upgrade_made.members }}"
+            external_etcd: "{{ upgrade_made.external_etcd }}"
+            works: true
+            ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
+          register: __upgrade_after
 
-    - name: Print a summary
-      ansible.builtin.debug:
-        msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
+        - name: Print a summary
+          ansible.builtin.debug:
+            msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
 
-    - name: Return the result to AWX and other programs
-      ansible.builtin.set_stats:
-        data:
-          upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
+        - name: Return the result to AWX and other programs
+          ansible.builtin.set_stats:
+            data:
+              upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
+      rescue: *advice

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.store import Store
@@ -24,6 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import rollback
 
 
 class ActionModule(PlanAction):
@@ -53,9 +54,17 @@ class ActionModule(PlanAction):
         supplied = supplies.of_upgrade(inventory, wanted, seen, made)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
-        Display().display("\n".join([upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]))
+        looks, stamp = (
+            {host: look for host, look in seen.items() if look},
+            time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()),
+        )
+        back = rollback.of(wanted, looks, made, stamp, task_vars.get("ansible_inventory_sources", ()))
+        lines = [upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]
+        # In check mode, no snapshot is taken.
+        Display().display("\n".join([*lines, *filter(None, [not self._task.check_mode and back.advice])]))
         refuse(made.refusals)
         result = answer(wanted, seen, made, options["batch"], apply=not self._task.check_mode)
+        result |= {"snapshot": back.snapshot, "snapshot_hosts": back.hosts, "rollback": back.advice}
         for host, names in () if self._task.check_mode else supplied.groups.items():
             result["groups"][host] += [f"upgrade_{name}" for name in names]
         return {**result, "images": supplied.images, "lasting_images": supplied.lasting}
@@ -81,9 +90,8 @@ def answer(
     wanted: Wanted, seen: Mapping[str, Observation | None], made: upgrade.Upgrade, batch: str, *, apply: bool
 ) -> dict[str, Any]:
     """The return values, for the next plays."""
-    shared, stamp = rolling.answer(wanted, seen, made), time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     return {
-        **shared,
+        **rolling.answer(wanted, seen, made),
         "began_at": time.time(),
         "current": str(made.current or ""),
         "path": [str(version) for version in made.path],
@@ -96,7 +104,6 @@ def answer(
         },
         "etcd_images": made.etcd_images,
         "batch": batch,
-        "snapshot": f"{constants.SNAPSHOTS}/{shared['cluster_id']}-{stamp}.db",
         "groups": groups(wanted, made, apply=apply),
     }
 

@@ -157,6 +157,17 @@ external_etcd:
   description: How API servers reach an external etcd, as kubeadm's C(etcd.external). Empty with stacked etcd.
   returned: when O(decide) is true
   type: dict
+snapshot_hosts:
+  description: The hosts that store RV(snapshot).
+  returned: with O(decide)
+  type: list
+  elements: str
+  version_added: 1.1.0
+rollback:
+  description: A sentence with the command that rolls the upgrade back. It is empty without a snapshot of an earlier version.
+  returned: with O(decide)
+  type: str
+  version_added: 1.1.0
 snapshot:
   description: The file for the snapshot before the first change, on RV(api_host).
   returned: when O(decide) is true

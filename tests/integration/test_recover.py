@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from support import JOBS, ROOT, Run, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import SNAPSHOTS
@@ -67,7 +68,9 @@ def copy(tmp_path: Path) -> Copy:
         shutil.copy(Path(__file__).with_name("fake_recovery.py"), actions / f"{name}.py")
     (made.collection / "roles/cluster_plan/tasks/look.yml").write_text(LOOK)
     (made.collection / "roles/open_snapshot/tasks/library.yml").write_text("[]")
-    (made.collection / "playbooks/site.yml").write_text("- {hosts: '!all', gather_facts: false}")
+    for phase in yaml.safe_load((ROOT / "playbooks/site.yml").read_text()):
+        path = made.collection / "playbooks" / phase["ansible.builtin.import_playbook"]
+        path.write_text("- {hosts: '!all', gather_facts: false}")
     return made
 
 

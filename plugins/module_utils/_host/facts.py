@@ -654,6 +654,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         - ``service_manager``: the kubelet runs it without a cluster.
         - ``ca_in_the_making``: kubeadm was interrupted while it created etcd's CA or certificates.
         - ``restore``: see ``restore_record``.
+        - ``snapshots``: the paths of those that upgrades have taken.
     """
     manifest = read_text(constants.ETCD_MANIFEST) or ""
     flags = static_pods.flags_of(manifest)
@@ -672,4 +673,5 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
         "restore": restore_record.read(),
+        "snapshots": sorted(glob.glob(f"{constants.SNAPSHOTS}/*-v*.db")),
     }

@@ -57,6 +57,7 @@ class EtcdLook:
         service_manager: the kubelet is configured to run static pods without a cluster.
         ca_in_the_making: kubeadm was interrupted while it created etcd's CA, or certificates for this host.
         restore: see ``restore_record``.
+        snapshots: the paths of those that upgrades have taken on this host.
     """
 
     answers: bool = False
@@ -79,6 +80,7 @@ class EtcdLook:
     service_manager: bool = False
     ca_in_the_making: bool = False
     restore: Mapping[str, Any] = field(default_factory=dict)
+    snapshots: tuple[str, ...] = ()
 
     @property
     def lost(self) -> bool:
@@ -98,7 +100,7 @@ class EtcdLook:
             **{name: etcd[name] if etcd else None for name in ("answers", "leader", "keys")},
             "cluster_id": (etcd and etcd["cluster_id"]) or (data and data["cluster_id"]),
             "data": bool(data),
-            "restore": files.get("restore"),
+            **{name: files.get(name) for name in ("restore", "snapshots")},
             "formed": data and data["formed"],
             "member_id": data and data["member_id"],
             "data_cluster": data and data["initial_cluster"],

@@ -467,7 +467,7 @@ def _unknown_version(host: str) -> Problem:
 
 
 def _downgrade(host: str, subject: str, found: Version, target: Version) -> Problem:
-    action = "Set cluster_kubernetes_version to this version or a later one: Kubernetes cannot go back."
+    action = "Set cluster_kubernetes_version to this version or a later one. For a rollback, use recover.yml."
     return Problem(host, subject, f"version {found}", f"{target} or older", action, "Downgrade")
 
 
