@@ -134,6 +134,10 @@ security: $(VENV)/installed age ## test the hardened profile, files of the contr
 endpoint: $(VENV)/installed ## test a proxy on each node, and the change of the control plane endpoint
 	pytest tests/endpoint
 
+.PHONY: restore
+restore: $(VENV)/installed age ## test restores after losses, changes and interruptions; the rollback needs KUBERNETES_VERSION=OLDER:NEWER
+	pytest tests/restore
+
 .PHONY: offline
 offline: $(VENV)/installed ## test a private registry, charts and bundles; real add-ons need their files in ADDONS=DIR
 	pytest tests/offline

@@ -11,12 +11,12 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.action import open_snapshot
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import unreadable
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption, format1
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import encrypted
 
 
 class ActionModule(ActionBase):
@@ -42,9 +42,7 @@ class ActionModule(ActionBase):
             raise AnsibleActionFail(NO_CRYPTOGRAPHY)
         path, receiver = options["path"], options["receiver"]
         try:
-            manifest, key = open_snapshot.look(
-                path, options["private_key"], options["cluster_id"], options["passphrase"]
-            )
+            manifest, key = encrypted.look(path, options["private_key"], options["cluster_id"], options["passphrase"])
             envelope = decryption.header_for(receiver, path, key) if receiver else ""
             old = format1.read_header(path)
         except (age.AgeError, Refusal) as error:

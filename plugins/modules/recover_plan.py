@@ -60,10 +60,10 @@ options:
     default: []
   sources:
     description:
-      - For C(recover.yml). It has the paths C(snapshot) and C(private_key), and in C(observation) the name of the variable
-        with the result of M(kubeadm.ha.cluster_restore).
-      - With it, a restore builds the control plane again from the inventory. Without it, the actions replace etcd's data
-        under the present manifests, with the role C(etcd_restore).
+      - For C(recover.yml). It has the paths C(snapshot) and C(private_key), and in C(observation) the name of the
+        variable with the result of M(kubeadm.ha.cluster_restore).
+      - With it, a restore builds the control plane again from the inventory. Without it, the actions replace etcd's
+        data under the present manifests, with the role C(etcd_restore).
     type: dict
     version_added: 1.1.0
 seealso:

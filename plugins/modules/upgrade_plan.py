@@ -164,7 +164,7 @@ snapshot_hosts:
   elements: str
   version_added: 1.1.0
 rollback:
-  description: A sentence with the command that rolls the upgrade back. It is empty without a snapshot of an earlier version.
+  description: A sentence with the command for a rollback. It is empty without a snapshot of an earlier version.
   returned: with O(decide)
   type: str
   version_added: 1.1.0

@@ -527,6 +527,7 @@ ELSEWHERE = {
         ("cluster_snapshot_info", "cluster_snapshot_open", "kubeadm_config", "snapshot_key"),
         "tests/unit/test_old_names.py",
     ),
+    "cluster_restore": "tests/operations/test_5_total_loss.py",
     "recover_plan": "tests/operations/test_4_recover.py",
     "certificates_plan": "tests/operations/test_6_certificates.py",
     **dict.fromkeys(("cluster_ca", "cluster_ca_published"), "tests/operations/test_7_rotate_ca.py"),

@@ -102,7 +102,8 @@ class Steps:
                 write_atomic(path, content, mode & 0o777)
         clearing.end_ca_rotation()
         if own["is_first"] and self._plan["encryption"]:
-            _give_keys(*(keys.parse(text) or {} for text in rings), **self._plan["encryption"])
+            active, retired = (keys.parse(text) or {} for text in rings)
+            _give_keys(active, retired, **self._plan["encryption"])
         self._record(unfinished=restores, rejoins=False)
         return {"changed": changed or bool(places), "kept": places}
 

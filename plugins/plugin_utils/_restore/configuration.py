@@ -130,7 +130,7 @@ class Configuration:
         }
 
     def for_init(self) -> dict[str, Any]:
-        """Options of the module ``kubeadm_init``. CoreDNS and kube-proxy stay as they are, unless their images change."""
+        """Options of ``kubeadm_init``. CoreDNS and kube-proxy stay as they are, unless their images change."""
         source, version, added = self.source, self.given.version, self._effective.additions
         of_profile = {name for part in parts.VARIABLES for name in self.given.profile.part(part).kubelet}
         kubelet = {name: one for name, one in self._fields("Kubelet", source.kubelet).items() if name not in of_profile}

@@ -138,7 +138,7 @@ def _restore(
     is_lost: bool,
     live: Observation | None = None,
 ) -> None:
-    """Plan the restore of the first of these sources. ``live`` is a member of a working cluster that it would replace."""
+    """Plan the restore of the first of these sources. ``live`` is a member of the working cluster, if any."""
     before, begun = result.made, sides.unfinished(looks)
     source = next((found.sources[place] for place in places if place in found.sources), None)
     if (refusals := _obstacles(wanted, looks, ask, found, source)) or source is None:

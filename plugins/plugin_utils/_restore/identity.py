@@ -67,7 +67,7 @@ def best_control_plane(wanted: Wanted, looks: Looks, source: Source) -> str:
         return (
             _users(looks, key_of(look, pki.CLUSTER_CA)),
             sum(bool(key_of(look, pair)) for pair in pki.shared_pairs()),
-            sum(key_of(other, pki.SERVICE_ACCOUNTS) == accounts for other in (source, *looks.values()) if accounts),
+            accounts == key_of(source, pki.SERVICE_ACCOUNTS),
             len({*ring.labels, *ring.retired}),
         )
 
@@ -134,7 +134,7 @@ def _check_hosts(made: Identity, wanted: Wanted, looks: Looks, source: Source) -
         # Only a worker is left to show that the CA was replaced after the snapshot.
         workers = (looks[host] for host in wanted.workers)
         made.clusters.update(*(_ids(look) for look in workers if _was_node(wanted, look, source.nodes)))
-    of_etcd = {holder.public_keys.get(pki.ETCD_CA.public) for holder in (source, *planes)} | {None}
+    of_etcd = {one.get(pki.ETCD_CA.public) for one in ({}, source.public_keys, *(look.public_keys for look in planes))}
     action = "Use a snapshot of that cluster. Or remove this host from the inventory, or reset it."
     expected = f"{listed(sorted(source.cluster_ids))} as in {source.title}, or none"
     for host, look in sorted(looks.items()):
