@@ -80,6 +80,7 @@ action_groups:
     - reset_plan
     - self_hosting
     - service_config
+    - snapshot_etcd_key
     - snapshot_key
     - static_pod_restart
     - support_bundle

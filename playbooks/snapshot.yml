@@ -13,7 +13,7 @@
       ansible.builtin.import_tasks: tasks/need_control_plane.yml
 
 - name: Choose a control plane
-  hosts: control_plane
+  hosts: control_plane:!cluster_dead
   gather_facts: false
   tasks:
     - name: Choose one that can take a snapshot
@@ -27,3 +27,4 @@
   gather_facts: false
   roles:
     - role: kubeadm.ha.snapshot
+      snapshot_etcd_hosts: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) | sort }}"

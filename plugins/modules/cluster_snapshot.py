@@ -11,7 +11,7 @@ short_description: Take an encrypted snapshot of a cluster
 version_added: 1.0.0
 description:
   - Run it on a control plane. The snapshot contains the data of etcd, and the certificates and keys that the control
-    planes share. It also contains the file of the API server's flag C(--encryption-provider-config), if this is set.
+    planes share. It also contains the files that the control plane mounts or reads, such as encryption keys.
   - The file has the age format, and can be decrypted with C(age -d -i key.txt) without this collection. It contains a
     tar file.
   - The data is encrypted before it is written to the disk.
@@ -35,10 +35,16 @@ options:
     required: true
   public_key:
     description:
-      - The public key C(age1…) of the recipient, as C(age-keygen) prints it.
+      - The public key C(age1…) of the recipient, as C(age-keygen) prints it. Several keys have a line each.
       - An X25519 or RSA key in PEM also works, but is deprecated.
     type: str
     required: true
+  etcd_ca_keys:
+    description:
+      - With etcd hosts, the combined results of M(kubeadm.ha.snapshot_etcd_key). The key that belongs to etcd's CA
+        becomes the file C(etc/kubernetes/pki/etcd/ca.key.age) of the snapshot. If there is none, the module warns.
+    type: dict
+    version_added: 1.1.0
   timeout_seconds:
     description: How long to wait for each answer of etcd.
     type: int
@@ -98,168 +104,15 @@ header:
   type: dict
 """
 
-import base64
-import datetime
 import os
-import re
-import socket
-import stat
-from collections.abc import Mapping
-from dataclasses import dataclass, replace
-from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants, old_names
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, replacing
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, contents, database, pem_keys, stream
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.archive import ApiServer
-
-# The login user fetches the snapshot, but cannot list the folder.
-FOLDER_MODE = 0o711
-TIME = "%Y%m%dT%H%M%SZ"
-# ConfigMaps in etcd. The text of the second one is YAML.
-CLIENT_CA = "/configmaps/kube-system/extension-apiserver-authentication"
-KUBEADM_CONFIG = "/configmaps/kube-system/kubeadm-config"
-
-
-@dataclass(frozen=True)
-class ControlPlane:
-    """What a snapshot needs from this host.
-
-    Attributes:
-        server: how its API server connects to etcd.
-        cluster_id: of its CA.
-        files: mode and content by path,
-        missing: and those that do not exist.
-        warnings: damaged or expired certificates. The snapshot contains them anyway.
-    """
-
-    server: ApiServer
-    cluster_id: str
-    files: Mapping[str, tuple[int, str]]
-    missing: list[str]
-    warnings: list[Problem]
-
-
-def look(host: str) -> ControlPlane:
-    """
-    Raises:
-        Refusal: this is not a control plane, or a file cannot be read.
-    """
-    server = archive.own_api_server(host)
-    stacked = os.path.exists(constants.ETCD_MANIFEST)
-    paths = archive.wanted_files(server, stacked=stacked)
-    found = read_each(paths)
-    unreadable = [
-        Problem(host, path, f"an error ({content.strerror or content})", "a file", "Repair the file.", "UnreadableFile")
-        for path, content in found.items()
-        if isinstance(content, OSError)
-    ]
-    refuse(unreadable)
-    texts = {path: str(content) for path, content in found.items()}
-    pairs = pki.shared_pairs(() if stacked else server.client)
-    findings = pki.judge(pairs, texts, datetime.datetime.now(datetime.timezone.utc))
-    cluster_id = pki.cluster_id(findings.public_keys.get(pki.CLUSTER_CA.public))
-    if not cluster_id:
-        action = "Use a control plane that has it."
-        raise Refusal([Problem(host, pki.CLUSTER_CA.public, "no certificate", "the cluster's CA", action, "MissingCA")])
-    return ControlPlane(
-        server,
-        cluster_id,
-        {path: (stat.S_IMODE(os.stat(path).st_mode), text) for path, text in texts.items()},
-        [path for path in paths if path not in texts],
-        [replace(one, host=host) for one in findings.problems],
-    )
-
-
-def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any], list[Problem]]:
-    """Take a snapshot. In check mode, only check if that is possible.
-
-    Returns:
-        The module's result, and warnings.
-
-    Raises:
-        Refusal: this is not a control plane, or its etcd lacks this cluster's data. Or the disk is full, or another
-            run writes the file.
-        RequestFailed: etcd does not answer.
-        AgeError: the public key is not valid.
-        OSError: the file cannot be written.
-    """
-    host, dest, timeout = socket.gethostname(), options["dest"], float(options["timeout_seconds"])
-    recipient, is_pem = options["public_key"], pem_keys.is_public(options["public_key"])
-    if not is_pem:
-        recipient = age.check_recipient(recipient)
-    elif not age.IMPORT_ERROR:
-        recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
-    own = look(host)
-    context = etcd.client_context(*own.server.client)
-    source = stream.choose(own.server.endpoints, context, timeout)
-
-    def stored(key: str) -> bytes:
-        request = {"key": etcd.encoded(own.server.prefix.rstrip("/") + key), "serializable": True}
-        values = etcd.call(source.endpoint, context, "/kv/range", timeout, request).get("kvs") or [{}]
-        return base64.b64decode(values[0].get("value", ""))
-
-    problems = stream.space_problems(dest, source.database_bytes)
-    ids = database.cluster_ids(stored(CLIENT_CA))  # none if ConfigMaps are encrypted
-    if ids and own.cluster_id not in ids:
-        found, action = ", ".join(ids), f"Compare {pki.CLUSTER_CA.public} with the other control planes."
-        problems.append(Problem(host, "cluster ID in etcd", found, own.cluster_id, action, "ForeignCluster"))
-    if not etcd.has_kubeadm_objects(source.endpoint, context, own.server.prefix, timeout):
-        # Snapshots of an empty etcd would replace the good ones, with each scheduled run.
-        action = "Run recover.yml, and keep the earlier snapshots."
-        problems.append(Problem(host, "etcd", "no objects of kubeadm", "the cluster's data", action, "EtcdDataLost"))
-    refuse(problems)
-    result: dict[str, Any] = {
-        "path": dest,
-        "endpoint": source.endpoint,
-        "cluster_id": own.cluster_id,
-        "missing": own.missing,
-    }
-    if check_mode:
-        return result, own.warnings
-    config = stored(KUBEADM_CONFIG)
-    manifest = {
-        "cluster_id": own.cluster_id,
-        "cluster_name": setting(config, b"clusterName") or "kubernetes",
-        "kubernetes_version": setting(config, b"kubernetesVersion"),
-        "taken_at": datetime.datetime.now(datetime.timezone.utc).strftime(TIME),
-        "etcd": {"version": source.version, "revision": source.revision},
-    }
-    uid = contents.uid(stored(contents.KUBE_SYSTEM))
-    everything = {"key": "AA==", "range_end": "AA==", "count_only": True, "serializable": True}
-    keys = int(etcd.call(source.endpoint, context, "/kv/range", timeout, everything).get("count", 0))
-    with replacing(dest, FOLDER_MODE) as file:
-        writer = age.Writer(file, options["public_key"], pem_keys.encrypt_header if is_pem else age.encrypt_header)
-        etcd_bytes, pieces = stream.receive(source, context, timeout)
-        archive.write(writer, manifest, own.files, etcd_bytes, pieces)
-        writer.finish()
-        size = file.tell()
-        if os.environ.get("SUDO_UID", "").isdigit():
-            os.fchown(file.fileno(), int(os.environ["SUDO_UID"]), -1)
-    name = archive.name(str(manifest["cluster_name"]), own.cluster_id, str(manifest["taken_at"]))
-    header = {
-        **manifest,
-        "etcd": {"version": source.version, "revision": source.revision, "bytes": etcd_bytes, "keys": keys},
-        "files": sorted(own.files),
-        "bytes": size,
-        "prefix": own.server.prefix,
-        "kube_system_uid": uid,
-        "sealed_for": recipient,
-    }
-    return {**result, "name": name, "manifest": manifest, "header": header, "size_bytes": size}, own.warnings
-
-
-def setting(config: bytes, name: bytes) -> str:
-    """A setting of the ClusterConfiguration, as etcd stores it. Empty if it is not there, or encrypted."""
-    found = re.search(name + rb""": ['"]?([^\s'"\\]+)""", config)
-    return found[1].decode(errors="replace") if found else ""
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import pem_keys
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.taking import take
 
 
 def main() -> None:
@@ -267,6 +120,7 @@ def main() -> None:
         argument_spec={
             "dest": {"type": "path", "required": True},
             "public_key": {"type": "str", "required": True, "no_log": False},
+            "etcd_ca_keys": {"type": "dict", "no_log": False},
             "timeout_seconds": {"type": "int", "default": 30},
         },
         supports_check_mode=True,

@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import base64
+import io
 import json
 import os
 import signal
 import subprocess
 import sys
+import tarfile
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -23,7 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing, x509
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import database, decryption, stream
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import database, decryption, stream, taking
 from ansible_collections.kubeadm.ha.plugins.modules import cluster_snapshot
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_snapshot as plain
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates, protobuf
@@ -160,6 +162,39 @@ def test_age_and_tar_unpack_a_snapshot_that_etcdctl_accepts(
     environment = {**os.environ, "ETCDCTL_API": "3"}
     status = json.loads(subprocess.run(command, check=True, capture_output=True, env=environment).stdout)
     assert status["revision"] >= manifest["etcd"]["revision"]
+
+
+def unpacked(path: str, key: Path) -> dict[str, bytes]:
+    """The files of a snapshot in their order, without this collection."""
+    plain_tar = subprocess.check_output(["age", "-d", "-i", key, path])
+    with tarfile.open(fileobj=io.BytesIO(plain_tar)) as tar:
+        return {f"/{entry.name}": (tar.extractfile(entry) or io.BytesIO()).read() for entry in tar}
+
+
+def test_each_recipient_gets_the_mounted_files_and_the_key_of_external_etcd(
+    control_plane: ControlPlane, key: Path, authority: certificates.Identity, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (own := control_plane.folder / "own").mkdir()
+    (own / "binary").write_bytes(bytes(range(256)))
+    (other := control_plane.folder / "other").mkdir()
+    monkeypatch.setattr(constants, "OWN_FILES", str(own))
+    os.unlink(constants.ETCD_MANIFEST)
+    keys = [key, new_key(other)]
+    public = "\n".join(age.recipient_of(one.read_text()) for one in keys)
+
+    def taken() -> dict[str, Any]:
+        options = control_plane.options(public, etcd_ca_keys=taking.sealed_etcd_key(public))
+        return taking.take(options, check_mode=False)[0]
+
+    assert taken()["missing"] == [pki.ETCD_CA.private]  # the key there is that of another CA
+    authority.write(control_plane.folder / "pki", "etcd/ca")
+    result = taken()
+    assert result["missing"] == []
+    for one in keys:
+        files = unpacked(result["path"], one)
+        assert (files[f"{own}/binary"], [*files][-1]) == (bytes(range(256)), "/etcd.db")
+        pem = subprocess.check_output(["age", "-d", "-i", one], input=files["/etc/kubernetes/pki/etcd/ca.key.age"])
+        assert pem == Path(str(pki.ETCD_CA.private)).read_bytes()
 
 
 def test_snapshot_is_decrypted_on_a_host_without_the_private_key(control_plane: ControlPlane, key: Path) -> None:

@@ -124,11 +124,9 @@ def test_file_with_only_other_keys_names_them_all() -> None:
         decrypted(encrypted(b""), f"{OTHER}\n{third}\n")
 
 
-def test_file_with_a_public_key_can_have_comments_but_no_second_key() -> None:
-    recipient = age.recipient_of(KEY)
-    assert age.check_recipient(f"\ufeff# backups\r\n{recipient}\r\n") == recipient
-    with pytest.raises(age.AgeError, match=r"found 2 keys.*\[EncryptionKey]"):
-        age.check_recipient(f"{recipient}\n{age.recipient_of(OTHER)}\n")
+def test_file_with_public_keys_can_have_comments() -> None:
+    one, other = age.recipient_of(KEY), age.recipient_of(OTHER)
+    assert age.recipients(f"\ufeff# backups\r\n{one}\r\n{other}\n{one}") == [one, other]
 
 
 def test_role_sends_only_files_with_public_keys_to_a_host() -> None:

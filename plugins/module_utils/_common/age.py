@@ -77,25 +77,26 @@ def recipient_of(identity: str) -> str:
     return ", ".join(recipient_from(_public(key.public_key())) for key in _private(identity))
 
 
-def check_recipient(recipient: str) -> str:
-    """The public key in a text that can also have comments. This does not need cryptography.
+def recipients(text: str) -> list[str]:
+    """The public keys in a text that has a line for each, and can have comments. This does not need cryptography.
 
     Raises:
-        AgeError: it has none, or several.
+        AgeError: it has none, or another line.
     """
-    keys = [recipient_from(_from_text(_RECIPIENT, line)) for line in _lines(recipient) or [""]]
-    if len(keys) > 1:
-        raise AgeError(f"recipient: found {len(keys)} keys, expected one [EncryptionKey]. Choose one of them.")
-    return keys[0]
+    return [*dict.fromkeys(recipient_from(_from_text(_RECIPIENT, line)) for line in _lines(text) or [""])]
 
 
 def encrypt_header(file_key: bytes, recipient: str) -> bytes:
-    """The header with which the recipient can decrypt the data of a file.
+    """The header with which each of the ``recipients`` in this text can decrypt the data of a file.
 
     Raises:
-        AgeError: the recipient is not a public key, or the cryptography of this host does not have X25519.
+        AgeError: a recipient is not a public key, or the cryptography of this host does not have X25519.
     """
-    public = _from_text(_RECIPIENT, check_recipient(recipient))
+    return signed_header(file_key, b"\n".join(_stanza(file_key, one) for one in recipients(recipient)))
+
+
+def _stanza(file_key: bytes, recipient: str) -> bytes:
+    public = _from_text(_RECIPIENT, recipient)
     ephemeral = _key(os.urandom(32))
     share = _public(ephemeral.public_key())
     try:
@@ -104,11 +105,11 @@ def encrypt_header(file_key: bytes, recipient: str) -> bytes:
         raise AgeError(_wrong_key("recipient", "a key that does not encrypt", "age1…")) from error
     cipher = ChaCha20Poly1305(_derive(secret, share + public, _VERSION + b"/X25519"))
     wrapped = cipher.encrypt(bytes(12), file_key, None)
-    return signed_header(file_key, b"-> X25519 %s\n%s" % (_encode(share), _encode(wrapped)))
+    return b"-> X25519 %s\n%s" % (_encode(share), _encode(wrapped))
 
 
 def signed_header(file_key: bytes, stanza: bytes) -> bytes:
-    """A header with these lines for one recipient."""
+    """A header with these lines for its recipients."""
     header = b"%s\n%s\n---" % (_VERSION, stanza)
     return b"%s %s\n" % (header, _encode(_mac(file_key, header)))
 

@@ -26,6 +26,8 @@ from .._host import self_hosted, static_pods
 from .._pki import files as pki
 
 MANIFEST, ETCD = "manifest.json", "etcd.db"
+# With etcd hosts. The one that has this key has encrypted it for the recipients of the snapshot.
+ETCD_CA_KEY = f"{pki.ETCD_CA.private}.age"
 SUFFIX = ".tar.age"
 _SUFFIXES = "|".join(map(re.escape, (SUFFIX, ".snapshot")))  # the second one is that of format 1
 
@@ -139,7 +141,7 @@ class Target(Protocol):
 def write(
     file: Target,
     manifest: Mapping[str, Any],
-    files: Mapping[str, tuple[int, str]],
+    files: Mapping[str, tuple[int, str | bytes]],
     etcd_bytes: int,
     etcd: Iterable[bytes],
 ) -> None:
@@ -155,7 +157,7 @@ def write(
     first = f"{json.dumps(manifest, indent=2)}\n".encode()
     _add(file, MANIFEST, 0o600, len(first), [first])
     for path, (mode, text) in sorted(files.items()):
-        content = text.encode()
+        content = text.encode() if isinstance(text, str) else text
         _add(file, path.lstrip("/"), mode, len(content), [content])
     _add(file, ETCD, 0o600, etcd_bytes, etcd)
     file.write(bytes(2 * tarfile.BLOCKSIZE))

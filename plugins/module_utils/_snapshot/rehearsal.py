@@ -32,7 +32,7 @@ from .._etcd import client as etcd
 from .._host import pod_logs, self_hosted, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import files as pki
-from .._security import encryption
+from .._security import encryption, keys
 from . import comparison, database, decryption, restore, restore_steps, stream
 
 # For root only. It has the decrypted data, a copy of it for etcd, and logs.
@@ -102,6 +102,12 @@ def api_server_flags(flags: Mapping[str, str], member: restore_steps.Member) -> 
         "endpoint-reconciler-type": "none",
         "etcd-servers": member.local_url,
     }
+
+
+def encryption_of(files: Mapping[str, bytes], flags: Mapping[str, str]) -> bytes:
+    """The EncryptionConfiguration among the files of a snapshot. Retired keys and old copies can lie beside it."""
+    paths = (flags.get(encryption.FLAG, ""), constants.ENCRYPTION_FILE, *sorted(files.keys() - {keys.RETIRED}))
+    return next((files[path] for path in paths if b"EncryptionConfiguration" in files.get(path, b"")), b"")
 
 
 def look() -> ControlPlane:
@@ -214,10 +220,9 @@ class Rehearsal:
     def _decrypt(self, snapshot: str, header: str) -> None:
         files: dict[str, bytes] = {}
         decryption.unpack(snapshot, header, f"{FOLDER}/etcd.db", None, seen=files)
-        for content in files.values():
-            if b"EncryptionConfiguration" in content:  # the running API server may have other keys by now
-                write_atomic(f"{FOLDER}/encryption.yaml", content, 0o600)
-                self._keys = {encryption.FLAG: f"{FOLDER}/encryption.yaml"}
+        if content := encryption_of(files, self._own.flags):  # the running API server may have other keys by now
+            write_atomic(f"{FOLDER}/encryption.yaml", content, 0o600)
+            self._keys = {encryption.FLAG: f"{FOLDER}/encryption.yaml"}
         os.unlink(snapshot)  # if Ansible is interrupted, it does not delete its copy
         refuse(database.verify(f"{FOLDER}/etcd.db", self._own.cluster_id))
 

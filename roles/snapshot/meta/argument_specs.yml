@@ -11,14 +11,20 @@ argument_specs:
       snapshot_public_key:
         description:
           - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
-          - An X25519 or RSA key in PEM also works, but is deprecated.
-        type: str
+          - Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
+          - One X25519 or RSA key in PEM also works, but is deprecated.
+        type: raw
         default: ""
       snapshot_directory:
         description:
           - Where to store the snapshots on the controller.
           - Defaults to C(.snapshots) in the inventory's folder.
         type: path
+      snapshot_etcd_hosts:
+        description: The hosts that run only etcd. The one with the key of etcd's CA encrypts it for the snapshot.
+        type: list
+        elements: str
+        default: []
       snapshot_keep:
         description:
           - How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are removed after the
@@ -44,8 +50,9 @@ argument_specs:
       snapshot_public_key:
         description:
           - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
-          - An X25519 or RSA key in PEM also works, but is deprecated.
-        type: str
+          - Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
+          - One X25519 or RSA key in PEM also works, but is deprecated.
+        type: raw
         default: ""
       snapshot_keep:
         description:

@@ -4,10 +4,14 @@
     name: python3-cryptography
     use: "{{ snapshot_package_manager }}"
 
+- name: Get the encrypted key of etcd's CA
+  ansible.builtin.import_tasks: etcd_key.yml
+
 - name: Take an encrypted snapshot
   kubeadm.ha.cluster_snapshot:
     dest: "{{ __snapshot_dest }}"
     public_key: "{{ __snapshot_recipient }}"
+    etcd_ca_keys: "{{ __snapshot_etcd_keys if snapshot_etcd_hosts else omit }}"
     timeout_seconds: "{{ snapshot_timeout_seconds }}"
   register: __snapshot_taken
 
@@ -17,14 +21,14 @@
     - name: Fetch it
       ansible.builtin.fetch:
         src: "{{ __snapshot_taken.path }}"
-        dest: "{{ __snapshot_directory }}/.incoming"
+        dest: "{{ __snapshot_incoming }}"
         flat: true
       vars:
         ansible_become: false # otherwise, Ansible loads the whole file into memory
 
     - name: Rename it when it is complete
       ansible.builtin.copy:
-        src: "{{ __snapshot_directory }}/.incoming"
+        src: "{{ __snapshot_incoming }}"
         dest: "{{ __snapshot_file }}"
         remote_src: true
         mode: "0600"
@@ -39,7 +43,7 @@
 
     - name: Remove the temporary file
       ansible.builtin.file:
-        path: "{{ __snapshot_directory }}/.incoming"
+        path: "{{ __snapshot_incoming }}"
         state: absent
       delegate_to: localhost
       vars:

@@ -1,6 +1,10 @@
 ---
-__snapshot_key_file: "{{ snapshot_public_key | default('', true) | string | expanduser | realpath }}"
-__snapshot_given: "{{ lookup('ansible.builtin.file', __snapshot_key_file) if __snapshot_key_file is file else snapshot_public_key | string }}"
+__snapshot_keys: "{{ [snapshot_public_key | default('', true)] | flatten | map('string') }}"
+__snapshot_given: |-
+  {% for one in __snapshot_keys %}
+  {{ lookup('ansible.builtin.file', one | expanduser | realpath) if one | expanduser | realpath is file else one }}
+  {% endfor %}
+__snapshot_etcd_keys: "{{ __snapshot_sealed.results | default([]) | map(attribute='etcd_ca_keys', default={}) | combine }}"
 # A private key that is given by mistake must not reach a host.
 __snapshot_recipient: >-
   {{ __snapshot_given if __snapshot_given is search('(?m)^[^#a-z]?age1|PUBLIC KEY-----')
@@ -8,6 +12,8 @@ __snapshot_recipient: >-
 # Relative to the folder in which Ansible was started, and not to the role.
 __snapshot_directory: "{{ snapshot_directory | expanduser | realpath }}"
 __snapshot_file: "{{ __snapshot_directory }}/{{ __snapshot_taken.name }}"
+# Runs for other clusters can use the same folder at the same time.
+__snapshot_incoming: "{{ __snapshot_directory }}/.incoming-{{ __snapshot_taken.cluster_id }}"
 # Without the new one, which stays in any case, also if a clock is wrong. In check mode there is none.
 __snapshot_others: >-
   {{ query('kubeadm.ha.snapshots', __snapshot_directory, cluster_id=__snapshot_taken.cluster_id)

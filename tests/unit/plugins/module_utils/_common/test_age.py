@@ -48,7 +48,7 @@ def key(tmp_path: Path) -> Path:
 def test_keys_have_the_text_form_of_age_keygen(key: Path) -> None:
     public = subprocess.run(["age-keygen", "-y", key], check=True, capture_output=True, text=True).stdout.strip()
     assert age.recipient_of(key.read_text()) == public
-    age.check_recipient(public)
+    age.recipients(public)
 
 
 @pytest.mark.parametrize("size", SIZES)
@@ -104,14 +104,14 @@ def test_file_for_another_recipient_is_refused() -> None:
 )
 def test_text_that_is_not_a_recipient_is_refused(text: str) -> None:
     with pytest.raises(age.AgeError, match="recipient: found another text, expected age1"):
-        age.check_recipient(text)
+        age.recipients(text)
 
 
 @pytest.mark.parametrize("place", [0, 5, 30, 61])
 def test_recipient_with_a_typing_error_is_refused(place: int) -> None:
     letter = "q" if RECIPIENT[place] != "q" else "p"
     with pytest.raises(age.AgeError):
-        age.check_recipient(RECIPIENT[:place] + letter + RECIPIENT[place + 1 :])
+        age.recipients(RECIPIENT[:place] + letter + RECIPIENT[place + 1 :])
 
 
 def test_weak_recipient_is_refused() -> None:
@@ -121,5 +121,5 @@ def test_weak_recipient_is_refused() -> None:
 
 def test_error_does_not_contain_a_private_key() -> None:
     with pytest.raises(age.AgeError) as refused:
-        age.check_recipient(IDENTITY)
+        age.recipients(IDENTITY)
     assert IDENTITY[20:] not in str(refused.value)
