@@ -126,6 +126,10 @@ variants: $(VENV)/installed ## test a second cluster with other settings
 systems: $(VENV)/installed age ## test the first run on hosts and networks like those of users, also with IPv6
 	pytest tests/systems
 
+.PHONY: backup
+backup: $(VENV)/installed age ## test the timer for backups, with a bucket and with a folder
+	pytest tests/backup
+
 .PHONY: security
 security: $(VENV)/installed age ## test the hardened profile, files of the control plane, and encryption at rest
 	pytest tests/security

@@ -11,6 +11,7 @@ action_groups:
     - certificate_renew
     - certificate_request
     - certificates_plan
+    - cluster_backup
     - cluster_ca
     - cluster_ca_published
     - cluster_dns
@@ -60,6 +61,7 @@ action_groups:
     - kubernetes_objects
     - kubespray_etcd
     - kubespray_node
+    - latest_snapshot
     - local_proxy
     - node_drain
     - node_endpoint

@@ -15,10 +15,21 @@
           Set it with -e.
       when: rehearse_restore_private_key | default('') is falsy
 
+- name: Find the latest snapshot
+  hosts: control_plane:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Bring it to the controller
+      ansible.builtin.include_role:
+        name: kubeadm.ha.snapshot
+        tasks_from: latest
+      when: rehearse_restore_snapshot | default('') == 'latest'
+
 - name: Rehearse the restore of a snapshot
   hosts: "{{ rehearse_restore_host | default((groups.control_plane | default([]) | reject('in', groups.cluster_dead | default([])) | list)[:1], true) }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   roles:
     - role: kubeadm.ha.rehearse_restore
+      __rehearse_restore_latest: "{{ __snapshot_latest | default('') }}"
       rehearse_restore_directory: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) }}"

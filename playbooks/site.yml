@@ -27,6 +27,7 @@
 #   plan_network, plan_dns                         all nodes, if objects of the pod network change or DNS pods move
 #   plan_uncordon                                  joining nodes that an interrupted run left cordoned
 #   plan_images, plan_old_images                   hosts that get images of the bundle, or keep some that they no longer need
+#   plan_backup                                    control planes that need the timer for backups, or have it
 #   plan_charts                                    all nodes, if releases of Helm change
 # Other playbooks can add two groups before they import this one:
 #   cluster_dead                                   hosts that the run leaves out; the inventory can also have this group

@@ -145,6 +145,23 @@
         cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
       run_once: true
 
+- name: Schedule the backups
+  hosts: plan_backup:!cluster_dead
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  tasks:
+    - name: Install or remove the timer
+      ansible.builtin.import_role:
+        name: kubeadm.ha.snapshot
+        tasks_from: timer
+      vars:
+        snapshot_etcd_hosts: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) | sort }}"
+        snapshot_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+        __snapshot_addresses: "{{ cluster_plan_made.control_plane_addresses.values() | list }}"
+        __snapshot_lacks: "{{ __cluster_plan_observation.backup.lacks }}"
+        __snapshot_repair: "{{ recover_made is defined }}"
+      ignore_errors: "{{ recover_made is defined }}" # noqa: ignore-errors - a repair does not depend on backups
+
 - name: Report a chart that has failed
   hosts: plan_charts
   gather_facts: false

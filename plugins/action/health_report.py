@@ -17,6 +17,8 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._backups import health as backups
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._backups import settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, formats, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import UNKNOWN, Finding, State, each
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
@@ -48,7 +50,11 @@ class ActionModule(action.PlanAction):
         seconds = time.time() - (options["looked_since"] or time.time())
         state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
         failed = action.module_errors(action.registered(options, task_vars))
-        findings = [*checks.run(state), *each(UNKNOWN, failed), *_snapshots(options["snapshot_directory"], state)]
+        findings = [*checks.run(state), *each(UNKNOWN, failed)]
+        backup = settings.of(inventory).get("digest", "")
+        timers = {host: look.backup for host, look in state.looks.items() if host in state.wanted.control_plane}
+        findings += backups.findings(backup, timers, time.time())
+        findings += [] if backup else _snapshots(options["snapshot_directory"], state)
         now = datetime.datetime.now(datetime.timezone.utc)
         made = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
         Display().display(formats.text(made))

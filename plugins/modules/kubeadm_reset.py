@@ -85,6 +85,7 @@ from collections.abc import Callable, Iterator
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
@@ -168,6 +169,7 @@ class Reset:
         # continue.
         looks: tuple[Callable[[], Iterator[Change]], ...] = (
             self._balancers,
+            lambda: backup.removal(self._module.run_command),
             self._services,
             self._images,
             self._mounts,

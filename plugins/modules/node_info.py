@@ -328,6 +328,10 @@ releases:
   description: The state of all releases of Helm, with O(releases) or O(health). Its form may change.
   returned: success
   type: dict
+backup:
+  description: The state of the timer for C(cluster_backup), and the outcome of its last run. Its form may change.
+  returned: success
+  type: dict
 offline:
   description: What the host has of a bundle. Its form may change. Empty without O(bundle).
   returned: success
@@ -362,6 +366,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
@@ -486,6 +491,7 @@ def main() -> None:
         node_name=options["node_name"] or kind["hostname"].lower(),
         machine=kind,
         preparation=prepared,
+        backup=backup.look(module.run_command),
         offline=offline.look(module, options["packages"]) if options["bundle"] else {},
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
         **old_names.with_old_keys("node_info", {**found, **programs.collect()}),

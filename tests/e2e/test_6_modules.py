@@ -499,6 +499,9 @@ MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py
 
 # Other suites test these modules, because they need another cluster or other hosts.
 ELSEWHERE = {
+    "cluster_backup": "tests/backup/test_timer.py",
+    "latest_snapshot": "tests/backup/test_timer.py",
+    "snapshot_etcd_key": "tests/backup/test_timer.py",
     **dict.fromkeys(("pki_export", "pki_import"), "tests/variants/test_certificates.py"),
     **dict.fromkeys(("certificate_request", "certificate_issue"), "tests/kubeadm/test_certificates.py"),
     **dict.fromkeys(("cluster_snapshot", "open_snapshot"), "tests/etcd/test_cluster_snapshot.py"),

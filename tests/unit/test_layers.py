@@ -15,6 +15,7 @@ COLLECTION = "ansible_collections.kubeadm.ha.plugins."
 LAYERS = (
     "_plan",
     "_input",
+    "_backup",
     "_takeover",
     "_snapshot",
     "_self_hosting",
@@ -70,7 +71,7 @@ def needed(names: Iterable[str]) -> set[str]:
 def package(name):
     """Plans use these packages, which read the state of _plan. So all are one layer."""
     found = name.split(".")[1]
-    return "_plan" if found in ("_health", "_profile", "_charts", "_bundle", "_export") else found
+    return "_plan" if found in ("_health", "_profile", "_charts", "_bundle", "_export", "_backups") else found
 
 
 def test_each_package_imports_only_those_below_it() -> None:

@@ -48,12 +48,13 @@ class LockLost(RequestFailed):
 class Lock:
     """The lock of one run, which acquires it for each change."""
 
-    def __init__(self, ask: Ask) -> None:
+    def __init__(self, ask: Ask, key: str = KEY) -> None:
         """
         Args:
             ask: calls a method of etcd's gateway with this body.
+            key: for other work than a change of the members.
         """
-        self._ask = ask
+        self._ask, self._key = ask, key
         self._host = socket.gethostname()
         self._owner = f"{self._host} process {os.getpid()} {uuid.uuid4()}"
         self._lease = ""
@@ -119,7 +120,7 @@ class Lock:
         began = _now()
         left = int(self._ask("/lease/keepalive", {"ID": self._lease}).get("result", {}).get("TTL", 0))
         if left <= 0:
-            raise LockLost(f"etcd lock {KEY}: found it expired, expected it held [EtcdLocked]. Run again.")
+            raise LockLost(f"etcd lock {self._key}: found it expired, expected it held [EtcdLocked]. Run again.")
         self._ends = began + left
 
     def check_free(self) -> None:
@@ -129,7 +130,7 @@ class Lock:
             Refusal: a run holds it.
             RequestFailed: etcd does not answer.
         """
-        holder = _owner_in(self._ask("/kv/range", {"key": encoded(KEY)}))
+        holder = _owner_in(self._ask("/kv/range", {"key": encoded(self._key)}))
         if holder:
             raise Refusal([self._taken(holder, 0.0)])
 
@@ -140,18 +141,20 @@ class Lock:
             LockLost: it does not.
         """
         if _now() + seconds > self._ends:
-            raise LockLost(f"etcd lock {KEY}: found it about to expire, expected it held [EtcdLocked]. Run again.")
+            raise LockLost(
+                f"etcd lock {self._key}: found it about to expire, expected it held [EtcdLocked]. Run again."
+            )
 
     def _take(self) -> str:
         """Acquire the lock if it is free, and return its current owner."""
         answer = self._write(
             "/kv/txn",
             {
-                "compare": [{"key": encoded(KEY), "target": "CREATE", "result": "EQUAL", "create_revision": "0"}],
+                "compare": [{"key": encoded(self._key), "target": "CREATE", "result": "EQUAL", "create_revision": "0"}],
                 "success": [
-                    {"request_put": {"key": encoded(KEY), "value": encoded(self._owner), "lease": self._lease}}
+                    {"request_put": {"key": encoded(self._key), "value": encoded(self._owner), "lease": self._lease}}
                 ],
-                "failure": [{"request_range": {"key": encoded(KEY)}}],
+                "failure": [{"request_range": {"key": encoded(self._key)}}],
             },
         )
         if answer.get("succeeded"):
@@ -170,7 +173,7 @@ class Lock:
     def _taken(self, holder: str, patience: float) -> Problem:
         return Problem(
             host=self._host,
-            subject=f"etcd lock {KEY}",
+            subject=f"etcd lock {self._key}",
             found=f"held by {' '.join(holder.split()[:-1])} for {patience:.0f} s",
             expected="a free lock",
             action=f"Wait for the other run. If it was killed, its lock expires within {LIFETIME_SECONDS} s.",

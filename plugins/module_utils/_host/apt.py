@@ -12,12 +12,14 @@ import re
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
-
-from ansible.module_utils.basic import AnsibleModule
+from typing import TYPE_CHECKING
 
 from .._common.changes import ChangeFailed
 from .._common.files import WRITTEN, read_text, write_atomic
 from . import openpgp
+
+if TYPE_CHECKING:  # the program for backups imports this file without Ansible
+    from ansible.module_utils.basic import AnsibleModule
 
 KEYRINGS = "/etc/apt/keyrings"
 SOURCES = "/etc/apt/sources.list.d"

@@ -16,12 +16,14 @@ import tempfile
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-
-from ansible.module_utils.basic import AnsibleModule
+from typing import TYPE_CHECKING
 
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import read_text, write_atomic
 from .._common.problems import Failure
+
+if TYPE_CHECKING:  # the program for backups imports this file without Ansible
+    from ansible.module_utils.basic import AnsibleModule
 
 Runner = Callable[[list[str]], tuple[int, str, str]]
 

@@ -104,6 +104,10 @@ def wanted_files(server: ApiServer, *, stacked: bool) -> list[str]:
     return [*found, server.encryption] if server.encryption else found
 
 
+def in_file_names(cluster_name: str) -> str:
+    return _IN_NAMES.sub("_", cluster_name)
+
+
 def name(cluster_name: str, cluster_id: str, taken_at: str) -> str:
     """The name of the file on the controller.
 
@@ -112,7 +116,7 @@ def name(cluster_name: str, cluster_id: str, taken_at: str) -> str:
         cluster_id: of the cluster.
         taken_at: UTC time as digits.
     """
-    return f"{_IN_NAMES.sub('_', cluster_name)}-{cluster_id}-{taken_at}{SUFFIX}"
+    return f"{in_file_names(cluster_name)}-{cluster_id}-{taken_at}{SUFFIX}"
 
 
 def newest_first(names: Iterable[str], cluster_id: str) -> list[str]:

@@ -126,7 +126,8 @@ def compare(resources: Iterable[Resource], snapshot: KubeApi, revision: int) -> 
 def _read_all(api: KubeApi, path: str) -> int:
     count, token = 0, ""
     while True:
-        page = api.get(f"{path}?limit=100&continue={quote(token, safe='')}")
+        # Each Secret can have 1 MiB, and a page is in memory several times.
+        page = api.get(f"{path}?limit=15&continue={quote(token, safe='')}")
         count += len(page["items"])
         if not (token := page["metadata"].get("continue")):
             return count

@@ -62,13 +62,14 @@ def _writer(file: BinaryIO, public_key: str) -> age.Writer:
 def sealed_etcd_key(public_key: str) -> dict[str, str]:
     """On an etcd host: the key of etcd's CA as an age file in base64, by the hash of its public key. Or nothing."""
     text = read_text(str(pki.ETCD_CA.private))
-    if not text:
+    key_hash = text and x509.private_key_hash(text)
+    if not text or not key_hash:
         return {}
     sealed = io.BytesIO()
     writer = _writer(sealed, public_key)
     writer.write(text.encode())
     writer.finish()
-    return {x509.private_key_hash(text): base64.b64encode(sealed.getvalue()).decode()}
+    return {key_hash: base64.b64encode(sealed.getvalue()).decode()}
 
 
 def look(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPlane:

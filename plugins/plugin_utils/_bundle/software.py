@@ -98,6 +98,8 @@ def packages(inventory: Inventory, host: str, platform: Platform, version: Versi
     groups, virtual = inventory.groups, virtual_ip.of(inventory.cluster)
     manager, form = ("apt", "deb") if platform.has_apt else ("dnf", "rpm")
     names = [LATER] if host in groups["etcd"] | groups["control_plane"] else []
+    if host in groups["control_plane"] and (inventory.value(host, "cluster_backup") or {}).get("s3"):
+        names.append("curl")
     if host in groups["load_balancers"]:
         names += ["haproxy", *(["keepalived"] if virtual and not virtual.in_pods else [])]
     if local_proxy.is_on(inventory.cluster) and (host in groups["control_plane"] or host in groups["workers"]):

@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-from . import charts, documents, limits, security
+from . import backup, charts, documents, limits, security
 
 # Of ``kubeadm init --help``, also those that only some versions have.
 _SUBPHASES = {
@@ -199,6 +199,7 @@ def _tables(variable: str, settings: Mapping[str, Any]) -> Problems:
 _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     **dict.fromkeys(("cluster_configuration", "cluster_init_configuration"), _configuration),
     **dict.fromkeys(("cluster_containerd_cri_settings", "cluster_containerd_settings"), _tables),
+    "cluster_backup": backup.check,
     "cluster_bundle_images": charts.images,
     "cluster_charts": charts.entries,
     "cluster_metallb_addresses": charts.addresses,

@@ -49,7 +49,7 @@ def unknown_keys(subject: str, given: Mapping[Any, Any], known: Collection[str])
 
 
 def other_files(host: str, variable: str, first: str) -> Problem:
-    found, expected = f"another list than on {first}", "the same on all control planes"
+    found, expected = f"another value than on {first}", "the same on all control planes"
     return Problem(host, variable, found, expected, "Set it once, for the group all.", "ConflictingVariables")
 
 

@@ -165,7 +165,7 @@ class Inventory:
                 elif name.startswith(variables.LATER_ROLES) and name not in self._of_play:
                     self._problems += self._content(host, name)
         for host in self._first_control_plane():
-            for name in (_FILES, _CHARTS):
+            for name in (_FILES, _CHARTS, "cluster_backup"):
                 self._problems += self._content(host, name)
                 listed = self.value(host, name) or []
                 others = (one for one in self.groups["control_plane"] if (self.value(one, name) or []) != listed)
@@ -400,6 +400,7 @@ class Inventory:
             image_repository=cluster["cluster_image_repository"] or "",
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             confirmed_endpoint=cluster["cluster_endpoint_confirm"] or "",
+            backup=bool(cluster["cluster_backup"]),
             has_dead=bool(groups.get("cluster_dead")),
             warnings=(
                 *kubeadm_input.warnings(cluster),

@@ -141,6 +141,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
     nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
+    has_backup = wanted.details.backup or (look and look.backup.get("installed"))
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
@@ -150,6 +151,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_kubespray": host in plan.of_kubespray,
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
+        "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -201,6 +203,10 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines += [f"  {hosts:<{width}}  {step:<{act}}  {reason}" for hosts, (step, reason) in rows]
     lines += open_firewalls.lines(plan.firewalls)
     lines += ["Security:", *plan.security_lines] if plan.security_lines else []
+    if timers := sorted(host for host, names in plan.groups.items() if "plan_backup" in names):
+        lines.append(
+            f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
+        )
     lines += plan.supply_lines + plan.move.lines(wanted.endpoint)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])

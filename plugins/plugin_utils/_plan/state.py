@@ -161,6 +161,7 @@ class Observation:
         servers: see ``facts.published_servers``.
         permits_proxies: see ``facts.api_state``.
         security: see there.
+        backup: see ``installed.look``.
         releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
         offline: what it has of a bundle; see ``_offline.state.look``. Empty without one.
         health: what runs on the host; None if it was not asked for.
@@ -221,6 +222,7 @@ class Observation:
     permits_proxies: bool = False
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
+    backup: Mapping[str, Any] = field(default_factory=dict)
     offline: Mapping[str, Any] = field(default_factory=dict)
     health: Host | None = None
     cluster_health: Cluster | None = None
@@ -318,6 +320,7 @@ class Details:
         image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the one to which a running cluster may move.
+        backup: the inventory has ``cluster_backup``.
         has_dead: the group ``cluster_dead`` has hosts. The other groups lack them.
         warnings: those that follow from the inventory alone.
     """
@@ -336,6 +339,7 @@ class Details:
     image_repository: str = ""
     sealed: bool = False
     confirmed_endpoint: str = ""
+    backup: bool = False
     has_dead: bool = False
     warnings: tuple[Problem, ...] = ()
 

@@ -42,7 +42,7 @@ _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "
 _URL = re.compile(r"[a-z]+://[^\s@]+")
 _LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
 _NOTHING = ("None", "null", "~")
-_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts")
+_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts|cluster_backup")
 _UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
 _SERVER = Type(
     "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
@@ -120,6 +120,7 @@ _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balanc
 VARIABLES: dict[str, Variable] = {
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_audit_log": Variable(bool, shared=True),
+    "cluster_backup": Variable(dict, secret=True, groups=_CONTROL_PLANE),
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
     "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
     "cluster_bundle_images": Variable(list, shared=True),

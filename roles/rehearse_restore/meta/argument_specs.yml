@@ -23,7 +23,9 @@ argument_specs:
           - Defaults to C(.snapshots) in the inventory's folder.
         type: path
       rehearse_restore_snapshot:
-        description: A certain snapshot on the controller, instead of the newest one.
+        description:
+          - A certain snapshot on the controller, instead of the newest one in the folder.
+          - In C(rehearse_restore.yml), V(latest) is the newest one in the bucket or folder of C(cluster_backup).
         type: path
         default: ""
       rehearse_restore_timeout_seconds:

@@ -6,7 +6,9 @@
 
 - name: Restore the snapshot beside the running cluster, and compare them
   kubeadm.ha.rehearse_restore:
-    src: "{{ rehearse_restore_snapshot | default(rehearse_restore_directory, true) }}"
+    src: >-
+      {{ (__rehearse_restore_latest | default('') if rehearse_restore_snapshot == 'latest' else rehearse_restore_snapshot)
+      | default(rehearse_restore_directory, true) }}
     private_key: "{{ rehearse_restore_private_key }}"
     passphrase: "{{ rehearse_restore_passphrase_secret }}"
     timeout_seconds: "{{ rehearse_restore_timeout_seconds }}"

@@ -64,3 +64,33 @@ argument_specs:
         description: How long to wait for each answer of etcd.
         type: int
         default: 30
+  timer:
+    short_description: Have the control planes take snapshots on a schedule
+    description:
+      - Run it on all control planes. It applies C(cluster_backup), or removes the timer if that is not set.
+    version_added: 1.1.0
+    author:
+      - The kubeadm.ha developers (@kubeadm-ha)
+    options:
+      snapshot_etcd_hosts:
+        description: The hosts that run only etcd. The one with the key of etcd's CA encrypts it for the snapshot.
+        type: list
+        elements: str
+        default: []
+      snapshot_package_manager:
+        description: The name of the Ansible module that installs packages on this host.
+        type: str
+        default: auto
+  latest:
+    short_description: Bring the newest snapshot to the controller
+    description:
+      - Reads the bucket or folder of C(cluster_backup), or without it O(snapshot_directory). No host has to answer.
+    version_added: 1.1.0
+    author:
+      - The kubeadm.ha developers (@kubeadm-ha)
+    options:
+      snapshot_directory:
+        description:
+          - Where to store the snapshots on the controller.
+          - Defaults to C(.snapshots) in the inventory's folder.
+        type: path

@@ -30,3 +30,7 @@ __snapshot_refusals: >-
   {{ __snapshot_looks | rejectattr('value.unreachable', 'defined') | selectattr('value.msg', 'defined')
   | map(attribute='value.msg') | unique }}
 __snapshot_able: "{{ __snapshot_looks | selectattr('value.path', 'defined') | map(attribute='key') | sort }}"
+__snapshot_backup: "{{ cluster_backup | default({}, true) }}"
+__snapshot_needs: "{{ ['python3-cryptography'] + (['curl'] if __snapshot_backup.s3 | default('') else []) }}"
+# Only what is missing, because curl conflicts with curl-minimal of the Red Hat family.
+__snapshot_packages: "{{ __snapshot_needs | intersect(__snapshot_lacks | default(__snapshot_needs)) }}"

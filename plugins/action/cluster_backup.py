@@ -1,0 +1,26 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads ``cluster_backup`` from the inventory, so that no task has the credentials."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._backups import settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+
+
+class ActionModule(Delivering):
+    """See plugins/modules/cluster_backup.py for options and return values."""
+
+    def deliver(self) -> dict[str, Any]:
+        host = self.variables["inventory_hostname"]
+        inventory = Inventory.of_run([host], self.variables, self._templar)
+        wanted = settings.of(inventory)
+        environment = proxy.environment(inventory.value(host, "cluster_proxy") or {})
+        text = json.dumps({**wanted, "proxy": environment}) if wanted else ""
+        return self.call("cluster_backup", {**self._task.args, "settings": text})

@@ -1,0 +1,64 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `cluster_backup` has put on this host. Every host gets this file, so it imports little."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib.util
+import json
+import os
+import shutil
+from collections.abc import Iterator
+from functools import partial
+from typing import Any
+
+from .._common.changes import Change
+from .._common.files import find_program, read_text
+from .._host import systemd
+
+NAME = "kubeadm-ha-backup"
+TIMER, SERVICE = f"{NAME}.timer", f"{NAME}.service"
+UNITS = "/etc/systemd/system"
+PROGRAM = f"/usr/local/sbin/{NAME}"
+# Outside of /etc/kubernetes, so that neither a snapshot nor a pod gets the credentials.
+FOLDER = f"/var/lib/{NAME}"
+SETTINGS, CREDENTIALS, STATUS = (f"{FOLDER}/{name}.json" for name in ("settings", "credentials", "status"))
+SPOOL = f"{FOLDER}/snapshot.tar.age"
+
+
+def status() -> dict[str, Any]:
+    """The outcome of the last run on this host; see ``job.Job.report``. Empty if there is none."""
+    with contextlib.suppress(ValueError, TypeError, OSError):
+        return dict(json.loads(read_text(STATUS) or "{}"))
+    return {}
+
+
+def look(run: systemd.Runner) -> dict[str, Any]:
+    """For ``node_info``."""
+    has = {"curl": find_program("curl"), "python3-cryptography": importlib.util.find_spec("cryptography")}
+    found: dict[str, Any] = {"lacks": [name for name, one in has.items() if not one]}
+    if not os.path.isdir(FOLDER):
+        return found
+    timer = systemd.show(run, TIMER)
+    runs = timer.active and timer.enabled and all(map(os.path.exists, (PROGRAM, SETTINGS, CREDENTIALS)))
+    return {**found, "installed": True, "runs": runs, "status": status()}
+
+
+def removal(run: systemd.Runner) -> Iterator[Change]:
+    """The changes that remove the timer and the credentials. Snapshots stay."""
+
+    def remove_unit(name: str) -> None:
+        systemd.control(run, "disable", "--now", name)
+        run(["systemctl", "reset-failed", name])
+        os.unlink(f"{UNITS}/{name}")
+        systemd.control(run, "daemon-reload")
+
+    for name in (TIMER, SERVICE):
+        if os.path.exists(f"{UNITS}/{name}"):
+            yield Change(name, "there", "removed", partial(remove_unit, name))
+    if os.path.exists(PROGRAM):
+        yield Change(PROGRAM, "there", "removed", partial(os.unlink, PROGRAM))
+    if os.path.exists(FOLDER):  # last, because it shows the next run that something is left
+        yield Change(FOLDER, "there", "removed", partial(shutil.rmtree, FOLDER))

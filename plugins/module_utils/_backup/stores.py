@@ -1,0 +1,209 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Where snapshots are kept: a folder, or a bucket of S3, which curl reaches. Files are never in memory."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import glob
+import hashlib
+import hmac
+import io
+import os
+import re
+import shutil
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+from urllib.parse import quote, urlencode, urlsplit
+from xml.etree import ElementTree
+
+from .._common.files import replacing, secret_file
+from .._common.problems import Problem, Refusal, refuse
+from .._snapshot import stream
+
+Sink = Callable[[bytes], object]
+
+_PIECE_BYTES = 1 << 20
+# By error code of S3, or exit code of curl.
+_ADVICE = {
+    "AccessDenied": "Check the credentials, and allow them to list the bucket, and to write and read its objects.",
+    "AuthorizationHeaderMalformed": "Correct cluster_backup.s3.region.",
+    "InvalidAccessKeyId": "Correct cluster_backup.s3.access_key.",
+    "NoSuchBucket": "Create the bucket, or correct cluster_backup.s3.bucket.",
+    "PermanentRedirect": "Set cluster_backup.s3.endpoint and region to those of the bucket.",
+    "RequestTimeTooSkewed": "Correct the clock of this machine.",
+    "SignatureDoesNotMatch": "Correct cluster_backup.s3.secret_key.",
+    "60": "Put the server's CA into cluster_backup.s3.ca, and use a name that its certificate has.",
+}
+_OTHERWISE = "Check the server and its free space, cluster_backup.s3.endpoint, and the proxy."
+
+
+def _pieces(path: str) -> Iterator[bytes]:
+    with open(path, "rb") as file:
+        yield from iter(lambda: file.read(_PIECE_BYTES), b"")
+
+
+def _digest(path: str, algorithm: str = "sha256") -> bytes:
+    digest = hashlib.new(algorithm, usedforsecurity=False)
+    for piece in _pieces(path):
+        digest.update(piece)
+    return digest.digest()
+
+
+class Folder:
+    """A folder of this machine. All paths are relative to it. Errors are a ``Refusal``."""
+
+    def __init__(self, path: str) -> None:
+        self.name = path
+
+    @contextlib.contextmanager
+    def _explained(self) -> Iterator[None]:
+        try:
+            yield
+        except OSError as error:
+            found, action = f"an error ({error.strerror})", "Check that it is mounted and writable, and has free space."
+            raise Refusal([Problem("", self.name, found, "a folder for snapshots", action, "BackupStore")]) from None
+
+    def create(self) -> None:
+        """The timer does not call this, because a missing folder can mean a missing mount."""
+        with self._explained():
+            os.makedirs(self.name, mode=0o700, exist_ok=True)
+
+    def paths(self) -> list[str]:
+        with self._explained():
+            found = os.listdir(self.name)
+        return found + [os.path.relpath(one, self.name) for one in glob.glob(f"{glob.escape(self.name)}/*/*")]
+
+    def put(self, path: str, source: str) -> None:
+        target = f"{self.name}/{path}"
+        with self._explained():
+            for left in glob.glob(f"{glob.escape(os.path.dirname(target))}/.*.part"):  # by a killed run
+                os.unlink(left)
+            refuse(stream.space_problems(target, os.path.getsize(source)))
+            with replacing(target) as file:
+                file.writelines(_pieces(source))
+
+    def get(self, path: str, sink: Sink) -> None:
+        with self._explained():
+            for piece in _pieces(f"{self.name}/{path}"):
+                sink(piece)
+
+    def delete(self, path: str) -> None:
+        with self._explained():
+            os.unlink(f"{self.name}/{path}")
+        with contextlib.suppress(OSError):  # it has others
+            os.rmdir(os.path.dirname(f"{self.name}/{path}"))
+
+
+class Bucket:
+    """The same for a prefix in a bucket."""
+
+    def __init__(self, s3: Mapping[str, str], environment: Mapping[str, str]) -> None:
+        self._s3, self._environment = s3, environment
+        self._prefix = f"{s3['prefix']}/" if s3["prefix"] else ""
+        self.name = f"{s3['endpoint']}/{s3['bucket']}/{s3['prefix']}".rstrip("/")
+
+    def paths(self) -> list[str]:
+        found: list[str] = []
+        query = {"list-type": "2", "prefix": self._prefix}
+        while True:
+            answer, page = io.BytesIO(), ElementTree.Element("none")
+            self._request("GET", "", answer.write, query=query)
+            with contextlib.suppress(ElementTree.ParseError):
+                page = ElementTree.fromstring(answer.getvalue())
+            if not page.tag.endswith("ListBucketResult"):
+                raise self._refusal("an answer that is no list of objects", "Set the endpoint to that of the S3 API.")
+            found += [(key.text or "").removeprefix(self._prefix) for key in page.iterfind("{*}Contents/{*}Key")]
+            query["continuation-token"] = page.findtext("{*}NextContinuationToken", "")
+            if not query["continuation-token"]:
+                return found
+
+    def put(self, path: str, source: str) -> None:
+        self._request("PUT", path, len, source=source)
+
+    def get(self, path: str, sink: Sink) -> None:
+        self._request("GET", path, sink)
+
+    def delete(self, path: str) -> None:
+        self._request("DELETE", path, len)
+
+    def _request(
+        self, method: str, path: str, sink: Sink, *, query: Mapping[str, str] | None = None, source: str = ""
+    ) -> None:
+        if not shutil.which("curl"):
+            raise Refusal([Problem("", "curl", "none", "this program, for S3", "Install it.", "MissingPackage")])
+        url = f"{self._s3['endpoint']}/{self._s3['bucket']}" + quote(f"/{self._prefix}{path}" if path else "")
+        url += f"?{urlencode(sorted(query.items()), quote_via=quote)}" if query else ""
+        headers = {"x-amz-content-sha256": _digest(source or os.devnull).hex()}
+        if source:  # a bucket with Object Lock demands it
+            headers["content-md5"] = base64.b64encode(_digest(source, "md5")).decode()
+        headers = signed(method, url, headers, self._s3, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
+        lines = "".join(f"{name}: {value}\n" for name, value in headers.items())
+        with secret_file(lines) as (header_file, first), secret_file(self._s3["ca"]) as (ca_file, second):
+            command = [
+                *("curl", "--disable", "--silent", "--show-error", "--globoff", "--write-out", "%{stderr}%{http_code}"),
+                *("--connect-timeout", "10", "--speed-limit", "1", "--speed-time", "120" if path else "20"),
+                *("--request", method, "--header", f"@{header_file}", "--url", url),
+                *(("--cacert", ca_file) if self._s3["ca"] else ()),
+                *(("--upload-file", source) if source else ()),
+            ]
+            # pylint: disable-next=ansible-bad-function  # it runs without Ansible, and streams
+            with subprocess.Popen(
+                command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=self._environment, pass_fds=(first, second)
+            ) as curl:
+                beginning = b""
+                while curl.stdout and (piece := curl.stdout.read(_PIECE_BYTES)):
+                    beginning = beginning or piece
+                    sink(piece)
+                errors = curl.communicate()[1].decode(errors="replace")
+        if curl.returncode:
+            reason = errors.partition("\n")[0]
+            raise self._refusal(f"no answer to {method} ({reason})", _ADVICE.get(str(curl.returncode), _OTHERWISE))
+        if not errors[-3:].startswith("2"):
+            # The rest of an error can repeat the access key.
+            code = b"".join(re.findall(rb"<Code>(\w+)</Code>", beginning)[:1]).decode() or "no code"
+            raise self._refusal(f"the status {errors[-3:]} ({code}) for {method}", _ADVICE.get(code, _OTHERWISE))
+
+    def _refusal(self, found: str, action: str) -> Refusal:
+        return Refusal([Problem("", self.name, found, "a bucket that accepts the request", action, "BackupStore")])
+
+
+def signed(method: str, url: str, headers: Mapping[str, str], s3: Mapping[str, str], now: str) -> dict[str, str]:
+    """The headers with AWS Signature Version 4. S3 refuses what ``--aws-sigv4`` of curl 7.81 (Ubuntu 22.04) signs."""
+    parts, scope = urlsplit(url), f"{now[:8]}/{s3['region']}/s3/aws4_request"
+    headers = dict(sorted({**headers, "host": parts.netloc, "x-amz-date": now}.items()))
+    names, lines = ";".join(headers), "".join(f"{name}:{value}\n" for name, value in headers.items())
+    request = "\n".join([method, parts.path, parts.query, lines, names, headers["x-amz-content-sha256"]])
+    key = f"AWS4{s3['secret_key']}".encode()
+    summary = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
+    for text in (*scope.split("/"), summary):
+        key = hmac.digest(key, text.encode(), "sha256")
+    login = f"Credential={s3['access_key']}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
+    return {**headers, "authorization": f"AWS4-HMAC-SHA256 {login}"}
+
+
+def of(settings: Mapping[str, Any]) -> Folder | Bucket:
+    """The store of a host. It has the same proxy with Ansible and with the timer."""
+    if not settings["s3"]:
+        return Folder(settings["folder"])
+    return Bucket(settings["s3"], {"PATH": os.environ.get("PATH", os.defpath), **settings["proxy"]})
+
+
+def put_verified(store: Folder | Bucket, path: str, source: str) -> None:
+    """Store a file, and read it again.
+
+    Raises:
+        Refusal: this fails, or the stored file differs.
+    """
+    store.put(path, source)
+    stored = hashlib.sha256()
+    store.get(path, stored.update)
+    if stored.digest() != _digest(source):
+        with contextlib.suppress(Refusal):
+            store.delete(path)
+        subject, action = f"{store.name}/{path}", "Check the storage. Delete this file if it is still there."
+        raise Refusal([Problem("", subject, "other data", "those that were sent", action, "BackupStore")])

@@ -1,0 +1,120 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Install the timer, its settings, and a program that is made of the code of this collection."""
+
+from __future__ import annotations
+
+import inspect
+import io
+import json
+import os
+import shutil
+import sys
+import time
+import zipfile
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+from .._common.changes import difference
+from .._common.files import WRITTEN, write_atomic
+from .._host import systemd
+from . import installed, job
+
+_SECRET = ("access_key", "secret_key")
+_SERVICE = f"""{WRITTEN}
+[Unit]
+Description=Store a snapshot of the Kubernetes cluster, if this period has none
+After=network-online.target remote-fs.target
+
+[Service]
+Type=oneshot
+ExecStart={installed.PROGRAM} --if-due
+TimeoutStartSec={2 * job.LONGEST_SECONDS}
+Nice=10
+"""
+_TIMER = f"""{WRITTEN}
+[Unit]
+Description=Store snapshots of the Kubernetes cluster
+
+[Timer]
+OnCalendar={{}}
+AccuracySec=1s
+# These make up for a snapshot that was missed or has failed.
+OnActiveSec=15min
+OnUnitInactiveSec=15min
+
+[Install]
+WantedBy=timers.target
+"""
+
+
+def program() -> bytes:
+    """A zip application of the files that this process has imported from the collection, without their times."""
+    root = __name__.rsplit(".", 2)[0]
+    sources = {"__main__.py": "from kubeadm_ha._backup.job import main\nraise SystemExit(main())\n"}
+    for name, module in [*sys.modules.items()]:
+        if f"{name}.".startswith(f"{root}."):
+            path = name.replace(root, "kubeadm_ha").replace(".", "/")
+            if hasattr(module, "__path__"):
+                sources[f"{path}/__init__.py"] = ""
+            else:
+                sources[f"{path}.py"] = inspect.getsource(module)
+    file = io.BytesIO()
+    file.write(f"#!{sys.executable} -I\n".encode())
+    with zipfile.ZipFile(file, "w") as application:
+        for path, source in sorted(sources.items()):
+            application.writestr(zipfile.ZipInfo(path), source)
+    return file.getvalue()
+
+
+def provide(module: AnsibleModule) -> dict[str, Any]:
+    """Prove the settings, and install them. Those that do not work replace none, except in a repair.
+
+    Raises:
+        job.ERRORS: they do not work.
+    """
+    options = module.params
+    settings = json.loads(options["settings"])
+    job.periods(settings["schedule"], time.time())
+    first, is_new, failure = job.Job(settings), False, None
+    try:
+        if not module.check_mode:
+            is_new = first.adopt(options["addresses"], options["etcd_ca_keys"], repair=options["repair"])
+        elif settings["s3"] and shutil.which("curl"):
+            first.store.paths()
+    except job.ERRORS as error:
+        if not options["repair"]:
+            raise
+        failure = error
+        module.warn(f"{job.problem_of(error)} The repair goes on without a new backup.")
+    service = _install(module, settings)
+    if not module.check_mode:
+        first.report(failure)
+    last = first.record.last
+    for path in last["missing"] if is_new else ():
+        module.warn(f"{path}: found none, expected it in the snapshot [MissingFiles]. Keep a copy of it elsewhere.")
+    snapshot = f"{first.store.name}/{last['path']}" if last else ""
+    return {"changed": is_new or bool(service.actions), "diff": service.diffs, "snapshot": snapshot}
+
+
+def _install(module: AnsibleModule, settings: Mapping[str, Any]) -> systemd.Service:
+    service, content = systemd.Service(module, installed.TIMER), program()
+    if not module.check_mode:
+        os.makedirs(installed.FOLDER, mode=0o700, exist_ok=True)
+    if not os.access(installed.PROGRAM, os.X_OK) or Path(installed.PROGRAM).read_bytes() != content:
+        service.actions.append(f"write {installed.PROGRAM}")
+        service.diffs.append(difference(installed.PROGRAM, "", "the program of this version of kubeadm.ha"))
+        if not module.check_mode:
+            write_atomic(installed.PROGRAM, content, 0o700)
+    s3 = dict(settings["s3"])
+    credentials = {name: s3.pop(name) for name in _SECRET if name in s3}
+    service.write(installed.CREDENTIALS, json.dumps(credentials), secret=True, read_at_start=False)
+    service.write(installed.SETTINGS, json.dumps({**settings, "s3": s3}, indent=2, sort_keys=True), read_at_start=False)
+    service.write(f"{installed.UNITS}/{installed.SERVICE}", _SERVICE, read_at_start=False)
+    service.write(f"{installed.UNITS}/{installed.TIMER}", _TIMER.format(settings["schedule"]))
+    service.settle(enabled=True, started=True)
+    return service

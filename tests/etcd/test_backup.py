@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The work of the timer for backups, with real etcd, curl and S3."""
+
+from __future__ import annotations
+
+import itertools
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+import s3
+import test_cluster_snapshot
+from test_cluster_snapshot import CANARY, running, unpacked
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed, job, stores
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import backup
+
+control_plane, key = test_cluster_snapshot.control_plane, test_cluster_snapshot.key
+
+
+@pytest.fixture
+def server(tmp_path):
+    with s3.served(tmp_path) as made:
+        yield made
+
+
+@pytest.fixture
+def new_job(control_plane, key, server, tmp_path, monkeypatch):
+    """Each job begins in another second, because the names of snapshots have no fractions."""
+    monkeypatch.setattr(installed, "SPOOL", str(tmp_path / "spool/snapshot"))
+    monkeypatch.setattr(installed, "STATUS", str(tmp_path / "status.json"))
+    given = {"public_keys": [age.recipient_of(key.read_text())], "schedule": "yearly", "keep": 2, "s3": server.settings}
+
+    def make(**more):
+        time.sleep(1 - time.time() % 1)
+        return job.Job({**backup.complete(given | more), "proxy": {}})
+
+    return make
+
+
+def site(one):
+    return one.adopt(["192.0.2.1"], None, repair=False)
+
+
+def test_hosts_take_one_snapshot_for_each_period_and_keep_the_newest(new_job, server, key, monkeypatch):
+    hosts = [new_job(), new_job()]
+    with ThreadPoolExecutor() as pool:
+        assert sorted(pool.map(site, hosts)) == [False, True]
+        (first,) = server.snapshots
+        assert CANARY.encode() in unpacked(first, key)["/etcd.db"]
+        assert not new_job().run(if_due=True)
+        now = time.time
+        monkeypatch.setattr(time, "time", lambda: now() + 366 * 86400)
+        assert sorted(pool.map(lambda one: one.run(if_due=True), hosts)) == [False, True]
+    assert new_job().run(if_due=False)
+    assert len(server.snapshots) == 2
+    assert not first.exists()
+
+
+def test_failures_cost_no_snapshot_and_leave_the_former_settings_working(new_job, server, monkeypatch):
+    site(new_job(keep=1))
+    before = server.snapshots
+    server.stop()
+    with pytest.raises(Refusal, match=r"no answer.*\[BackupStore]"):
+        new_job(keep=1).run(if_due=False)
+    server.start("--read-only")
+    with pytest.raises(Refusal, match=r"PUT.*\[BackupStore]"):
+        site(new_job(keep=5))
+    server.stop()
+    server.start()
+    put = stores.Bucket.put
+
+    def damaging(self, path, source):
+        put(self, path, source)
+        (server.objects / path).write_bytes(Path(source).read_bytes()[::-1])
+
+    monkeypatch.setattr(stores.Bucket, "put", damaging)
+    with pytest.raises(Refusal, match="found other data"):
+        new_job(keep=1).run(if_due=False)
+    assert server.snapshots == before
+    assert not Path(installed.SPOOL).exists()
+
+
+def test_host_that_has_missed_a_restore_or_new_settings_stores_nothing(new_job, server):
+    site(new_job())
+    (first,) = server.snapshots
+    with pytest.raises(Refusal, match=r"other settings.*\[BackupStale]"):
+        new_job(keep=1).run(if_due=False)
+    restored = first.parent.rename(str(first.parent)[:-16] + "20990101T000000Z")
+    with pytest.raises(Refusal, match=r"before the restore.*\[BackupStale]"):
+        new_job().run(if_due=False)
+    assert server.snapshots == [restored / first.name]
+    assert site(new_job())  # the user says that this is the live cluster
+    assert new_job().run(if_due=False)
+
+
+@pytest.mark.on_demand
+def test_credentials_that_cannot_delete_still_store(new_job, server, monkeypatch):
+    """rclone has no permissions, so the deletion gets its refusal with a wrong key."""
+    denied = stores.Bucket(new_job()._settings["s3"] | {"secret_key": "another"}, {}).delete
+    monkeypatch.setattr(stores.Bucket, "delete", lambda _self, path: denied(path))
+    site(new_job(keep=1))
+    one = new_job(keep=1)
+    assert one.run(if_due=False)
+    assert len(server.snapshots) == 2
+    assert "403" in one.record.last["undeleted"]
+
+
+def test_wrong_settings_are_named_without_the_credentials(server):
+    right = server.settings | {"region": "us-east-1"}
+    for name, value in {
+        "bucket": "other",
+        "secret_key": "wrong-secret",
+        "access_key": "wrong-access",
+        "ca": "",
+    }.items():
+        with pytest.raises(Refusal, match=f"cluster_backup.s3.{name}") as refused:
+            stores.Bucket(right | {name: value}, {}).paths()
+        assert not any(one in str(refused.value) for one in ("wrong-", right["access_key"], right["secret_key"]))
+
+
+def test_list_has_more_than_one_page(server):
+    server.objects.mkdir(parents=True)
+    names = sorted(map("".join, itertools.product("abcdefghijk", repeat=3)))
+    for name in names:
+        (server.objects / name).touch()
+    assert sorted(stores.Bucket(server.settings | {"region": "us-east-1"}, {}).paths()) == names
+
+
+def test_systemd_gives_the_periods():
+    assert job.periods("00/6:00 UTC", 86400) == [86400 + 6 * 3600, 86400 + 12 * 3600]
+    for schedule in ("25:00 UTC", "2040-01-01 UTC"):
+        with pytest.raises(Refusal, match="InvalidVariable"):
+            job.periods(schedule, 86400)
+
+
+def test_program_runs_without_ansible(tmp_path):
+    code = f"from {job.__package__} import timer\nopen(options['path'], 'wb').write(timer.program())"
+    assert running(code, {"path": str(tmp_path / "program")}).wait() == 0
+    assert b"--if-due" in subprocess.check_output(["python3", "-IS", tmp_path / "program", "--help"])
