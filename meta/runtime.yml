@@ -11,6 +11,7 @@ action_groups:
     - certificate_renew
     - certificate_request
     - certificates_plan
+    - cluster_backup
     - cluster_ca
     - cluster_ca_published
     - cluster_dns
@@ -60,6 +61,7 @@ action_groups:
     - kubernetes_objects
     - kubespray_etcd
     - kubespray_node
+    - latest_snapshot
     - local_proxy
     - node_drain
     - node_endpoint
@@ -80,6 +82,7 @@ action_groups:
     - reset_plan
     - self_hosting
     - service_config
+    - snapshot_etcd_key
     - snapshot_key
     - static_pod_restart
     - support_bundle

@@ -26,6 +26,8 @@ from .._host import self_hosted, static_pods
 from .._pki import files as pki
 
 MANIFEST, ETCD = "manifest.json", "etcd.db"
+# With etcd hosts. The one that has this key has encrypted it for the recipients of the snapshot.
+ETCD_CA_KEY = f"{pki.ETCD_CA.private}.age"
 SUFFIX = ".tar.age"
 _SUFFIXES = "|".join(map(re.escape, (SUFFIX, ".snapshot")))  # the second one is that of format 1
 
@@ -102,6 +104,10 @@ def wanted_files(server: ApiServer, *, stacked: bool) -> list[str]:
     return [*found, server.encryption] if server.encryption else found
 
 
+def in_file_names(cluster_name: str) -> str:
+    return _IN_NAMES.sub("_", cluster_name)
+
+
 def name(cluster_name: str, cluster_id: str, taken_at: str) -> str:
     """The name of the file on the controller.
 
@@ -110,7 +116,7 @@ def name(cluster_name: str, cluster_id: str, taken_at: str) -> str:
         cluster_id: of the cluster.
         taken_at: UTC time as digits.
     """
-    return f"{_IN_NAMES.sub('_', cluster_name)}-{cluster_id}-{taken_at}{SUFFIX}"
+    return f"{in_file_names(cluster_name)}-{cluster_id}-{taken_at}{SUFFIX}"
 
 
 def newest_first(names: Iterable[str], cluster_id: str) -> list[str]:
@@ -139,7 +145,7 @@ class Target(Protocol):
 def write(
     file: Target,
     manifest: Mapping[str, Any],
-    files: Mapping[str, tuple[int, str]],
+    files: Mapping[str, tuple[int, str | bytes]],
     etcd_bytes: int,
     etcd: Iterable[bytes],
 ) -> None:
@@ -155,7 +161,7 @@ def write(
     first = f"{json.dumps(manifest, indent=2)}\n".encode()
     _add(file, MANIFEST, 0o600, len(first), [first])
     for path, (mode, text) in sorted(files.items()):
-        content = text.encode()
+        content = text.encode() if isinstance(text, str) else text
         _add(file, path.lstrip("/"), mode, len(content), [content])
     _add(file, ETCD, 0o600, etcd_bytes, etcd)
     file.write(bytes(2 * tarfile.BLOCKSIZE))

@@ -166,6 +166,7 @@ class Observation:
         servers: see ``facts.published_servers``.
         permits_proxies: see ``facts.api_state``.
         security: see there.
+        backup: see ``installed.look``.
         releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
         offline: what it has of a bundle; see ``_offline.state.look``. Empty without one.
         health: what runs on the host; None if it was not asked for.
@@ -226,6 +227,7 @@ class Observation:
     permits_proxies: bool = False
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
+    backup: Mapping[str, Any] = field(default_factory=dict)
     offline: Mapping[str, Any] = field(default_factory=dict)
     health: Host | None = None
     cluster_health: Cluster | None = None
@@ -328,6 +330,7 @@ class Details:
         image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the one to which a running cluster may move.
+        backup: the inventory has ``cluster_backup``.
         has_dead: the group ``cluster_dead`` has hosts. The other groups lack them.
         recovers: the plan is for recover.yml, which also works between two versions.
         first: the control plane on which a restore begins.
@@ -348,6 +351,7 @@ class Details:
     image_repository: str = ""
     sealed: bool = False
     confirmed_endpoint: str = ""
+    backup: bool = False
     has_dead: bool = False
     recovers: bool = False
     first: str = ""
