@@ -18,6 +18,14 @@
         tasks_from: look
         rolespec_validate: false # it would run on each host before the variables are checked
 
+    - name: Find the newest snapshot
+      ansible.builtin.include_role:
+        name: kubeadm.ha.snapshot
+        tasks_from: latest
+      vars:
+        __snapshot_latest_of: "{{ (recover_confirm | default('', true) | string).partition('-')[0] }}"
+      when: recover_snapshot | default('') == 'latest' and recover_private_key | default('') is truthy
+
     - name: Read the data that a host could restore
       kubeadm.ha.cluster_restore:
         step: look

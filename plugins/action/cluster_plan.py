@@ -91,6 +91,10 @@ class ActionModule(PlanAction):
             wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
         supplies.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
+        if has_begun:  # the run has prepared the hosts, and records that at its end
+            made.steps = {
+                host: replace(one, prepared=True, reason=one.reason.split(";")[0]) for host, one in made.steps.items()
+            }
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}

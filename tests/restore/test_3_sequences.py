@@ -55,7 +55,7 @@ def test_goes_back_to_before_all_kinds_of_changes(small):
     small.groups["workers"] = ["w5"]
     small.start_application("w5")  # its bridge now has a subnet that the snapshot does not give it
     small.variables |= PROXIES
-    succeed(small.run("site", cluster_endpoint_confirm="127.0.0.1:7443"))
+    succeed(small.run("site", cluster_endpoint_confirm="127.0.0.1:7445"))
     present, keys = small.kubeconfig.ca, "grep -o 'name: key.*' /etc/kubernetes/kubeadm.ha/encryption/config.yaml"
     key = host("w3").check_output(keys)
 

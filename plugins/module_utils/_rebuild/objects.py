@@ -17,6 +17,8 @@ from .._kubernetes import kubeconfig
 
 _MAGIC = b"k8s\0"
 _RAW, _METADATA, _SPEC, _DATA, _STATUS, _LABELS = 2, 1, 2, 2, 3, 11
+_TAINTS, _ADDRESSES, _NODE_INFO = 5, 5, 7
+_UNREACHABLE = b"node.kubernetes.io/unreachable"
 _ROLES = (b"node-role.kubernetes.io/control-plane", b"node-role.kubernetes.io/master")
 
 
@@ -43,9 +45,9 @@ def node(value: bytes) -> dict[str, Any]:
     """What a restore compares with the host of a Node."""
     found = {
         "control_plane": bool(labels(value).keys() & _ROLES),
-        "addresses": [one.decode() for kind, one in _pairs(value, _STATUS, 5) if kind == b"InternalIP"],
+        "addresses": [one.decode() for kind, one in _pairs(value, _STATUS, _ADDRESSES) if kind == b"InternalIP"],
         "subnets": [one.decode() for one in _at(value, _SPEC, 7)],
-        "machine_id": b"".join(_at(value, _STATUS, 7, 1)).decode(),
+        "machine_id": b"".join(_at(value, _STATUS, _NODE_INFO, 1)).decode(),
     }
     return found if is_readable(value) else {}
 
@@ -63,8 +65,17 @@ def image_of_daemon_set(value: bytes) -> str:
 
 
 def as_unregistered(value: bytes) -> bytes:
-    """A Node without its status and its role. It keeps its pods, its subnet, and the labels and taints of users."""
-    value = _changed(value, (_STATUS,), lambda _status: b"")
+    """A Node that is not Ready, and has no address, version or role. It keeps its pods, subnet, labels and taints.
+
+    It also keeps its capacity. Without one, a kubelet that starts would refuse all its pods, also the static ones.
+    """
+    for number in (_ADDRESSES, _NODE_INFO):
+        value = _changed(value, (_STATUS, number), lambda _old: None)
+    value = _changed(value, (_STATUS, 4, 2), lambda condition: b"Unknown" if condition == b"True" else condition)
+    # The controller manager sets and removes this taint, but the scheduler can be faster.
+    if _UNREACHABLE not in dict(_pairs(value, _SPEC, _TAINTS)):
+        taint = _field(_TAINTS, _field(1, _UNREACHABLE) + _field(3, b"NoSchedule"))
+        value = _changed(value, (_SPEC,), lambda spec: spec + taint)
     return _changed(value, (_METADATA, _LABELS), lambda pair: None if protobuf.message(pair)[1] in _ROLES else pair)
 
 
@@ -83,10 +94,14 @@ def _changed(value: bytes, path: tuple[int, ...], change: Callable[[bytes], byte
             if isinstance(inner, int):
                 result += _varint(number << 3) + _varint(inner)
             elif inner is not None:
-                result += _varint(number << 3 | 2) + _varint(len(inner)) + inner
+                result += _field(number, inner)
         return result
 
     return _MAGIC + rewritten(value[len(_MAGIC) :], (_RAW, *path))
+
+
+def _field(number: int, content: bytes) -> bytes:
+    return _varint(number << 3 | 2) + _varint(len(content)) + content
 
 
 def _varint(number: int) -> bytes:
