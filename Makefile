@@ -180,7 +180,7 @@ test-all: $(VENV)/installed age ## run all tests of all suites; takes hours
 	tests/run all
 
 .PHONY: bench
-bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, bundle or hosts; KUBESPRAY=DIR compares with it
+bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle or hosts; KUBESPRAY=DIR compares with it
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/bench/bench.py $(BENCH)
 
 .PHONY: docs

@@ -19,6 +19,7 @@
           kubeadm.ha.open_snapshot:
             src: "{{ recover_made.restore.source }}"
             private_key: "{{ recover_private_key }}"
+            passphrase: "{{ open_snapshot_passphrase_secret | default(snapshot_open_passphrase_secret | default(''), true) }}"
             dest: "{{ recover_made.restore.plan.snapshot }}"
           when: decrypts
 

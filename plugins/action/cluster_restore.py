@@ -35,7 +35,8 @@ class ActionModule(ActionBase):
             if request.get("failed"):
                 return {**result, **request}
             try:
-                files = encrypted.files_of(options["snapshot"], options["private_key"])
+                passphrase = encrypted.passphrase_in(task_vars or {}, self._templar)
+                files = encrypted.files_of(options["snapshot"], options["private_key"], passphrase)
             except (Refusal, ValueError, OSError) as error:
                 raise AnsibleActionFail(str(error)) from None
             texts = {path: json.dumps([files[path][0], base64.b64encode(files[path][1]).decode()]) for path in wanted}

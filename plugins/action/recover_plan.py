@@ -29,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.effective import Effective
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import diagnosis, reading, sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import diagnosis, encrypted, reading, sides
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import report as restore_report
 
 DEAD = "cluster_dead"
@@ -87,7 +87,8 @@ class ActionModule(PlanAction):
             return recover.diagnose(wanted, state, asked, seconds, expired=expired, expiring=expiring)
 
         if options["sources"]:
-            read = dataclasses.replace(reading.read(options, task_vars, seen), looked_for_seconds=seconds)
+            read = reading.read(options, task_vars, seen, encrypted.passphrase_in(task_vars, self._templar))
+            read = dataclasses.replace(read, looked_for_seconds=seconds)
             found = diagnosis.diagnose(wanted, seen, ask, read, repair)
         else:
             found = diagnosis.Diagnosis(repair(seen, ask))

@@ -31,8 +31,9 @@ import kubespray
 import sites
 from kubelab.artifacts.images import Image
 from kubelab.settings import TOPOLOGIES
+from owner import create_owner
 from release import RELEASE, newest
-from support import INVENTORY, ROOT, STATE, api, executions, extended, host, rewritten
+from support import INVENTORY, ROOT, STATE, api, cluster_id, executions, extended, host, rewritten
 
 DEAD = "cp3"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
@@ -58,6 +59,19 @@ if b'"rewritten"' in done.stdout:
         print(time.monotonic() - begin, resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024, file=file)
 sys.stdout.buffer.write(done.stdout)
 sys.exit(done.returncode)
+"""
+
+# Values of 20 kB, outside of the API server's keys. Three caches of 1 GB would measure the API servers instead.
+FILL_ETCD = """
+import base64, http.client, json, os, ssl, sys
+context = ssl.create_default_context(cafile="/etc/kubernetes/pki/etcd/ca.crt")
+context.load_cert_chain("/etc/kubernetes/pki/etcd/server.crt", "/etc/kubernetes/pki/etcd/server.key")
+etcd = http.client.HTTPSConnection("127.0.0.1:2379", context=context)
+for megabyte in range(int(sys.argv[1]), int(sys.argv[2])):
+    pairs = ({"key": f"/bench/{megabyte}/{number}".encode(), "value": os.urandom(20_000)} for number in range(50))
+    puts = [{"request_put": {name: base64.b64encode(one).decode() for name, one in pair.items()}} for pair in pairs]
+    etcd.request("POST", "/v3/kv/txn", json.dumps({"success": puts}))
+    assert json.load(etcd.getresponse())["succeeded"]
 """
 
 
@@ -278,20 +292,51 @@ def encryption() -> list[Figure]:
     ]
 
 
-def largest_process(work):
+def largest_process(work, names="ansible-playboo"):
     """The seconds of some work, and the most memory that an Ansible process has had meanwhile, in MB."""
     most = 0
     with ThreadPoolExecutor(1) as pool:
         running = pool.submit(seconds, work)
         while not running.done():
-            for pid in subprocess.run(
-                ["pgrep", "-x", "ansible-playboo"], capture_output=True, check=False
-            ).stdout.split():
+            for pid in subprocess.run(["pgrep", "-x", names], capture_output=True, check=False).stdout.split():
                 with contextlib.suppress(OSError, TypeError):  # it has ended
                     status = Path(f"/proc/{int(pid)}/status").read_text()
                     most = max(most, int(re.search(r"VmHWM:\s+(\d+)", status)[1]) * 1024 / 1e6)
             time.sleep(0.5)
     return running.result(), most
+
+
+def lose_and_restore(topology, folder):
+    """Take a snapshot, and restore it on empty machines. Return the seconds and the largest process of both."""
+    owner, names = create_owner(Path(tempfile.mkdtemp(dir=folder))), "ansible-playboo|python3.*"  # also on the hosts
+
+    def play(book, **given):
+        command = ("ansible-playbook", f"playbooks/{book}.yml", "-i", INVENTORY, "-e", json.dumps(given))
+        took, memory = largest_process(lambda: run(*command), names)
+        say(f"  {book}.yml: {took:.1f} s, {memory:.0f} MB")
+        return took, memory
+
+    taken = play("snapshot", snapshot_public_key=owner.public, snapshot_directory=str(owner.folder / "kept"))
+    given = {"recover_snapshot": str(owner.snapshots[0]), "recover_private_key": str(owner.private)}
+    lab("reinstall", *TOPOLOGIES[topology])
+    return taken, play("recover", recover_apply=True, recover_confirm=cluster_id(), **given)
+
+
+def restore():
+    """A restore on empty machines, divided by their build. Then the same cluster with 100 MB and 1 GB in etcd."""
+    built, measured = build("stacked"), {}
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
+        for before, size in ((0, 0), (0, 100), (100, 1000)):
+            say(f"snapshot and restore with {size} MB more in etcd ...")
+            host("cp1").check_output("python3 -c %s %s %s", FILL_ETCD, str(before), str(size))
+            measured[size] = lose_and_restore("stacked", folder)
+    memory = "snapshot {:.0f}, restore {:.0f}".format(*(one[1] for one in measured[1000]))
+    return [
+        ratio("restore_over_build", 1.5, measured[0][1][0], built),
+        ratio("snapshot_1000_mb_over_100", 10, measured[1000][0][0], measured[100][0][0]),
+        ratio("restore_1000_mb_over_100", 10, measured[1000][1][0], measured[100][1][0]),
+        Figure("restore_process_mb", 200, max(one[1] for both in measured.values() for one in both), f"1 GB: {memory}"),
+    ]
 
 
 def bundle() -> list[Figure]:
@@ -407,6 +452,7 @@ PARTS = {
     "external_etcd": external,
     "upgrade": upgrade,
     "encryption": encryption,
+    "restore": restore,
     "bundle": bundle,
     "hosts": growth,
     "kubespray": over_kubespray,

@@ -274,6 +274,20 @@ def test_unfinished_restore_does_not_affect_the_next_one(
     assert host.names() == ["m0"]
 
 
+def test_folder_of_an_earlier_restore_does_not_make_the_next_one_a_success(host, tmp_path, monkeypatch):
+    """A power failure has come just before the last rename."""
+    snapshot = host.save(tmp_path / "etcd.db")
+    lose_the_others(host)
+    with monkeypatch.context() as patched:
+        patched.setattr(Restorer, "_finish", die)
+        with pytest.raises(Killed):
+            host.restore()
+    host.put("a")
+    present = int(host.ask("/maintenance/status")["header"]["cluster_id"])
+    host.restore(source="snapshot", snapshot=str(snapshot), replaces=f"{present:x}")
+    assert "a" not in host.stored_keys()
+
+
 # tests/unit kills a restore at every step, with a simulated etcd.
 @pytest.mark.parametrize(
     ("step", "late"),

@@ -39,10 +39,10 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
 
     (tmp_path / "cut.tar.age").write_bytes(owner.snapshots[0].read_bytes()[:-999])
     (failure,) = recover(confirm, tmp_path / "cut.tar.age").failures
-    assert "Decrypt the snapshot on this host" in failure
+    assert "Nothing was changed" in failure and "[SnapshotChecksum]" in failure
     assert api().find(f"{CONFIG_MAPS}/after-the-snapshot")
 
-    for play in ("Remove lost etcd members", "Rename the data of the other members", "Restore etcd"):
+    for play in ("Stop the API servers", "Save the present state", "Clear the hosts that are built again"):
         recover(confirm, killed_at=play)
     run = succeed(recover(confirm))
     assert api().find(f"{NAMESPACES}/deleted")
@@ -59,7 +59,7 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
 
     confirm = re.search(r"To go back to it.*recover_confirm=([\w-]+)", again.output)[1]
     to_saved = {"recover_private_key": "", "recover_survivor": name}
-    recover(confirm, saved, killed_at="Delete lost nodes", **to_saved)
+    recover(confirm, saved, killed_at="Build the first control plane", **to_saved)
     succeed(recover(confirm, saved, **to_saved))
     assert not api().find(f"{CONFIG_MAPS}/after-the-restore")
     api().delete(f"{CONFIG_MAPS}/after-the-snapshot")

@@ -452,3 +452,11 @@ def test_inventories_set_only_documented_variables() -> None:
 def test_documentation_uses_inclusive_terms(path: Path) -> None:
     text = path.read_text(encoding="utf-8").replace("system:masters", "")  # the name of a Kubernetes group
     assert re.findall(r"\b(?:master|slave|blacklist|whitelist)\w*", text, re.IGNORECASE) == []
+
+
+def test_recover_has_all_phases_of_site_in_their_order():
+    site, recover = (
+        [play.get("ansible.builtin.import_playbook") for play in load(ROOT / f"playbooks/{name}.yml")]
+        for name in ("site", "recover")
+    )
+    assert [phase for phase in recover if phase in site] == site

@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import (
     pem_keys,
 )
 from ansible_collections.kubeadm.ha.plugins.modules import cluster_snapshot_info, cluster_snapshot_open
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import encrypted
 
 SAMPLES = Path(__file__).parent / "fixtures/snapshots"
 CLUSTER, UID, PASSPHRASE = "8b3ca1ea017b", "0a6de3b4-94cf-4a1d-b1c2-4f3c54d1a7f0", "throwaway"
@@ -234,3 +235,12 @@ def test_file_in_place_of_the_folder_is_refused_before_anything_is_decrypted(hos
     with pytest.raises(Refusal, match=r"file: found a file, expected a folder \[FileExists]"):
         decryption.unpack(str(src), header, str(host / "etcd.db"), str(host / "file/below"))
     assert not (host / "etcd.db").exists()
+
+
+@each_sample
+def test_restore_reads_the_snapshot_of_each_release_on_the_controller(sample):
+    given = (str(SAMPLES / f"{sample}.bin"), str(SAMPLES / f"{sample}.key"), PASSPHRASE)
+    source, files = encrypted.source_of(*given), encrypted.files_of(*given)
+    assert (source.cluster_ids, source.revision, source.prefix) == ({CLUSTER}, REVISIONS[sample], "/registry")
+    content = b"".join(files[f"/etc/kubernetes/pki/{name}"][1] for name in FILES)
+    assert hashlib.sha256(content).hexdigest() == FILES_SHA256

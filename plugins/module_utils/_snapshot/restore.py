@@ -368,10 +368,13 @@ class Restorer:
             read_only=os.path.dirname(os.path.realpath(wanted.snapshot)) if how == SNAPSHOT else "",
         )
         write_atomic(ONE_SHOT, json.dumps(pod, indent=1).encode(), 0o600)
-        watch(self.host, uid, self._target, self._is_alone, self._wanted.timeout)
+        self._watch(uid)
         self._end_one_shot()
         _give_to_owner_of(self._data_dir, self._target)
         os.sync()
+
+    def _watch(self, uid: str) -> None:
+        watch(self.host, uid, self._target, self._is_alone, self._wanted.timeout)
 
     def _end_one_shot(self) -> None:
         with contextlib.suppress(FileNotFoundError):

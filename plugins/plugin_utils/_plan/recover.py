@@ -317,7 +317,8 @@ def diagnose(
         made.refusals += several
         return made
     if not ask.rebuilds and (split := sides.problems({**nodes, **looks})):
-        made.refusals += split
+        action = "Switch off the hosts whose data you do not want, and run again. Reset them before they return."
+        made.refusals += [replace(one, action=action) if one.code == "EtcdClusterMismatch" else one for one in split]
         return made
     is_down = lost_quorum or not made.api_host
     if made.api_host and not is_down:

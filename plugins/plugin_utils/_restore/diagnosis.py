@@ -78,7 +78,7 @@ def diagnose(wanted: Wanted, seen: Seen, ask: recover.Ask, found: Found, repair:
         made.actions[:0] = [Action(recover.CLEAR, host, host, host)] if made.actions else []
     members = recover.member_hosts(wanted)
     is_lost = not begun and (
-        not any(looks[host].has_run for host in wanted.control_plane & looks.keys())
+        not any(looks[host].has_run or looks[host].api_answers for host in wanted.control_plane & looks.keys())
         or not any(looks[host].etcd.data or looks[host].etcd.answers for host in members & looks.keys())
     )
     if ask.snapshot:
@@ -144,7 +144,8 @@ def _restore(
     if (refusals := _obstacles(wanted, looks, ask, found, source)) or source is None:
         result.made = Recovery(ca=before.ca, refusals=refusals)
         return
-    request = Request(source, ask.survivor, found.absent, found.key_names, found.looked_for_seconds)
+    absent = {host: name for host, name in found.absent.items() if name not in ask.forget}
+    request = Request(source, ask.survivor, absent, found.key_names, found.looked_for_seconds)
     made = result.restore = plan.make(wanted, looks, request)
     word = sides.confirmation(made.cluster_id, live) if live else made.cluster_id
     named, _dash, etcd = ask.confirm.partition("-")
@@ -158,6 +159,9 @@ def _restore(
             Case(recover.UNUSED_SNAPSHOT, "etcd", "etcd has a quorum and its data", remedy, repaired=False)
         )
         result.restore = None if ask.confirm else made  # the command of a finished restore is repeated
+        return
+    if not live and not begun and source.path and (problem := _still_joining(made, ask)):
+        result.made, result.restore, result.restores = Recovery(ca=made.keys.ca, refusals=[problem]), None, False
         return
     lost = [case for case in before.cases if case.kind == recover.QUORUM_LOST]
     remedy = f"The run restores {source.title}." if result.restores else f"To restore {source.title}, add {command}."
@@ -191,6 +195,17 @@ def _restore(
         *(Action(recover.DELETE_NODE, name, name, made.first) for name in made.deleted),
         Action(recover.BUILD, "", "", ""),
     ]
+
+
+def _still_joining(made: Restore, ask: recover.Ask) -> Problem | None:
+    """While hosts join, one reboot costs the quorum. The repeated command must not discard what was written since."""
+    own = made.looks[made.data_host]
+    same = [look for look in made.nodes.values() if look.etcd.restore.get("plan", "") == made.record.get("plan")]
+    word = sides.confirmation(made.cluster_id, own)
+    if own.etcd.cluster_id != own.etcd.restore.get("etcd") or all(one.has_run for one in same) or ask.confirm == word:
+        return None
+    action = f"Wait a minute, and run the same command again. To restore it once more, set -e recover_confirm={word}."
+    return Problem(CLUSTER, "etcd quorum", "none, with the data of this restore", "a quorum", action, "EtcdQuorum")
 
 
 def _obstacles(

@@ -13,7 +13,7 @@ import io
 import os
 import tempfile
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import IO, Any, BinaryIO
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants
@@ -78,6 +78,12 @@ def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> t
     return manifest, file_key
 
 
+def passphrase_in(task_vars: Mapping[str, Any], templar: Any) -> str:
+    """That of a private key in PEM, from the variable of the role open_snapshot or from its former name."""
+    given = (task_vars.get(f"{role}_passphrase_secret") for role in ("open_snapshot", "snapshot_open"))
+    return str(next(filter(None, map(templar.template, given)), ""))
+
+
 def _identity(private_key: str) -> str:
     with open(private_key, "rb") as file:
         content = file.read(_LONGEST_KEY_FILE)
@@ -92,9 +98,9 @@ def _file_key(file: BinaryIO, identity: str, passphrase: str = "") -> bytes:
     return age.decrypt_header(header, identity)
 
 
-def _read(src: str, private_key: str, files: Files, *, with_data: bool) -> Iterator[bytes]:
+def _read(src: str, private_key: str, passphrase: str, files: Files, *, with_data: bool) -> Iterator[bytes]:
     """Fill in the files of a snapshot by their paths, and yield the pieces of etcd's data."""
-    old, key = format1.read_header(src), look(src, private_key, "")[1]
+    old, key = format1.read_header(src), look(src, private_key, "", passphrase)[1]
     with open(src, "rb") as file:
         if not old:
             age.read_header(file)
@@ -108,27 +114,27 @@ def _read(src: str, private_key: str, files: Files, *, with_data: bool) -> Itera
     if sealed := files.pop(f"{pki.ETCD_CA.private}.age", None):
         with contextlib.suppress(age.AgeError):  # it can be for former recipients; the restore then makes a new CA
             inner = io.BytesIO(sealed[1])
-            content = b"".join(age.decrypt(inner, _file_key(inner, _identity(private_key))))
+            content = b"".join(age.decrypt(inner, _file_key(inner, _identity(private_key), passphrase)))
             files[str(pki.ETCD_CA.private)] = (0o600, content)
 
 
-def files_of(src: str, private_key: str) -> Files:
+def files_of(src: str, private_key: str, passphrase: str) -> Files:
     """The mode and content of each file in a snapshot. For the errors, see ``look``."""
     files: Files = {}
-    for _piece in _read(src, os.path.expanduser(private_key), files, with_data=False):
+    for _piece in _read(src, os.path.expanduser(private_key), passphrase, files, with_data=False):
         pass
     return files
 
 
-def source_of(src: str, private_key: str) -> Source:
+def source_of(src: str, private_key: str, passphrase: str) -> Source:
     """Verify a whole snapshot, and describe it. For the errors, see ``look``."""
     files: Files = {}
-    manifest = look(src, private_key, "")[0]
+    manifest = look(src, private_key, "", passphrase)[0]
     # /tmp can be in memory.
     with tempfile.TemporaryFile(
         dir=os.environ.get("TMPDIR") or ("/var/tmp" if os.access("/var/tmp", os.W_OK) else None)
     ) as copy:
-        data = _Copy(copy, _read(src, private_key, files, with_data=True))
+        data = _Copy(copy, _read(src, private_key, passphrase, files, with_data=True))
         with contents.refusing_damage("controller", src):
             found = summary.of_data(data)
     texts = {path: content.decode(errors="replace") for path, (_mode, content) in files.items()}

@@ -22,7 +22,7 @@ from .diagnosis import Found, Seen
 from .source import Source
 
 
-def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], seen: Seen) -> Found:
+def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], seen: Seen, passphrase: str) -> Found:
     """From the options of ``recover_plan``.
 
     Raises:
@@ -34,7 +34,7 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], seen: Seen) -
     if path and given["private_key"]:
         ids = [pki.cluster_id(look.ca) for look in seen.values() if look and look.ca]
         cluster_id = next(iter(ids), options["confirm"].partition("-")[0])
-        sources = {"": _on_controller(path, os.path.expanduser(str(given["private_key"])), cluster_id)}
+        sources = {"": _on_controller(path, os.path.expanduser(str(given["private_key"])), passphrase, cluster_id)}
     absent = [*task_vars["groups"].get("cluster_dead", ()), *(host for host, look in seen.items() if not look)]
     return Found(
         sources,
@@ -44,11 +44,11 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], seen: Seen) -
     )
 
 
-def _on_controller(path: str, private_key: str, cluster_id: str) -> Source:
+def _on_controller(path: str, private_key: str, passphrase: str, cluster_id: str) -> Source:
     if age.IMPORT_ERROR:
         raise AnsibleActionFail(NO_CRYPTOGRAPHY)
     try:
-        return encrypted.source_of(os.path.abspath(encrypted.chosen(path, cluster_id)), private_key)
+        return encrypted.source_of(os.path.abspath(encrypted.chosen(path, cluster_id)), private_key, passphrase)
     except (age.AgeError, Refusal) as error:
         text = str(error)
     except OSError as error:

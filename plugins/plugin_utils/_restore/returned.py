@@ -67,6 +67,8 @@ def decide(wanted: Wanted, looks: Looks, ask: recover.Ask) -> Returned:
 
     chosen = [side for side in running if ask.survivor in side and ask.confirm == word(side) and not ask.snapshot]
     live = chosen or [side for side in running if not stale.intersection(side)]
+    if not running:
+        return Returned(set() if ask.survivor in stale else stale)
     if len(live) != 1:
         ways = [
             f"To keep the data of {listed(side)}, add -e recover_apply=true -e recover_survivor={side[0]} "
@@ -77,7 +79,7 @@ def decide(wanted: Wanted, looks: Looks, ask: recover.Ask) -> Returned:
             "Compare their objects, and choose." if live else "A restore has replaced it. Start the restored members."
         )
         action = " ".join([advice, *ways, "The other data is moved aside."])
-        return Returned(stale, refusals=[sides.undecided(running, action)] if running else [])
+        return Returned(stale, refusals=[sides.undecided(running, action)])
     etcd = looks[live[0][0]].etcd.cluster_id
     others = {host for host, look in looks.items() if look.etcd.cluster_id not in ("", etcd)}
     hosts = (others if chosen else stale) | {host for side in running if side != live[0] for host in side}
