@@ -164,8 +164,8 @@ class Tree:
     def changes(self) -> Iterator[tuple[int, str, bytes | None]]:
         """The revision, key and value of each change, the oldest first. A deletion has no value."""
         for change, stored in self.bucket(b"key"):
-            fields = protobuf.message(stored)
-            value = None if change[17:] == _DELETED else b"" + fields.get(5, b"")  # refuses a number
+            fields = protobuf.message(stored) if stored else {1: b""}  # a restore marks its new revision like this
+            value = None if change[17:] == _DELETED or not stored else b"" + fields.get(5, b"")  # refuses a number
             yield int.from_bytes(change[:8], "big"), fields[1].decode(errors="replace"), value
 
     def bucket(self, name: bytes) -> Iterator[tuple[bytes, bytes]]:
