@@ -31,5 +31,6 @@
   gather_facts: false
   roles:
     - role: kubeadm.ha.rehearse_restore
-      __rehearse_restore_latest: "{{ __snapshot_latest | default('') }}"
       rehearse_restore_directory: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) }}"
+      vars:
+        __rehearse_restore_latest: "{{ __snapshot_latest | default('') }}"

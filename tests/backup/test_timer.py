@@ -56,7 +56,8 @@ class Site:
 
         inventory = support.rewritten(self.folder / "inventory", change)
         path = str(self.folder / "latest.yml") if book == "latest" else f"playbooks/{book}.yml"
-        run = support.playbook("--diff", "-e", json.dumps(given), *more, inventory=inventory, book=path, searched=False)
+        arguments, direct = ("--diff", "-e", json.dumps(given), *more), {"no_proxy": settings.CONTROLLER_ADDRESS}
+        run = support.playbook(*arguments, inventory=inventory, book=path, env=direct, searched=False)
         assert not any(one in f"{run.output}{run.tasks}" for one in self.secrets)
         return run
 
@@ -123,7 +124,8 @@ def test_rehearsal_reads_the_latest_from_the_bucket_also_with_retired_keys(site)
 def test_restore_gets_a_new_backup_and_deletes_none(site):
     before = site.server.snapshots
     given = {"recover_snapshot": str(before[0]), "recover_private_key": str(site.owner.private)}
-    succeed(site.run("recover", recover_apply=True, recover_confirm=site.cluster_id(), **given))
+    confirmation = re.search(r"recover_confirm=([\w-]+)", site.run("recover", **given).output)[1]
+    succeed(site.run("recover", recover_apply=True, recover_confirm=confirmation, **given))
     assert site.server.snapshots[:-1] == before
     assert not [code for code in findings(succeed(site.run("health"))) if code.startswith("Backup")]
 

@@ -41,7 +41,7 @@ class Server:
     def __init__(self, folder: Path, address: str) -> None:
         with socket.create_server((address, 0)) as free:
             self._place = free.getsockname()
-        ca = certificates.authority("s3")
+        ca = certificates.authority("s3-ca")
         ca.issue("s3", address=address).write(folder, "s3")
         self.settings = {
             "endpoint": "https://{}:{}".format(*self._place),
