@@ -36,7 +36,7 @@ def new_job(control_plane, key, server, tmp_path, monkeypatch):
     given = {"public_keys": [age.recipient_of(key.read_text())], "schedule": "yearly", "keep": 2, "s3": server.settings}
 
     def make(**more):
-        time.sleep(1 - time.time() % 1)
+        time.sleep(1.2 - time.time() % 1)
         return job.Job({**backup.complete(given | more), "proxy": {}})
 
     return make

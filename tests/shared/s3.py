@@ -56,7 +56,8 @@ class Server:
 
     def start(self, *more: str) -> None:
         folder, key = self._folder, "{access_key},{secret_key}".format(**self.settings)
-        options = ["--addr={}:{}".format(*self._place), f"--auth-key={key}", "--dir-cache-time=0", "--config=/dev/null"]
+        options = ["--addr={}:{}".format(*self._place), f"--auth-key={key}", "--config=/dev/null"]
+        options.append("--dir-cache-time=100ms")  # tests change its files; with 0, it takes a whole processor
         files = [f"--cert={folder}/s3.crt", f"--key={folder}/s3.key", f"--log-file={folder}/s3.log"]
         self._process = subprocess.Popen([_rclone(), "serve", "s3", folder / "data", *options, *files, *more])
         assert wait.until(self._listens, 60)
