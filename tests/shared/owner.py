@@ -69,6 +69,6 @@ class Owner:
 
 
 def create_owner(folder: Path, inventory: Path = INVENTORY) -> Owner:
-    """Create a key pair with the command from docs/operations/snapshot.md."""
+    """Create a key pair with the command from docs/operations/backup_restore.md."""
     subprocess.run(["age-keygen", "-o", "key.txt"], cwd=folder, check=True, capture_output=True)
     return Owner(folder, inventory)
