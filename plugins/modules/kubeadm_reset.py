@@ -169,7 +169,6 @@ class Reset:
         # continue.
         looks: tuple[Callable[[], Iterator[Change]], ...] = (
             self._balancers,
-            lambda: backup.removal(self._module.run_command),
             self._services,
             self._images,
             self._mounts,
@@ -201,6 +200,7 @@ class Reset:
 
     def _services(self) -> Iterator[Change]:
         """These services would restore what the reset removes, so they stop first."""
+        yield from backup.removal(self._module.run_command)
         for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):
             yield from self._stopped(name)
 

@@ -123,6 +123,7 @@ def test_wrong_settings_are_named_without_the_credentials(server):
         assert not any(one in str(refused.value) for one in ("wrong-", right["access_key"], right["secret_key"]))
 
 
+@pytest.mark.on_demand
 def test_list_has_more_than_one_page(server):
     server.objects.mkdir(parents=True)
     names = sorted(map("".join, itertools.product("abcdefghijk", repeat=3)))
