@@ -36,7 +36,7 @@ def new_job(control_plane, key, server, tmp_path, monkeypatch):
     given = {"public_keys": [age.recipient_of(key.read_text())], "schedule": "yearly", "keep": 2, "s3": server.settings}
 
     def make(**more):
-        time.sleep(1 - time.time() % 1)
+        time.sleep(1.2 - time.time() % 1)
         return job.Job({**backup.complete(given | more), "proxy": {}})
 
     return make
@@ -123,6 +123,7 @@ def test_wrong_settings_are_named_without_the_credentials(server):
         assert not any(one in str(refused.value) for one in ("wrong-", right["access_key"], right["secret_key"]))
 
 
+@pytest.mark.on_demand
 def test_list_has_more_than_one_page(server):
     server.objects.mkdir(parents=True)
     names = sorted(map("".join, itertools.product("abcdefghijk", repeat=3)))
