@@ -19,6 +19,7 @@ action_groups:
     - cluster_health
     - cluster_node
     - cluster_plan
+    - cluster_restore
     - cluster_snapshot
     - cluster_snapshot_info
     - cluster_snapshot_open

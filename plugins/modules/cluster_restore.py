@@ -27,17 +27,17 @@ attributes:
     details: V(prepare) creates new data unless the plan continues a restore. V(connect) always restarts the kubelet.
 options:
   step:
-    description: What to do.
+    description:
+      - V(look) describes O(snapshot), or else the data in O(data_dir). It changes nothing.
+      - V(mark) records that this worker has to join again, before it gets other binaries.
+      - V(prepare) pulls images, and creates the restored data beside the present data.
+      - V(stop) stops the API server, the controller manager and the scheduler.
+      - V(clear) moves kubeadm's files and etcd's data away, and puts the restored data and files in place.
+      - V(connect) restarts the kubelet of a worker with the endpoint of the inventory.
+      - V(finish) records that the restored cluster is the live one.
     type: str
     required: true
-    choices:
-      look: Describe O(snapshot), or else the data in O(data_dir). This changes nothing.
-      mark: Record that this worker has to join again, before it gets other binaries.
-      prepare: Pull images, and create the restored data beside the present data.
-      stop: Stop the API server, the controller manager and the scheduler.
-      clear: Move kubeadm's files and etcd's data away. Put the restored data and the files of the snapshot in place.
-      connect: Restart the kubelet of a worker with the endpoint of the inventory.
-      finish: Record that the restored cluster is the live one.
+    choices: [look, mark, prepare, stop, clear, connect, finish]
   snapshot:
     description:
       - With O(step=look), the path of a snapshot on this host that is not encrypted.

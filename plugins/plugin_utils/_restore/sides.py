@@ -71,7 +71,7 @@ def with_quorum(looks: Looks) -> list[list[str]]:
     shared = {look.etcd.cluster_id for host, look in led.items() if host not in alone}
     lone = {host for host in alone if led[host].etcd.cluster_id in shared}
     # With --force-new-cluster, as in a restore of release 1.0, the ID stays the same.
-    empty = {host for host in lone if "upload-config/kubeadm" not in led[host].init_phases and not led[host].etcd.keys}
+    empty = {host for host in lone if not (led[host].settings.get("cluster") or led[host].etcd.keys)}
     keys = {
         host: (look.etcd.cluster_id, host if host in lone else "")
         for host, look in led.items()
