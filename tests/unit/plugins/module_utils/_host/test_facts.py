@@ -372,6 +372,8 @@ def test_files_of_etcd_are_read_while_it_does_not_answer(tmp_path: Path, monkeyp
     searched = ("began_alone", "without_log", "log_cut", "damaged", "process", "service_manager", "ca_in_the_making")
     assert facts.etcd_files(str(tmp_path)) == {
         "flags": {},
+        "restore": {},
+        "snapshots": [],
         "folder": "",
         "patched": [],
         "kubernetes": "",
