@@ -47,11 +47,11 @@ def _changes(call: Call, plan: Mapping[str, Any]) -> Iterator[tuple[str, bytes |
         return _listed(call, f"{plan['prefix']}/", start)
 
     gone, returning = {*plan["deleted_nodes"]}, {*plan["returning_nodes"]}
-    deleted = [*_OF_FORMER_HOSTS, *(name for one in ("master", "peerserver") for name, _ in below(f"{one}leases/"))]
+    deleted = [*_OF_FORMER_HOSTS, *(key for one in ("master", "peerserver") for key, _value in below(f"{one}leases/"))]
     deleted += [f"{kind}/{name}" for kind in ("minions", "csinodes", "leases/kube-node-lease") for name in gone]
     if plan["has_other_ca"]:  # Kubernetes publishes the present one again
         deleted.append("configmaps/kube-system/extension-apiserver-authentication")
-        deleted += [f"configmaps/{name.partition('/')[2]}/kube-root-ca.crt" for name, _ in below("namespaces/")]
+        deleted += [f"configmaps/{name.partition('/')[2]}/kube-root-ca.crt" for name, _value in below("namespaces/")]
     for name, value in below("pods/"):
         node, application = objects.node_of_pod(value), objects.labels(value).get(b"k8s-app")
         has_cache = name.startswith("pods/kube-system/") and application in (b"kube-proxy", b"kube-dns")

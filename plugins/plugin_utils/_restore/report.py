@@ -108,7 +108,7 @@ def result(made: Restore, now: float, variables: Mapping[str, Any]) -> dict[str,
         for host in (*made.cleared, *made.staying)
     }
     driver = variables.get("cluster_cgroup_driver") or "systemd"
-    for host in {made.first, made.data_host, made.keys.authority}:
+    for host in (made.first, made.data_host, made.keys.authority):
         address, port = made.looks[host].address, wanted.etcd_of(host).peer_port
         hosts[host] |= {
             "address": address,
