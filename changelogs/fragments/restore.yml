@@ -10,3 +10,4 @@ bugfixes:
   - recover - the mixed versions of an unfinished upgrade do not block a repair.
   - etcd_restore - the folder of an interrupted earlier restore does not make the next one report success without restoring.
   - cluster_snapshot_info - reads a snapshot that was taken right after a restore.
+  - certificates - in stage 2 of a CA rotation, a worker waits for its new certificate instead of keeping the former one.

@@ -131,7 +131,7 @@ def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
 
     def former() -> list[str]:
         """Those of these files that have no new certificate yet."""
-        new = {one.path for one in certificates.find() if one not in before}
+        new = {one.path for one in certificates.find() if one not in before and one != expiry.LOST}
         return [path for path in paths if path not in new]
 
     try:
