@@ -75,6 +75,11 @@ cluster_id:
   description: The ID of the cluster.
   returned: success
   type: str
+revision:
+  description: The revision of etcd. The snapshot has at least this one.
+  returned: success
+  type: int
+  version_added: 1.1.0
 missing:
   description: Files that belong in the snapshot, but are not on this host.
   returned: success

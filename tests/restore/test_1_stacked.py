@@ -16,15 +16,16 @@ OWN_API = "kubectl --kubeconfig /etc/kubernetes/admin.conf --server https://10.2
 
 def test_lost_hosts_that_return_with_a_quorum_join_the_restored_cluster(stacked):
     stacked.snapshot()
-    lab("power-off", "cp2", "cp3")
+    lab("power-off", "cp1", "cp2")  # most playbooks ask the first ones first
     eventually(lambda: not answers(), "the API does not answer")
-    stacked.restore()  # from the data of cp1
+    stacked.restore()  # from the data of cp3
     stacked.write("after-the-restore")
-    lab("power-on", "cp2", "cp3")
+    lab("power-on", "cp1", "cp2")
     eventually(lambda: host("cp2").run(f"{OWN_API} get secret later").rc == 0, "the lost hosts have a quorum", 300)
-    refused = stacked.run("site")
-    assert "[EtcdClusterMismatch]" in refused.failures[0]
-    assert refused.changes == set()
+    assert [name for name, count in succeed(stacked.owner.take()).changed.items() if count] == ["cp3"]
+    for refused in (stacked.run("site"), stacked.run("remove_node", remove_node_name="cp2")):
+        assert "[EtcdClusterMismatch]" in refused.failures[0]
+        assert refused.changes == set()
     succeed(stacked.run("recover", recover_apply=True))
     assert stacked.has("after-the-restore")
     stacked.expect_working(later=True)

@@ -154,6 +154,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         "endpoint": source.endpoint,
         "cluster_id": own.cluster_id,
         "missing": own.missing,
+        "revision": source.revision,
     }
     if check_mode:
         return result, own.warnings

@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice
 
 from .._health.finding import State
+from .._restore import sides
 from . import conflicts, rolling
 from . import endpoint as endpoint_checks
 from .state import Observation, VirtualIp, Wanted
@@ -391,7 +392,7 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     others = [name for name, node in source.nodes.items() if node["control_plane"] and name != target.node]
     if target.role == CONTROL_PLANE and not others:
         removal.refusals.append(last_control_plane(target.title))
-    removal.refusals += _check_quorum(request, target, members)
+    removal.refusals += _replaced_by_restore(request, looks, api_host) or _check_quorum(request, target, members)
     removal.refusals += _other_machine(removal, reached, source) + _last_keys(request, target, reached, looks)
     if removal.drains and request.wanted:
         drains = rolling.Rolling()
@@ -414,6 +415,19 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
         ]
     _describe_steps(removal, request, staying, reached)
     return removal
+
+
+def _replaced_by_restore(request: Request, looks: Mapping[str, Observation | None], api_host: str) -> list[Problem]:
+    """Lost hosts that return take the restored ones for dead, so that only the load balancers may show these."""
+    source, answering = _source(api_host, looks), {host: look for host, look in looks.items() if look}
+    if sides.unfinished(answering) or api_host in sides.stale(answering):
+        return sides.problems(answering)
+    used = {one for host in request.group("load_balancers") if host in answering for one in answering[host].back_ends}
+    own = {source.address}.union(*(_at(one) for one in source.members if one.healthy))
+    if not source.members or used & own or not any(used & _at(one) for one in source.members):
+        return []
+    found, action = "a quorum on hosts that no load balancer uses", "Run recover.yml. They may have missed a restore."
+    return [Problem(api_host, "etcd", found, "the live cluster", action, "EtcdClusterMismatch")]
 
 
 def _check_quorum(request: Request, target: Target, members: Collection[Member]) -> list[Problem]:

@@ -29,7 +29,11 @@ __snapshot_unreachable: >-
 __snapshot_refusals: >-
   {{ __snapshot_looks | rejectattr('value.unreachable', 'defined') | selectattr('value.msg', 'defined')
   | map(attribute='value.msg') | unique }}
-__snapshot_able: "{{ __snapshot_looks | selectattr('value.path', 'defined') | map(attribute='key') | sort }}"
+__snapshot_possible: "{{ __snapshot_looks | selectattr('value.path', 'defined') }}"
+# A restore adds at least a billion to the revision. Hosts that have missed it can have a quorum, with the former data.
+__snapshot_newest: "{{ __snapshot_possible | map(attribute='value.revision') | max | default(0) }}"
+__snapshot_able: >-
+  {{ __snapshot_possible | selectattr('value.revision', 'gt', __snapshot_newest | int - 500000000) | map(attribute='key') | sort }}
 __snapshot_backup: "{{ cluster_backup | default({}, true) }}"
 __snapshot_needs: "{{ ['python3-cryptography'] + (['curl'] if __snapshot_backup.s3 | default('') else []) }}"
 # Only what is missing, because curl conflicts with curl-minimal of the Red Hat family.

@@ -484,3 +484,12 @@ def test_member_of_an_existing_etcd_on_a_control_plane_stays(monkeypatch: pytest
     made = removed(asked("cp2", hosts=hosts, external_etcd=True, foreign_etcd={"endpoints": ["https://a:2379"]}))
     assert (made.refusals, made.target.node, made.target.member) == ([], "cp2", None)
     assert "etcd2" in made.afterwards[0]
+
+
+def test_lost_hosts_that_return_after_a_restore_do_not_get_the_load_balancers():
+    def codes(*names):
+        balancers = {one: bare(one, back_ends=tuple(map(ADDRESSES.get, names))) for one in BALANCERS}
+        return {one.code for one in removed(asked("cp3"), frozenset({"cp3"}), balancers).refusals}
+
+    assert codes("cp3") == {"EtcdClusterMismatch"}
+    assert codes("cp2", "cp3") == set()
