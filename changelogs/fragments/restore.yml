@@ -11,3 +11,4 @@ bugfixes:
   - etcd_restore - the folder of an interrupted earlier restore does not make the next one report success without restoring.
   - cluster_snapshot_info - reads a snapshot that was taken right after a restore.
   - certificates - in stage 2 of a CA rotation, a worker waits for its new certificate instead of keeping the former one.
+  - recover - between the stages of a CA rotation, a control plane that has lost etcd's data gets a controller manager that can sign.

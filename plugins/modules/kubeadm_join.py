@@ -116,7 +116,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_ca, facts, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -342,6 +342,7 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             # Complete manifests stay, because an administrator may have changed them.
             if not all(map(read_text, constants.POD_MANIFESTS)):
                 kubeadm.run([*phases.CONTROL_PLANE, *own_arguments], config=config, secrets=secrets)
+            cluster_ca.keep_signing()
             speed_up_bootstrap(options["node_name"], module)
             run(phases.skipped_in_second_part(kubeadm_version))
         elif action == FINISH:

@@ -176,6 +176,17 @@ def test_folder_gets_the_key_of_external_etcd(site):
         assert site.decrypted(site.files(path)["etc/kubernetes/pki/etcd/ca.key.age"]) == key
 
 
+def test_full_disk_costs_no_snapshot(site):
+    node, listing = host(FIRST), ("find %s -type f -exec sha256sum {} +", FOLDER)
+    before, kilobytes = node.check_output(*listing), int(node.check_output("du -sk %s", FOLDER).split()[0])
+    small = f"cp -a %s /srv/copy && mount -t tmpfs -o size={kilobytes + 100}k small %s && cp -a /srv/copy/. %s"
+    node.check_output(small, FOLDER, FOLDER, FOLDER)
+    assert node.run("kubeadm-ha-backup").rc == 1
+    assert node.check_output(*listing) == before
+    assert re.search(r"No space left.*\[BackupFailed]", site.run("health").output)
+    node.check_output("umount %s", FOLDER)
+
+
 def test_snapshot_warns_if_the_host_with_that_key_does_not_answer(site):
     site.groups["etcd"] = [SECOND]
     run = site.run("snapshot", snapshot_public_key=site.owner.public)

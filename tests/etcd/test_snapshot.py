@@ -13,6 +13,7 @@ import pytest
 from conftest import EtcdKind, LocalEtcd, Program
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
+from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import summary
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import database
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_snapshot
 
@@ -48,4 +49,9 @@ def test_snapshot_is_complete_and_lists_the_members(local_etcd: LocalEtcd, progr
     assert os.listdir(tmp_path) == ["etcd.db"]
     assert database.client_urls(options["dest"], port) == {member.client_url}
     member.kill()
+
+    # A restore marks its new revision with an entry that has no key. The next snapshots have it, too.
+    restore = [program("trixie").with_name("etcdctl"), "snapshot", "restore", options["dest"], "--mark-compacted"]
+    subprocess.run([*restore, "--bump-revision=1000", f"--data-dir={tmp_path}/new"], check=True, capture_output=True)
+    assert summary.of_file(f"{tmp_path}/new/member/snap/db", is_snapshot=False)["revision"] == status["revision"] + 1000
     assert database.client_urls(f"{member.data}/member/snap/db", port) == {member.client_url}

@@ -173,6 +173,13 @@ def _signing_files(authorities: list[x509.Certificate]) -> dict[str, str]:
     return {**found, _CA_KEY: keys[first.public_key_hash]}
 
 
+def keep_signing() -> None:
+    """After kubeadm has written the manifest. A controller manager does not start with a signing file of two CAs."""
+    manifest = read_text(_MANIFEST) if os.path.exists(pki.SIGNING_CA) else None
+    if manifest:
+        write({_MANIFEST: _SIGNER.sub(rf"\g<1>{pki.SIGNING_CA}", manifest)})
+
+
 def write(files: dict[str, str]) -> None:
     """Write these files in their order. A new key of the CA comes first, together with its certificates."""
     left = {path: (text.encode(), 0o644 if path.endswith(".crt") else 0o600) for path, text in files.items()}

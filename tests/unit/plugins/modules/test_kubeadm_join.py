@@ -12,6 +12,7 @@ import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_ca
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -334,3 +335,16 @@ def test_only_missing_manifests_are_written(
     done = joined(monkeypatch, "1.36.2", phases.FINISH)
     # Otherwise, the kubelet does not start the changed pods.
     assert done == [*(["restart", MANIFESTS] if written else []), "kubelet", "kubeadm join"]
+
+
+def test_controller_manager_can_sign_after_a_repair_during_a_ca_rotation(monkeypatch, host):
+    """It does not start with a file of two CAs, which kubeadm's manifest names."""
+    host.mkdir()
+    manifest, signing = host / "kube-controller-manager.yaml", host.parent / "ca-signing.crt"
+    manifest.write_text(f"- --cluster-signing-cert-file={constants.CLUSTER_CA}\n")
+    signing.touch()
+    monkeypatch.setattr(cluster_ca, "_MANIFEST", str(manifest))
+    monkeypatch.setattr(cluster_ca.pki, "SIGNING_CA", str(signing))
+    monkeypatch.setattr(kubeadm_join, "votes", lambda _options: False)
+    joined(monkeypatch, "1.36.2", phases.FINISH)
+    assert manifest.read_text() == f"- --cluster-signing-cert-file={signing}\n"
