@@ -66,6 +66,7 @@ def clear(module: AnsibleModule, own: Mapping[str, Any], restored: str) -> list[
     for folder in folders:
         new_data.end_temporary_pod(module, folder)
         stopped_pods.end("", [stopped_pods.ETCD], _SECONDS, data_dir=folder)
+    _rename_logs(own["name"])
     if held := leftovers.kube_vip(read_text(KUBE_VIP_MANIFEST) or ""):
         module.run_command(["ip", "address", "delete", held[0], "dev", held[1]])
     if own["loses_pods"]:
@@ -85,6 +86,14 @@ def _remove_pods(module: AnsibleModule, own: Mapping[str, Any]) -> None:
         if own["loses_pods"] or (named["namespace"], named["name"]) in static:
             # Some pod networks fail without an API server. The containers have stopped by then.
             module.run_command([*crictl, "rmp", "--force", pod["id"]])
+
+
+def _rename_logs(node: str) -> None:
+    """The kubelet counts restarts by these names. The new pods would seem to have the crashes of the outage."""
+    for pod in _PODS:
+        for path in glob.glob(f"{constants.POD_LOGS}/kube-system_{pod}-{node}_*/*/[0-9]*.log*"):
+            folder, name = os.path.split(path)
+            os.rename(path, f"{folder}/before-restore-{name.replace('.log', '')}")
 
 
 def _remove_network(module: AnsibleModule) -> None:

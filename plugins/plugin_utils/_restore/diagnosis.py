@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import hexadecimal
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._plan import conflicts, recover
@@ -152,9 +153,13 @@ def _restore(
     result.restores = named in made.keys.clusters and (not live or etcd == word.partition("-")[2])
     command = f"-e recover_apply=true -e recover_confirm={word}"
     if live and not result.restores and not made.keys.refusals:
-        remedy = (
-            f"The run does not restore the snapshot. To go back to it, and to lose all later changes, add {command}."
-        )
+        record = live.etcd.restore
+        is_repeated = record.get("source") == source.path or etcd in map(hexadecimal, record.get("replaces", ()))
+        if is_repeated and record.get("source"):
+            remedy = f"The data is already restored from {record['source']}. The run does not restore a snapshot again."
+        else:
+            remedy = "The run does not restore the snapshot."
+        remedy += f" To go back to it, and to lose all later changes, add {command}."
         before.cases.append(
             Case(recover.UNUSED_SNAPSHOT, "etcd", "etcd has a quorum and its data", remedy, repaired=False)
         )

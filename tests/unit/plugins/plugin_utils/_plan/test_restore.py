@@ -261,6 +261,15 @@ def test_repeated_command_does_not_restore_again_while_the_first_host_reboots(wo
     assert "etcd" not in world.restore(f"{ID}-2").record
 
 
+def test_repeated_command_says_that_the_restore_is_done(world):
+    world.etcd(*PLANES, cluster_id="2", restore=world.restore(f"{ID}-1").record | {"etcd": "2", "unfinished": False})
+    for path in ("/s.age", "/the-latest-one-now.age"):
+        world.saved(path=path)
+        found = world.diagnose(f"{ID}-1")
+        assert not found.restores
+        assert found.made.cases[0].remedy.startswith("The data is already restored from /s.age.")
+
+
 def split(world, etcd="2", **record):
     """cp1 runs alone with restored data, and the other two have the former quorum."""
     own = world.seen["cp1"]
