@@ -95,6 +95,8 @@ class ActionModule(PlanAction):
             made.steps = {
                 host: replace(one, prepared=True, reason=one.reason.split(";")[0]) for host, one in made.steps.items()
             }
+            # Its pods have only just started. The run verifies cluster DNS at its end.
+            made.warnings = [one for one in made.warnings if one.subject != "cluster DNS"]
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}

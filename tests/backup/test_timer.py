@@ -87,8 +87,9 @@ def test_build_stores_a_snapshot_and_a_second_run_changes_nothing(site):
     assert "OnCalendar=yearly UTC" in succeed(site.run("site", "--check")).output
     assert site.server.snapshots == []
     succeed(site.run("site", "-vvvv"))
-    assert succeed(site.run("site")).changes == set()
-    (snapshot,) = site.server.snapshots
+    again, (snapshot,) = succeed(site.run("site")), site.server.snapshots
+    assert again.changes == set()
+    assert snapshot.name in again.output.partition("SUMMARY")[2]
     everything = site.decrypted(snapshot.read_bytes()) + host(FIRST).run("journalctl --no-pager").stdout_bytes
     assert not any(one.encode() in everything for one in site.secrets)
 

@@ -18,3 +18,10 @@
     repair: "{{ __snapshot_repair | default(false) }}"
   vars:
     ansible_pipelining: true # otherwise Ansible writes the credentials to a temporary file on the host
+  register: __snapshot_timer
+
+- name: timer | Add the last backup to the summary
+  ansible.builtin.debug:
+    msg: "last backup {{ __snapshot_timer.snapshot }}"
+  run_once: true
+  when: __snapshot_timer.snapshot | default('') is truthy
