@@ -71,7 +71,7 @@
   hosts: etcd:control_plane:&certificates_pods
   gather_facts: false
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart static pods
       kubeadm.ha.static_pod_restart:
@@ -108,7 +108,7 @@
   gather_facts: false
   order: sorted # after an interruption, the next run continues with the same host
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Check that the pods of the system trust it
       kubeadm.ha.cluster_ca_published:
@@ -125,7 +125,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Trust these CAs, and sign with the first one
       kubeadm.ha.cluster_ca:

@@ -59,7 +59,7 @@
   gather_facts: false
   order: sorted # after an interruption, the next run continues with the same host
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks: &host
     - name: Wait until everything is healthy that was healthy before
       kubeadm.ha.cluster_health:

@@ -104,6 +104,9 @@
 - name: Install the charts, clean up, and verify
   ansible.builtin.import_playbook: phases/finish.yml
 
+- name: Report no success after the loss of a host
+  ansible.builtin.import_playbook: phases/recover_gate.yml
+
 - name: Return the result
   hosts: localhost
   connection: local

@@ -170,7 +170,7 @@
   hosts: remove_node_etcd_endpoints
   gather_facts: false
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Use the endpoints of the remaining members
       kubeadm.ha.api_server_etcd:

@@ -93,7 +93,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Change the host
       kubeadm.ha.self_hosting: *options

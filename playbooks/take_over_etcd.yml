@@ -70,7 +70,7 @@
   gather_facts: false
   order: sorted # after an interruption, the next run continues with the same host
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   module_defaults: *options
   tasks:
     - name: Replace the service with a static pod
@@ -82,7 +82,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart the API server
       kubeadm.ha.control_plane_settings:

@@ -83,7 +83,7 @@
   hosts: upgrade_old_etcd:upgrade_old_etcd_last
   gather_facts: false
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart the member, or say how to roll back
       block:
@@ -108,7 +108,7 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Upgrade the host, or say how to roll back
       block:
@@ -142,7 +142,7 @@
   gather_facts: false
   order: sorted # after an interruption, the next run continues with the same host
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     upgrade_version: "{{ upgrade_made.path[0] }}"
   tasks: &round
@@ -175,7 +175,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     upgrade_version: "{{ upgrade_made.path[1] }}"
   tasks: *round
@@ -186,7 +186,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     upgrade_version: "{{ upgrade_made.path[2] }}"
   tasks: *round
@@ -197,7 +197,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks: &kubelet
     - name: Upgrade the nodes, or say how to roll back
       block:
@@ -296,7 +296,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart them, or say how to roll back
       block:

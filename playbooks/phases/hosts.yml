@@ -4,7 +4,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Move the kubelet to kubeadm's files
       ansible.builtin.import_tasks: ../tasks/take_over_kubelet.yml

@@ -21,6 +21,7 @@
   hosts: restore_other_version
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Record that the worker has to join again
       kubeadm.ha.cluster_restore:

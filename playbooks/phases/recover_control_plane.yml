@@ -1,8 +1,12 @@
 ---
+- name: Go on only if etcd runs on all its hosts
+  ansible.builtin.import_playbook: recover_gate.yml
+
 - name: Build the first control plane
   hosts: restore_first
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     __recover_own: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
   tasks:
@@ -44,6 +48,7 @@
   hosts: restore_staying
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart the kubelet with the endpoint of the inventory
       kubeadm.ha.cluster_restore:
@@ -56,6 +61,7 @@
   hosts: control_plane:etcd:&restore_hosts
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: End the operations that the snapshot has caught, and write the record
       kubeadm.ha.cluster_restore:

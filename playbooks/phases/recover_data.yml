@@ -36,10 +36,14 @@
             state: absent
           when: decrypts
 
+- name: Stop nothing unless all hosts are prepared
+  ansible.builtin.import_playbook: recover_gate.yml
+
 - name: Stop the API servers
   hosts: restore_stops
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Let no client write any more
       kubeadm.ha.cluster_restore:
@@ -52,6 +56,7 @@
   hosts: restore_saves
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Take a snapshot of etcd
       kubeadm.ha.etcd_snapshot:
@@ -64,6 +69,7 @@
   hosts: restore_cleared
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Move the former files and data aside, and the restored ones into place
       kubeadm.ha.cluster_restore:
@@ -78,6 +84,7 @@
   hosts: restore_data:&etcd
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   roles:
     - role: kubeadm.ha.etcd
       etcd_authority: "{{ cluster_plan_made.etcd.authority }}"

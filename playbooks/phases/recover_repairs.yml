@@ -3,6 +3,7 @@
   hosts: recover_record
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Clear a host that has missed the restore, and record which cluster is the live one
       kubeadm.ha.cluster_restore:
@@ -17,6 +18,7 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   roles:
     - role: kubeadm.ha.open_snapshot
       open_snapshot_file: "{{ __snapshot_latest | default(recover_snapshot) }}"
@@ -30,6 +32,7 @@
   hosts: recover_restore
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Check, and leave no decrypted snapshot after an error
       block:
@@ -57,6 +60,7 @@
   hosts: recover_stop_api_server
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Stop the API server
       ansible.builtin.import_role:
@@ -69,6 +73,7 @@
   hosts: recover_members
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Take a snapshot, and remove the members
       ansible.builtin.import_role:
@@ -79,6 +84,7 @@
   hosts: recover_kubelets
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart the kubelet
       ansible.builtin.import_role:
@@ -89,6 +95,7 @@
   hosts: recover_rejoin
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Stop the member, and rename its data
       ansible.builtin.import_role:
@@ -102,6 +109,7 @@
   hosts: recover_restore
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restore, and leave no decrypted snapshot
       block:
@@ -119,6 +127,7 @@
   hosts: recover_start_api_server
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Start the API server
       ansible.builtin.import_role:
@@ -129,6 +138,7 @@
   hosts: recover_wipe
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Stop the member, and rename its data
       ansible.builtin.import_role:
@@ -139,6 +149,7 @@
   hosts: recover_nodes
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Delete their Node objects
       ansible.builtin.import_role:
@@ -161,6 +172,7 @@
   hosts: recover_config_maps
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   roles:
     - role: kubeadm.ha.control_plane_init
       control_plane_init_node_name: "{{ recover_made.config_maps.node_name }}"

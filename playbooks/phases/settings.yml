@@ -4,7 +4,7 @@
   gather_facts: false
   order: sorted # after an interruption, the next run continues with the same host
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Use the current endpoints
       kubeadm.ha.api_server_etcd:
@@ -15,7 +15,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Set the kubelet's --node-ip
       kubeadm.ha.service_config:
@@ -65,7 +65,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks: &kubelet
     - name: Restart the kubelet with its new configuration
       kubeadm.ha.kubelet_settings:
@@ -101,7 +101,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Encrypt the secret files of the inventory for this host
       kubeadm.ha.control_plane_files:
@@ -134,7 +134,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Change the kubeconfigs, and restart the kubelet
       kubeadm.ha.node_endpoint:
@@ -145,7 +145,7 @@
   gather_facts: false
   order: sorted
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks: *kubelet
 
 - name: Change the settings in the cluster, after those of all hosts

@@ -28,6 +28,8 @@ def cut_power(cluster, command, name, *signs):
         lab("power-on", name)
         run = running.result()
     assert seen.rc == 0 and run.code != 0, run.output
+    assert "Repaired" not in run.output
+    return run
 
 
 def test_the_same_command_finishes_the_restore_after_each_interruption(stacked):
@@ -39,7 +41,8 @@ def test_the_same_command_finishes_the_restore_after_each_interruption(stacked):
     assert "[UnfinishedRestore]" in stacked.run("site").failures[0]
     cut_power(stacked, command, "cp1", f"! -e {MANIFESTS}/etcd.yaml")
     kill(stacked, command, "Build the first control plane")
-    cut_power(stacked, command, "cp1", f"-e {MANIFESTS}/kube-scheduler.yaml")
+    run = cut_power(stacked, command, "cp1", f"-e {MANIFESTS}/kube-scheduler.yaml")
+    assert "Connect the workers" not in run.output
     kill(stacked, command, "Record that the restored cluster is the live one")
     eventually(answers, "the API answers")
     stacked.write("during-the-restore")
