@@ -6,6 +6,7 @@ major_changes:
 minor_changes:
   - upgrade - prints the command for a rollback. The name of its snapshot has the former version.
 bugfixes:
+  - playbooks - a step for one control plane after the other does not go on with the next one if a host becomes unreachable.
   - recover - hosts that return after a restore do not replace the restored data.
   - recover - the mixed versions of an unfinished upgrade do not block a repair.
   - etcd_restore - the folder of an interrupted earlier restore does not make the next one report success without restoring.

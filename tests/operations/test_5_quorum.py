@@ -2,7 +2,7 @@
 """Recovery from a permanently lost quorum: from the data of one member, and from a snapshot.
 
 The tests kill one recovery and run it again. Afterwards, the other members join again and all nodes are Ready.
-`make test` restores etcd without a cluster (tests/etcd), and refuses a lost quorum with one (test_4_recover.py).
+`make test` refuses a lost quorum (test_4_recover.py), and restores after a total loss (test_5_total_loss.py).
 """
 
 from __future__ import annotations

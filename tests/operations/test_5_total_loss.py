@@ -6,7 +6,7 @@ from restores import DEFAULT, Cluster
 from support import CONTROL_PLANES, cluster_id, lab, succeed
 from traffic import PODS
 
-pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 
 def test_snapshot_brings_the_cluster_back_and_applications_keep_running(tmp_path):
