@@ -184,7 +184,7 @@ def test_full_disk_costs_no_snapshot(site):
     node.check_output(small, FOLDER, FOLDER, FOLDER)
     assert node.run("kubeadm-ha-backup").rc == 1
     assert node.check_output(*listing) == before
-    assert re.search(r"No space left.*\[BackupFailed]", site.run("health").output)
+    assert re.search(r"free space at .*\[BackupFailed]", site.run("health").output)
     node.check_output("umount %s", FOLDER)
 
 
