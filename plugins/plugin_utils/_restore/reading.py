@@ -49,7 +49,9 @@ def _on_controller(path: str, private_key: str, passphrase: str, cluster_id: str
         raise AnsibleActionFail(NO_CRYPTOGRAPHY)
     try:
         return encrypted.source_of(os.path.abspath(encrypted.chosen(path, cluster_id)), private_key, passphrase)
-    except (age.AgeError, Refusal) as error:
+    except age.AgeError as error:
+        text = f"controller: recover_snapshot {path}: {error}"
+    except Refusal as error:
         text = str(error)
     except OSError as error:
         # The value is not shown, because it may be the key itself.
