@@ -1,4 +1,7 @@
 ---
+- name: Refuse an inventory with other groups
+  ansible.builtin.import_playbook: phases/no_hosts.yml
+
 # Without any_errors_fatal, which would end the run before the plan names the hosts that do not answer.
 - name: List certificates
   hosts: etcd:control_plane:workers:!cluster_dead

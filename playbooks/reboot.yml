@@ -1,4 +1,7 @@
 ---
+- name: Refuse an inventory with other groups
+  ansible.builtin.import_playbook: phases/no_hosts.yml
+
 - name: Plan
   hosts: etcd:control_plane:workers
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
@@ -29,6 +32,13 @@
         reboot_etcd: "{{ cluster_plan_etcd }}"
         reboot_observation: __cluster_plan_observation
         reboot_outside: "{{ __cluster_plan_outside.results }}"
+
+    - name: Return the plan to AWX and other programs
+      ansible.builtin.set_stats:
+        data:
+          reboot_result: "{{ reboot_made | combine({'seconds': 0}) }}"
+      run_once: true
+      when: ansible_check_mode # then no other play has a host
 
 # The pods of the next drained node may need these nodes.
 - name: Uncordon nodes that an interrupted run left cordoned
@@ -137,9 +147,9 @@
     - name: Print a summary
       ansible.builtin.debug:
         msg: >-
-          {{ 'Would reboot' if ansible_check_mode else 'Rebooted' }}: {{ (reboot_made.hosts | list)[:20] | join(', ') or 'no host' }}{{
+          Rebooted: {{ (reboot_made.hosts | list)[:20] | join(', ') or 'no host' }}{{
           ' and %d more' | format(reboot_made.hosts | length - 20) if reboot_made.hosts | length > 20 else '' }}.
-          {{ 'The cluster is as healthy as before.' if reboot_made.hosts and not ansible_check_mode }}
+          {{ 'The cluster is as healthy as before.' if reboot_made.hosts }}
 
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:

@@ -1,4 +1,7 @@
 ---
+- name: Refuse an inventory with other groups
+  ansible.builtin.import_playbook: phases/no_hosts.yml
+
 - name: Diagnose the cluster
   hosts: control_plane:workers:load_balancers:etcd:!cluster_dead
   gather_facts: false

@@ -15,6 +15,10 @@
           Set it with -e.
       when: rehearse_restore_private_key | default('') is falsy
 
+    - name: Refuse a run without a control plane
+      ansible.builtin.import_tasks: tasks/need_hosts.yml
+      when: rehearse_restore_host | default('') is falsy
+
 - name: Find the latest snapshot
   hosts: control_plane:!cluster_dead
   gather_facts: false

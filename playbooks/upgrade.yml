@@ -1,4 +1,7 @@
 ---
+- name: Refuse an inventory with other groups
+  ansible.builtin.import_playbook: phases/no_hosts.yml
+
 - name: Plan
   hosts: etcd:control_plane:workers
   gather_facts: false
@@ -28,6 +31,13 @@
         upgrade_etcd: "{{ cluster_plan_etcd }}"
         upgrade_observation: __cluster_plan_observation
         upgrade_outside: "{{ __cluster_plan_outside.results }}"
+
+    - name: Return the plan to AWX and other programs
+      ansible.builtin.set_stats:
+        data:
+          upgrade_result: "{{ upgrade_made | combine({'seconds': 0}) }}"
+      run_once: true
+      when: ansible_check_mode # then no other play has a host
 
 - name: Check the new container runtime on all hosts before the first change
   hosts: upgrade_runtime

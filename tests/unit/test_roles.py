@@ -331,7 +331,7 @@ def test_playbook_uses_modules_and_no_commands(playbook: Path) -> None:
 @by_operation
 def test_playbook_begins_with_a_check_of_tags(playbook: Path) -> None:
     """With tags, Ansible would run no task, without a message."""
-    first = load(playbook)[0]
+    first = next(one for one in load(playbook) if one.get("ansible.builtin.import_playbook") != "phases/no_hosts.yml")
     if "ansible.builtin.import_playbook" not in first:
         check = (first.get("pre_tasks") or first.get("tasks") or [{}])[0]
         assert (check.get("ansible.builtin.import_tasks"), check.get("tags")) == ("tasks/refuse_tags.yml", "always")
