@@ -16,7 +16,7 @@ from .._common.problems import without_secrets
 from .._kubeadm.values import find
 from .._kubernetes import apply
 
-_SECRET_NAME = re.compile(r"pass|pwd|secret|token|credential|[\w.-]key$", re.IGNORECASE)
+_SECRET_NAME = re.compile(r"pass|pwd|secret|token|credential|cookie$|authorization$|[\w.-]key$", re.IGNORECASE)
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----", re.DOTALL)
 _SHORTEST = 4
 _HIDDEN = "(not shown)"

@@ -77,7 +77,7 @@ _DROPPED = ("managedFields", "images", "kubeconfig.conf", "kubectl.kubernetes.io
 
 # Each pattern begins with a fixed text or has a bound, so that no line of a log takes quadratic time.
 _NAME = (
-    r"(?:pass(?:word|wd|phrase)|[_-]pass\b|pwd\b|secret|token|credential|cookie|signature|\bsig\b"
+    r"(?:pass(?:word|wd|phrase)|[_-]pass\b|(?-i:[a-z]Pass)\b|pwd\b|secret|token|credential|cookie|signature|\bsig\b"
     r"|auth\b|authorization(?![\w.-]|:[ \t]*$)"
     r"|(?:api|access|private|license|account|encryption|certificate)[_-]?key|key-data)"
     r"[\w.-]{0,40}(?![\w.-])(?<!file)(?<!path)(?<!name)(?<!dir)(?<!ref)(?<!ttl)(?<!\.go)"

@@ -26,6 +26,8 @@ def config(**data):
         ({"env": [{"name": "API_TOKEN", "value": "geheim"}]}, "geheim"),
         ({"secrets": {"any": ["geheim"]}}, base64.b64encode(b"geheim").decode()),
         ({"url": "postgres://me:geheim@db"}, "postgres://me:geheim@db"),
+        ({"headers": {"Authorization": "Basic geheim"}}, "Basic geheim"),
+        ({"auth": {"erlangCookie": "geheim"}}, "geheim"),
         ({}, KEY),
     ],
 )

@@ -32,6 +32,7 @@ PEM = ["-----BEGIN RSA PRIVATE KEY-----", *BODY, "-----END RSA PRIVATE KEY-----"
         "via me:$@proxy:3128",
         "get https://example.com/a?X-Amz-Signature=$",
         "run --token=$",
+        "dbPass: $",
         "run --certificate-key $",
         'run --password="two $"',
         "- --password\n- $",

@@ -100,6 +100,7 @@ def test_without_any_answer_nothing_that_needs_one_passes():
             "fail w1 ChangedHost",
         ),
         (state(w1={"health": replace(HOST, obstacles=[["haproxy.service", *"bcde"]])}), ""),
+        (state(cp2={"files": frozenset({"/etc/kubernetes/pki/ca-signing.crt"})}), "warn cp2 UnfinishedCA"),
         (state(cp2=NO_KEY), "fail cp2 MissingFiles"),
         (state(cp2={"self_hosted": True}), "fail cluster SelfHosted"),
         (state(w1={"has_run": True, "machine": {"time": 0.0, "blocked": ["10250/tcp"]}}), "fail w1 Firewalld"),
