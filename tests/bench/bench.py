@@ -62,16 +62,20 @@ sys.exit(done.returncode)
 """
 
 # Values of 20 kB, outside of the API server's keys. Three caches of 1 GB would measure the API servers instead.
+# It sends gRPC, because etcd needs minutes to read so much JSON.
 FILL_ETCD = """
-import base64, http.client, json, os, ssl, sys
-context = ssl.create_default_context(cafile="/etc/kubernetes/pki/etcd/ca.crt")
-context.load_cert_chain("/etc/kubernetes/pki/etcd/server.crt", "/etc/kubernetes/pki/etcd/server.key")
-etcd = http.client.HTTPSConnection("127.0.0.1:2379", context=context)
+import os, subprocess, sys
+os.chdir("/etc/kubernetes/pki/etcd")
+curl = "curl -sSi --http2 --cacert ca.crt --cert server.crt --key server.key -H content-type:application/grpc"
+curl += " --data-binary @- https://127.0.0.1:2379/etcdserverpb.KV/Txn"
+def field(number, data):
+    size = len(data)
+    return bytes([number << 3 | 2, size & 127 | 128, size >> 7 & 127 | 128, size >> 14]) + data
 for megabyte in range(int(sys.argv[1]), int(sys.argv[2])):
-    pairs = ({"key": f"/bench/{megabyte}/{number}".encode(), "value": os.urandom(20_000)} for number in range(50))
-    puts = [{"request_put": {name: base64.b64encode(one).decode() for name, one in pair.items()}} for pair in pairs]
-    etcd.request("POST", "/v3/kv/txn", json.dumps({"success": puts}))
-    assert json.load(etcd.getresponse())["succeeded"]
+    puts = (field(1, f"/bench/{megabyte}/{number}".encode()) + field(2, os.urandom(20_000)) for number in range(50))
+    message = b"".join(field(2, field(2, put)) for put in puts)
+    answer = subprocess.check_output(curl.split(), input=len(message).to_bytes(5, "big") + message)
+    assert b"grpc-status: 0" in answer, answer
 """
 
 
