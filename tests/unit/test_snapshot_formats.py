@@ -244,3 +244,11 @@ def test_restore_reads_the_snapshot_of_each_release_on_the_controller(sample):
     assert (source.cluster_ids, source.revision, source.prefix) == ({CLUSTER}, REVISIONS[sample], "/registry")
     content = b"".join(files[f"/etc/kubernetes/pki/{name}"][1] for name in FILES)
     assert hashlib.sha256(content).hexdigest() == FILES_SHA256
+
+
+@each_sample
+def test_key_in_the_place_of_the_snapshot_is_not_shown(sample):
+    key = (SAMPLES / f"{sample}.key").read_text()
+    with pytest.raises(Refusal, match="SnapshotMissing") as refused:
+        encrypted.chosen(key, "")
+    assert max(key.split(), key=len) not in str(refused.value)

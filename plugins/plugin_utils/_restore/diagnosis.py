@@ -155,7 +155,7 @@ def _restore(
     if live and not result.restores and not made.keys.refusals:
         record = live.etcd.restore
         is_repeated = record.get("source") == source.path or etcd in map(hexadecimal, record.get("replaces", ()))
-        if is_repeated and record.get("source"):
+        if ask.confirm and is_repeated and record.get("source"):
             remedy = f"The data is already restored from {record['source']}. The run does not restore a snapshot again."
         else:
             remedy = "The run does not restore the snapshot."

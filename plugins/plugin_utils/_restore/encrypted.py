@@ -46,7 +46,8 @@ def chosen(src: str, cluster_id: str) -> str:
     if not found:
         wanted = f"a snapshot of cluster {cluster_id}" if cluster_id else "a snapshot"
         action = "Correct the path, or take a snapshot."
-        raise Refusal([Problem("controller", src, "none", wanted, action, "SnapshotMissing")])
+        shown = "a private key instead of a path" if "PRIVATE KEY" in src or "SECRET-KEY" in src.upper() else src
+        raise Refusal([Problem("controller", shown, "none", wanted, action, "SnapshotMissing")])
     return found[0]
 
 

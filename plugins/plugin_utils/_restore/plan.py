@@ -244,9 +244,18 @@ def _warnings(made: Restore) -> Iterator[Problem]:
         - made.source.cluster_ids
         - {made.cluster_id}
     ):
-        found = f"{made.cluster_id}, because no key of the CA {listed(later)} is left"
-        action = "Kubeconfigs of the later CA stop working. Replace the CA again with certificates.yml afterwards."
+        found = f"{made.cluster_id}, because no control plane has an intact ca.crt and ca.key of {listed(later)}"
+        action = (
+            "Kubeconfigs of the later CA stop working. If only ca.crt is damaged, copy it from another node first. "
+            "Otherwise, replace the CA again with certificates.yml afterwards."
+        )
         yield Problem(CLUSTER, "CA of the restored cluster", found, "the present one", action, "FormerCA")
+    if any(look.kubelet.get("other_cas") for look in made.nodes.values()):
+        action = (
+            f"The restored cluster trusts only {made.cluster_id}, so kubeconfigs of the other CA stop working. "
+            "If the API answers, finish the replacement with certificates.yml first."
+        )
+        yield Problem(CLUSTER, "cluster's CA", "one that is being replaced", "only one CA", action, "UnfinishedCA")
     if made.source.webhooks and not any(look.is_member for look in made.nodes.values()):
         found = f"{some(made.source.webhooks)}, whose servers do not run yet"
         action = "If no pod starts after the restore, exempt kube-system and their own namespace, and run again."

@@ -177,6 +177,13 @@ def test_restore_does_not_undo_a_ca_rotation(world):
     assert report.result(made, 0, {})["plan"]["has_other_ca"]
 
 
+def test_plan_says_that_a_restore_ends_an_unfinished_ca_rotation(world):
+    world.change(*world.seen, ca=LATER_CA, endpoint_ca=LATER_CA, kubelet={"other_cas": [CA]})
+    world.change(*PLANES, public_keys=keys(LATER_CA))
+    (warning,) = (one for one in world.restore(f"{LATER_ID}-1").warnings if one.code == "UnfinishedCA")
+    assert f"trusts only {LATER_ID}" in warning.action
+
+
 def test_workers_join_again_if_only_the_former_ca_is_left(world):
     world.lose(*PLANES)
     servers = {"servers": {constants.KUBELET_CONF: f"https://{ENDPOINT}"}}
