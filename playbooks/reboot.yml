@@ -34,9 +34,9 @@
         reboot_outside: "{{ __cluster_plan_outside.results }}"
 
     - name: Return the plan to AWX and other programs
-      ansible.builtin.set_stats:
+      ansible.builtin.set_stats: &result
         data:
-          reboot_result: "{{ reboot_made | combine({'seconds': 0}) }}"
+          reboot_result: "{{ reboot_made | combine({'seconds': now().strftime('%s') | int - reboot_made.began_at | int}) }}"
       run_once: true
       when: ansible_check_mode # then no other play has a host
 
@@ -152,6 +152,4 @@
           {{ 'The cluster is as healthy as before.' if reboot_made.hosts }}
 
     - name: Return the result to AWX and other programs
-      ansible.builtin.set_stats:
-        data:
-          reboot_result: "{{ reboot_made | combine({'seconds': now().strftime('%s') | int - reboot_made.began_at | int}) }}"
+      ansible.builtin.set_stats: *result

@@ -33,9 +33,9 @@
         upgrade_outside: "{{ __cluster_plan_outside.results }}"
 
     - name: Return the plan to AWX and other programs
-      ansible.builtin.set_stats:
+      ansible.builtin.set_stats: &result
         data:
-          upgrade_result: "{{ upgrade_made | combine({'seconds': 0}) }}"
+          upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
       run_once: true
       when: ansible_check_mode # then no other play has a host
 
@@ -359,7 +359,5 @@
             msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
 
         - name: Return the result to AWX and other programs
-          ansible.builtin.set_stats:
-            data:
-              upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
+          ansible.builtin.set_stats: *result
       rescue: *advice
