@@ -114,10 +114,8 @@ def certificates(state: State) -> Iterator[Finding]:
     expired, expiring = renewal.check(files, now)
     yield from each(FAIL, expired)
     yield from each(WARN, expiring)
-    for one in conflicts.unfinished_ca(state.looks):
-        yield Finding(
-            WARN, replace(one, action="The former CA is still trusted. certificates.yml prints the next stage.")
-        )
+    action = "The former CA is still trusted. certificates.yml prints the next stage."
+    yield from each(WARN, [replace(one, action=action) for one in conflicts.unfinished_ca(state.looks)])
     for host, found in state.hosts.items():
         for one in map(Expiry.from_dict, found.served):
             if one.is_due(now) and one.ends not in {file.ends for file in files[host]}:
