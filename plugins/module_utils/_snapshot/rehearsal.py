@@ -64,8 +64,7 @@ _PASSED_ON = (
     "tls-private-key-file",
 )
 
-# What a restore does besides: check all hosts, stop and start static pods, and restart kubelets. Measured once, on a
-# busy machine with three control planes.
+# What a restore does besides: check and prepare all hosts, and build the first control plane. See docs/performance.md.
 _MORE_SECONDS = 95
 
 Runner = Callable[..., tuple[int, str, str]]
