@@ -33,12 +33,15 @@
         reboot_observation: __cluster_plan_observation
         reboot_outside: "{{ __cluster_plan_outside.results }}"
 
-    - name: Return the plan to AWX and other programs
-      ansible.builtin.set_stats: &result
-        data:
-          reboot_result: "{{ reboot_made | combine({'seconds': now().strftime('%s') | int - reboot_made.began_at | int}) }}"
-      run_once: true
+    - name: End a run in check mode
       when: ansible_check_mode # then no other play has a host
+      block:
+        - &result
+          name: Return the plan and the duration to AWX and other programs
+          ansible.builtin.set_stats:
+            data:
+              reboot_result: "{{ reboot_made | combine({'seconds': now().strftime('%s') | int - reboot_made.began_at | int}) }}"
+          run_once: true
 
 # The pods of the next drained node may need these nodes.
 - name: Uncordon nodes that an interrupted run left cordoned
@@ -151,5 +154,4 @@
           ' and %d more' | format(reboot_made.hosts | length - 20) if reboot_made.hosts | length > 20 else '' }}.
           {{ 'The cluster is as healthy as before.' if reboot_made.hosts }}
 
-    - name: Return the result to AWX and other programs
-      ansible.builtin.set_stats: *result
+    - *result

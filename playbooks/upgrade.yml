@@ -32,12 +32,15 @@
         upgrade_observation: __cluster_plan_observation
         upgrade_outside: "{{ __cluster_plan_outside.results }}"
 
-    - name: Return the plan to AWX and other programs
-      ansible.builtin.set_stats: &result
-        data:
-          upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
-      run_once: true
+    - name: End a run in check mode
       when: ansible_check_mode # then no other play has a host
+      block:
+        - &result
+          name: Return the plan and the duration to AWX and other programs
+          ansible.builtin.set_stats:
+            data:
+              upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
+          run_once: true
 
 - name: Check the new container runtime on all hosts before the first change
   hosts: upgrade_runtime
@@ -358,6 +361,5 @@
           ansible.builtin.debug:
             msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
 
-        - name: Return the result to AWX and other programs
-          ansible.builtin.set_stats: *result
+        - *result
       rescue: *advice
