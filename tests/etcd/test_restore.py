@@ -253,9 +253,8 @@ def test_failed_restore_changes_nothing_and_shows_the_reason(
     assert not host.kept()
 
 
-def test_unfinished_restore_does_not_affect_the_next_one(
-    host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def leave_a_restore_unfinished(host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Return a snapshot from before it, which lacks the key ``a``."""
     snapshot = host.save(tmp_path / "etcd.db")
     lose_the_others(host)
     with monkeypatch.context() as patched:
@@ -263,6 +262,13 @@ def test_unfinished_restore_does_not_affect_the_next_one(
         with pytest.raises(Killed):
             host.restore()
     host.put("a")
+    return snapshot
+
+
+def test_unfinished_restore_does_not_affect_the_next_one(
+    host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    snapshot = leave_a_restore_unfinished(host, tmp_path, monkeypatch)
     text = host.manifest.read_text()
     host.manifest.unlink()
     host.etcd.wait_until(lambda: not host.kubelet.pids("etcd"))
@@ -276,13 +282,7 @@ def test_unfinished_restore_does_not_affect_the_next_one(
 
 def test_folder_of_an_earlier_restore_does_not_make_the_next_one_a_success(host, tmp_path, monkeypatch):
     """A power failure has come just before the last rename."""
-    snapshot = host.save(tmp_path / "etcd.db")
-    lose_the_others(host)
-    with monkeypatch.context() as patched:
-        patched.setattr(Restorer, "_finish", die)
-        with pytest.raises(Killed):
-            host.restore()
-    host.put("a")
+    snapshot = leave_a_restore_unfinished(host, tmp_path, monkeypatch)
     present = int(host.ask("/maintenance/status")["header"]["cluster_id"])
     host.restore(source="snapshot", snapshot=str(snapshot), replaces=f"{present:x}")
     assert "a" not in host.stored_keys()
