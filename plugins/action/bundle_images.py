@@ -9,8 +9,8 @@ import os
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.store import MISSING
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import MISSING
 
 _BATCH_BYTES = 1_000_000_000  # the temporary folder can be on a small file system
 

@@ -17,8 +17,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kube
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry, x509
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks as health
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import ca_rotation, certificates
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     PlanAction,
     gather,
     input_problems,
@@ -26,8 +26,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     refuse_self_hosted,
     wanted_of,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.machine_checks import sort_out
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import ca_rotation, certificates
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts.machine_checks import sort_out
 
 
 class ActionModule(PlanAction):

@@ -9,9 +9,9 @@ import json
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._backups import settings
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 
 
 class ActionModule(Delivering):

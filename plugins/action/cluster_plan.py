@@ -16,19 +16,10 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._export import kubespray
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import (
-    certificates,
-    downloads,
-    manifests,
-    pod_network,
-    settings,
-    site,
-    size,
-)
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import input as cluster_input
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, pod_network
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     UNCHANGED,
     PlanAction,
@@ -40,8 +31,12 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     registered,
     wanted_of,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile import steps
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import kubespray
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads, manifests
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates, settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import size
 
 COLLECTION = Path(__file__).resolve().parents[2]
 RESTORED = "The data is restored, and one control plane runs. Correct this, and run the same command again."

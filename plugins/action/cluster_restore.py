@@ -15,7 +15,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import encrypted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import encrypted
 
 
 class ActionModule(ActionBase):

@@ -10,9 +10,9 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import refuse
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.effective import entry
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
 
 
 class ActionModule(ActionBase):

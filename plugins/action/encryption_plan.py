@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints the state of encryption at rest, and returns its next stages; see ``_profile/rotation.py``."""
+"""Prints the state of encryption at rest, and returns its next stages; see ``_subjects/control_plane/rotation.py``."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile import rotation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.parts import ENCRYPTION
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.parts import ENCRYPTION
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import rotation
 
 
 class ActionModule(action.PlanAction):

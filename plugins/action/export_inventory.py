@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the inventory of a running cluster; the decisions are in ``plugin_utils/_export``."""
+"""Writes the inventory of a running cluster; the decisions are in ``plugin_utils/_operations/export``."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._export import export, hosts, writing
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import PlanAction, module_errors, refuse
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import PlanAction, module_errors, refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import export, hosts, writing
 
 _CONNECTION = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAPPING.values())
 _OF_PLUGINS = re.compile(r"ansible_(ssh|sudo|su|become|paramiko)_")

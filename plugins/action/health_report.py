@@ -17,13 +17,12 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._backups import health as backups
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._backups import settings
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, formats, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups, checks, formats, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import UNKNOWN, Finding, State, each
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
 
 
 class ActionModule(action.PlanAction):

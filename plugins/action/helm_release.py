@@ -13,12 +13,12 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import artifacts
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._charts import presets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._charts.helm import Helm
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._charts.release import ABSENT
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import presets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import ABSENT
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.helm import Helm
 
 FOLDER = "/opt/kubeadm-ha/helm"
 

@@ -12,8 +12,8 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.apt import LOCKED
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.artifacts import PACKAGE, Artifact
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import PACKAGE, Artifact
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 
 PATIENCE_SECONDS = 600
 _PAUSE_SECONDS = 5

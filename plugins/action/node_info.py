@@ -17,7 +17,7 @@ from ansible.utils.unsafe_proxy import wrap_var
 
 from ansible_collections.kubeadm.ha.plugins.lookup import host_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import preparation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 
 CHECK = "__cluster_plan_check_in"
 """A variable of the role's task. It names the variable with the result of the check. Other tasks do not have it."""

@@ -19,25 +19,24 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, report
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, making
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
     debs,
-    making,
     needs,
     software,
     store,
     tools,
     verification,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.artifacts import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import (
     IMAGE,
     PACKAGE,
     Artifact,
     Platform,
     Reference,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.registries import Registries
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.registries import Registries
 
 
 class ActionModule(action.PlanAction):

@@ -11,8 +11,10 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import reboot, rolling
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, rolling
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
     cluster_state,
@@ -20,8 +22,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     refuse,
     registered,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Wanted
 
 
 class ActionModule(PlanAction):

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints and returns the diagnosis of a cluster; the decisions are in ``plugin_utils/_plan/recover.py``."""
+"""Prints and returns the diagnosis of a cluster; the decisions are in ``plugin_utils/_operations/recover.py``."""
 
 from __future__ import annotations
 
@@ -17,20 +17,22 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, certificates, recover, site
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover, supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
     cluster_state,
     refuse,
     registered,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._profile.effective import Effective
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import diagnosis, encrypted, reading, sides
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import report as restore_report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import diagnosis, encrypted, reading
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import report as restore_report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 
 DEAD = "cluster_dead"
 KEPT = "cluster_kept"

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints and returns the plan of a removal; the decisions are in ``plugin_utils/_plan/remove_node.py``."""
+"""Prints and returns the plan of a removal; the decisions are in ``plugin_utils/_operations/remove_node.py``."""
 
 from __future__ import annotations
 
@@ -15,8 +15,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import conflicts, remove_node, virtual_ip
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import virtual_ip
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import remove_node
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     PlanAction,
     input_problems,
     observation,
@@ -24,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
     refuse_self_hosted,
     wanted_of,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
 
 # Options of node_info, and the variables of a host for them.
 LOOK_VARIABLES = {

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints and returns the plan of a reset; the decisions are in ``plugin_utils/_plan/reset.py``."""
+"""Prints and returns the plan of a reset; the decisions are in ``plugin_utils/_operations/reset.py``."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import reset
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import PlanAction, refuse
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reset
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import PlanAction, refuse
 
 
 class ActionModule(PlanAction):

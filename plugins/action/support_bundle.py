@@ -28,7 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import wr
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.bundle import Scrubber
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 
 ALL_BYTES = 256 << 20
 ALL_SECONDS = 600

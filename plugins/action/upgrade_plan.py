@@ -13,18 +13,18 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import supplies
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.store import Store
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import rolling, upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import rolling, supplies, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
     cluster_state,
     refuse,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import Observation, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._restore import rollback
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import rollback
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
 
 
 class ActionModule(PlanAction):

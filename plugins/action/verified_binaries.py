@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.delivery import Delivering
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 
 
 class ActionModule(Delivering):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 
 class ModuleDocFragment:
-    """OPTIONS in plugin_utils/_plan/old_plans.py."""
+    """OPTIONS in plugin_utils/_input/old_plans.py."""
 
     DOCUMENTATION = r"""
 options:

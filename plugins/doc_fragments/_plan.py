@@ -7,7 +7,7 @@ from __future__ import annotations
 
 
 class ModuleDocFragment:
-    """Options that several plans have: CLUSTER_OPTIONS in plugin_utils/_plan/action.py."""
+    """Options that several plans have: CLUSTER_OPTIONS in plugin_utils/_operations/action.py."""
 
     DOCUMENTATION = r"""
 options:

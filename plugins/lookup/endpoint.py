@@ -39,7 +39,7 @@ from typing import Any
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import local_proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
 
 
 class LookupModule(LookupBase):

@@ -42,8 +42,8 @@ from typing import Any
 from ansible.plugins.lookup import LookupBase
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import local_proxy
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Omitted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Omitted
 
 ROLES = Path(__file__).resolve().parents[2] / "roles"
 _NODE = ("preflight", "container_runtime", "kubernetes_packages", "cni")

@@ -73,7 +73,8 @@ from ansible.plugins.lookup import LookupBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import bridge
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import manifests, pod_network
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import pod_network
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import manifests
 
 
 class LookupModule(LookupBase):

@@ -8,7 +8,8 @@ import json
 import re
 from pathlib import Path
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import local_proxy, preparation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 
 CONTROL_PLANES = 3
 FIRST = ipaddress.ip_address("198.18.0.1")  # reserved for benchmarks (RFC 2544); nothing is sent there

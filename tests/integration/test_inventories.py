@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from support import ROOT
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import input_problems
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
 from inventories import load
 
 INVENTORIES = ROOT / "inventories"

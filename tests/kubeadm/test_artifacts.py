@@ -9,8 +9,9 @@ from kubelab.cache import Cache
 from kubelab.settings import STATE, cache_directory
 from release import RELEASE
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle import making, needs
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._bundle.store import Store, sha256
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import making
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import needs
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store, sha256
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
 
 GROUPS = {"control_plane": ["cp1"], "workers": ["w1"], "load_balancers": ["lb1"], "etcd": ["etcd1"]}

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import ast
+import graphlib
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -12,9 +13,9 @@ import pytest
 PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
 COLLECTION = "ansible_collections.kubeadm.ha.plugins."
 # A package may import those to its right.
+OF_CONTROLLER = ("_operations", "_health", "_subjects", "_state", "_input")
 LAYERS = (
-    "_plan",
-    "_input",
+    *OF_CONTROLLER,
     "_backup",
     "_takeover",
     "_rebuild",
@@ -70,11 +71,19 @@ def needed(names: Iterable[str]) -> set[str]:
 
 
 def package(name):
-    """Plans use these packages, which read the state of _plan. So all are one layer."""
-    found = name.split(".")[1]
-    return (
-        "_plan" if found in ("_health", "_profile", "_charts", "_bundle", "_export", "_restore", "_backups") else found
-    )
+    return name.split(".")[1]
+
+
+def test_all_code_of_the_controller_is_in_a_layer():
+    assert {package(name) for name in IMPORTS if name.startswith("plugin_utils.")} == {*OF_CONTROLLER}
+
+
+def test_packages_within_a_layer_do_not_import_each_other_in_a_circle():
+    parts = graphlib.TopologicalSorter()
+    for name, others in IMPORTS.items():
+        own, *used = (tuple(one.split(".")[:3]) for one in (name, *others))
+        parts.add(own, *{*used} - {own})
+    assert ("plugin_utils", "_operations", "restore") in [*parts.static_order()]
 
 
 def test_each_package_imports_only_those_below_it() -> None:

@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.lookup import renamed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_config
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import old_plans
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import old_plans
 
 ROOT = Path(__file__).resolve().parents[2]
 FIXTURES = ROOT / "tests/unit/fixtures"

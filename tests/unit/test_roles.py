@@ -16,7 +16,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from jinja2 import nodes
 
 from ansible_collections.kubeadm.ha.plugins.lookup.renamed import ROLES as FORWARDING
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import variables as users_variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables as users_variables
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(folder.name for folder in (ROOT / "roles").iterdir() if folder.is_dir())

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from .._plan import machine_checks
+from .._subjects.hosts import machine_checks
 from . import charts, drift, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 

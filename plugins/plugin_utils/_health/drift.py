@@ -15,8 +15,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
 
-from .._plan import settings
-from .._plan.state import Observation
+from .._state.observation import Observation
+from .._subjects.control_plane import settings
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
 _ADDONS = ("coredns", "kube-proxy")

@@ -15,9 +15,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host
 
-from .._plan import conflicts
-from .._plan.state import Observation, Wanted
-from .._restore import sides
+from .._input.wanted import Wanted
+from .._state import conflicts, sides
+from .._state.observation import Observation
 
 FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
 """The worst one first."""

@@ -15,8 +15,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external, 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
-from .._plan import certificates as renewal
-from .._plan import conflicts, machine_checks
+from .._state import conflicts
+from .._subjects.control_plane import certificates as renewal
+from .._subjects.hosts import machine_checks
 from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, NotObserved, State, check, each
 
 _DEFAULT_QUOTA = 2 << 30

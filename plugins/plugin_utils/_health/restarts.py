@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import permissions as subjects
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from .._plan import settings
+from .._subjects.control_plane import settings
 from .finding import FAIL, WARN, Finding, State, check, each
 
 _BALANCERS = (constants.HAPROXY, "haproxy.service", "keepalived.service")

@@ -15,8 +15,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import clus
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
-from .._plan import conflicts, host_changes
-from .._restore import sides
+from .._state import conflicts, sides
+from .._subjects.hosts import host_changes
 from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
 
 _RESTARTS, _RESTART_SECONDS = 5, 600

@@ -12,9 +12,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import digest, is_below
 
-from .._plan.state import Observation
-from .._profile import rotation
-from .._profile.parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
+from .._input.parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
+from .._state.observation import Observation
+from .._subjects.control_plane import rotation
 from .finding import FAIL, PASS, WARN, Finding, NotObserved, State, check, each
 
 _RUN = "Run site.yml."

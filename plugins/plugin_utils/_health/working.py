@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 
-from .._plan import firewalls, machine_checks, open_firewalls
+from .._subjects.hosts import firewalls, machine_checks, open_firewalls
 from .finding import FAIL, UNKNOWN, WARN, Finding, NotObserved, State, check, each
 
 

@@ -43,7 +43,7 @@ GO_ENVIRONMENT = ("GOMAXPROCS=1", "GOGC=200")
 PACKAGE = Path(__file__).resolve().parent
 LAB_SOURCES = PACKAGE.parent
 CLONE = LAB_SOURCES.parent.parent
-STATE = CLONE / ".lab"
+STATE = (CLONE / ".lab").resolve()  # with a link, a second work tree uses the same lab
 ACTIVE_RECORD = Path("/run/kubeadm-ha-lab.json")
 """Records the clone of the active lab, and the changed settings of this machine."""
 

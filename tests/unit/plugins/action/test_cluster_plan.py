@@ -12,10 +12,10 @@ from ansible.errors import AnsibleActionFail
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.action import cluster_plan, recover_plan
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import input_problems
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import ENDPOINT, SimulatedCluster
 

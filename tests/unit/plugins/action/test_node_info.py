@@ -11,8 +11,8 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.action import cluster_plan, node_info
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import preparation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 VARIABLES = {

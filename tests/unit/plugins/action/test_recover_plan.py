@@ -9,8 +9,9 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.action import recover_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, recover
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.recover import Action, Recovery
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import Action, Recovery
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
 
 WANTED = build.Wanted(
     versions.parse("1.20.2"),

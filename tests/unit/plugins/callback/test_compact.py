@@ -11,7 +11,7 @@ import pytest
 from ansible.executor.stats import AggregateStats
 
 from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, _grouped, durations
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._progress import waiting
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import waiting
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from types import MappingProxyType
 
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 
 from .hostvars import task_vars
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import dataclasses
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook, Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 
 def complete(result):

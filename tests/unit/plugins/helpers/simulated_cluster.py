@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init, kubeadm_join
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
 
 ENDPOINT = "192.0.2.10:6443"

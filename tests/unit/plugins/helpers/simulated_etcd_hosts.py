@@ -19,8 +19,8 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, site
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.etcd_settings import EtcdSettings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.etcd_settings import EtcdSettings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
 
 VERSION = versions.parse("1.20.2")

@@ -22,7 +22,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import build, pod_network
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import pod_network
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import VALID_FROM, Identity, authority
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.node_labels import CONTROL_PLANE_TAINTS, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import labels as plan
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import labels as plan
 
 MASTER = {"key": "node-role.kubernetes.io/master", "effect": "NoSchedule"}
 UNREACHABLE = {"key": "node.kubernetes.io/unreachable", "effect": "NoExecute", "timeAdded": "2026-01-01T00:00:00Z"}

@@ -16,7 +16,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.state import EtcdLook, Observation, Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 PLANES = ("cp1", "cp2", "cp3")
 ENDPOINT = "192.0.2.10:6443"

@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import documents, limits
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import manifests
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import manifests
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 
 from .test_values import CLUSTER, errors

@@ -24,8 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_files, settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RuntimeVersion
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice, contents, forms
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import variables, virtual_ip
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice, contents, forms, variables, virtual_ip
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import ROLES, evaluator
 
 PIECES = [*" \t\n\r'\"\\%$#!;:,&*?[]{}()<>|~@=`^+-._/", "%h", "${a}", "\\n", ": ", " #", "é", "日", "\u00a0", "\u2028"]

@@ -13,11 +13,9 @@ from ansible.template import Templar
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import forms, look_alikes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import input as cluster_input
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan import variables
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.action import input_problems
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._plan.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, forms, look_alikes, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars

@@ -1,0 +1,216 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The releases of an inventory: its own entries, and presets with values from the cluster. Pure."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ansible.utils.vars import merge_hash
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_json, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+
+from . import pod_network, subnets
+from .release import ABSENT, Release
+
+CILIUM, METRICS_SERVER, METALLB, POOL = pod_network.CILIUM, "metrics-server", "metallb", "metallb-pool"
+_POOL_CHART = str(Path(__file__).resolve().parents[3] / "playbooks/files" / POOL)
+_PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
+_ON_CONTROL_PLANES = [{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}]
+_OPEN_END = 99
+
+
+class Version(NamedTuple):
+    """A version of a chart, the minor versions of Kubernetes that it supports, and its SHA-256 if it is known."""
+
+    number: str
+    minors: range
+    sha256: str = ""
+
+
+class Preset(NamedTuple):
+    """A run takes the first of its versions that supports the cluster."""
+
+    namespace: str
+    repository: str
+    versions: Sequence[Version]
+
+
+PRESETS = {
+    CILIUM: Preset(
+        "kube-system",
+        "https://helm.cilium.io",
+        (
+            Version("1.19.6", range(31, 35), "21c43cf53841f9ab0375047d95aa4c64051ea52bbd2c679416e6408f5f1c9179"),
+            Version("1.18.12", range(30, 34), "5923f9d9fcb11bc4692ad52353cc791b935d96e09ba0c535c5a8b88ea8a37572"),
+            Version("1.20.0", range(33, 37), "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883"),
+        ),
+    ),
+    METALLB: Preset("metallb-system", "https://metallb.github.io/metallb", [Version("0.16.1", range(20, _OPEN_END))]),
+    METRICS_SERVER: Preset(
+        "kube-system",
+        "https://kubernetes-sigs.github.io/metrics-server",
+        (Version("3.13.1", range(31, _OPEN_END)), Version("3.12.2", range(27, _OPEN_END))),
+    ),
+}
+
+
+def releases(
+    cluster: Mapping[str, Any], entries: Sequence[Mapping[str, Any]], groups: Mapping[str, Collection[str]], folder: str
+) -> tuple[Release, ...]:
+    """All releases in the order of their installation. An entry with the name of a preset changes that preset.
+
+    Args:
+        cluster: the variables of the cluster, without problems.
+        entries: ``cluster_charts``.
+        groups: the hosts by group.
+        folder: the base of relative paths.
+    """
+    presets = {one.name: one for one in _presets(cluster, groups)}
+    network = cluster["cluster_network"] if pod_network.is_chart(cluster) else ""
+    names = [entry["name"] for entry in entries]
+    # Nothing runs without the pod network. Entries before it can have definitions that it needs.
+    early = names.index(network) + 1 if network in names else 0
+    others = [{"name": name} for name in presets if name not in (*names, POOL)]
+    found = []
+    for entry in [*entries[:early], *others, *entries[early:]]:
+        given = {key: value for key, value in entry.items() if value is not None}
+        home = None if "chart" in given else PRESETS.get(given["name"].removesuffix("-pool"))
+        base = presets.get(given["name"]) or Release(given["name"], home.namespace if home else "default")
+        one = replace(_changed(base, given), folder=folder, is_network=given["name"] == network)
+        if one.name == METALLB and one.state == ABSENT and POOL not in names:
+            found += [Release(POOL, one.namespace, state=ABSENT), one]
+        elif one.preset == METALLB and POOL not in names:
+            found += [one, replace(presets[POOL], namespace=one.namespace)]
+        else:
+            found.append(one)
+    return tuple(found)
+
+
+def _changed(base: Release, entry: Mapping[str, Any]) -> Release:
+    other: dict[str, Any] = {
+        name: merge_hash(dict(getattr(base, name)), dict(entry.get(name, {})))
+        for name in ("values", "namespace_labels")
+    }
+    if "chart" in entry and not (entry["chart"] == base.chart and base.repository):
+        other |= {"repository": entry.get("repository", ""), "version": entry.get("version", "")}
+    if "version" in entry or other.get("version") == "":
+        other |= {"checksum": entry.get("checksum", ""), "follows": False}
+    elif "checksum" in entry:
+        other["follows"] = False
+    return replace(base, **{**entry, **other})
+
+
+def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) -> Iterator[Release]:
+    minor = versions.parse(cluster["cluster_kubernetes_version"]).minor
+    replicas = min(2, len(groups["control_plane"]) + len(groups["workers"]))
+    if cluster["cluster_network"] == CILIUM and pod_network.is_chart(cluster):
+        yield _preset(CILIUM, minor, _cilium(cluster, replicas))
+    if cluster["cluster_metallb_addresses"]:
+        values = {
+            "frrk8s": {"enabled": False},  # only BGP needs it
+            "controller": {"tolerations": _ON_CONTROL_PLANES},
+            "speaker": {"ignoreExcludeLB": not groups["workers"]},  # kubeadm excludes control planes with a label
+        }
+        yield replace(_preset(METALLB, minor, values), namespace_labels=_PRIVILEGED)
+        pool = {"addresses": [*map(_as_range, cluster["cluster_metallb_addresses"])]}
+        yield Release(POOL, PRESETS[METALLB].namespace, _POOL_CHART, values=pool)
+    if cluster["cluster_metrics_server"]:
+        apart = {
+            "topologyKey": "kubernetes.io/hostname",
+            "labelSelector": {"matchLabels": {"app.kubernetes.io/name": METRICS_SERVER}},
+        }
+        preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": apart}]}
+        values = {"replicas": replicas, "tolerations": _ON_CONTROL_PLANES, "affinity": {"podAntiAffinity": preferred}}
+        unverified = {"args": ["--kubelet-insecure-tls"]} if cluster["cluster_kubelet_certificates"] is False else {}
+        yield _preset(METRICS_SERVER, minor, values | unverified)
+
+
+def _preset(name: str, minor: int, values: Mapping[str, Any]) -> Release:
+    preset = PRESETS[name]
+    nearest = min(preset.versions, key=lambda one: min(abs(minor - other) for other in one.minors))
+    return with_version(
+        Release(name, preset.namespace, name, preset.repository, values=values, preset=name, follows=True),
+        nearest.number,
+    )
+
+
+def with_version(release: Release, number: str) -> Release:
+    """A preset with this version of its chart."""
+    sha256 = next((one.sha256 for one in PRESETS[release.preset].versions if one.number == number), "")
+    return replace(release, version=number, checksum=sha256 and f"sha256:{sha256}")
+
+
+def _cilium(cluster: Mapping[str, Any], replicas: int) -> dict[str, Any]:
+    pods = {pod.version: str(pod) for pod in subnets.parse(cluster["cluster_pod_subnet"])}
+    pools = {f"clusterPoolIPv{family}PodCIDRList": [subnet] for family, subnet in pods.items()}
+    values: dict[str, Any] = {
+        **{f"ipv{family}": {"enabled": family in pods} for family in (4, 6)},
+        "ipam": {"mode": "kubernetes"} if subnets.allocates_node_networks(cluster) else {"operator": pools},
+        "cni": {"binPath": cluster["cluster_cni_bin_dir"]},
+        "operator": {"replicas": replicas},
+    }
+    if 4 not in pods:
+        values["underlayProtocol"] = "ipv6"
+    skipped = kubeadm_config.skipped_phases(cluster["cluster_configuration"], cluster["cluster_kubeadm_skip_phases"])
+    if {"addon", "addon/kube-proxy"} & {*skipped}:
+        host, port = https_json.split_endpoint(cluster["cluster_control_plane_endpoint"])
+        values |= {"kubeProxyReplacement": True, "k8sServiceHost": host, "k8sServicePort": port}
+    return values
+
+
+def _as_range(text: str) -> str:
+    """MetalLB accepts no single address."""
+    return text.replace(" ", "") if "-" in text or "/" in text else str(ipaddress.ip_network(text))
+
+
+def unsupported(release: Release, number: str, kubernetes: versions.Version) -> list[Problem]:
+    """The warning that this version of a preset's chart does not support a version of Kubernetes."""
+    known = PRESETS[release.preset].versions if release.preset else ()
+    same = [one for one in known if one.number.split(".")[:2] == number.split(".")[:2]]
+    if not same or kubernetes.minor in same[0].minors:
+        return []
+    minors = same[0].minors
+    end = "and later" if minors.stop == _OPEN_END else f"to 1.{minors[-1]}"
+    better = next((one.number for one in known if kubernetes.minor in one.minors), "")
+    action = (
+        f"Add an entry {release.name} to cluster_charts, with {f'version: {better}' if better else 'such a version'}"
+    )
+    found, expected = f"version {number}, which supports 1.{minors[0]} {end}", f"one for Kubernetes {kubernetes}"
+    return [Problem(CLUSTER, release.subject, found, expected, f"{action}, and run site.yml.", "ChartVersion")]
+
+
+def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Problem]:
+    """What is wrong with the releases of an inventory, whose entries each have a valid form."""
+    seen: set[str] = set()
+    for one in wanted:
+        is_archive = one.chart.startswith(("http://", "https://"))
+        if one.key in seen:
+            yield _wrong(one, "two entries", "one", "Remove one of them.")
+        elif one.state == ABSENT and one.is_network:
+            action = "Remove state. To stop managing it, remove the entry and set cluster_network to none."
+            yield Problem(
+                CLUSTER, one.subject, "state: absent for the pod network", "that it stays", action, "FixedSetting"
+            )
+        elif one.state != ABSENT and not one.chart:
+            action = "Add it. To change a preset, also set its variable." if one.name in PRESETS else "Add it."
+            yield _wrong(one, "no chart", "a name, an address or a path", action)
+        elif one.state != ABSENT and not one.version and not one.path and not is_archive:
+            yield _wrong(one, "no version", "one, so that each run installs the same", "Add it.")
+        seen.add(one.key)
+    proxy = cluster["cluster_kube_proxy_configuration"]
+    if cluster["cluster_metallb_addresses"] and proxy.get("mode") == "ipvs" and not find(proxy, "ipvs.strictARP"):
+        subject, expected = "cluster_kube_proxy_configuration", "ipvs.strictARP: true, which MetalLB needs"
+        yield Problem(CLUSTER, subject, "mode: ipvs alone", expected, "Add it.", "ConflictingVariables")
+
+
+def _wrong(release: Release, found: str, expected: str, action: str) -> Problem:
+    return Problem(CLUSTER, f"cluster_charts, {release.subject}", found, expected, action, "InvalidVariable")

@@ -1,0 +1,554 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The variables that users set: their types, defaults and choices. docs/variables.md explains them."""
+
+from __future__ import annotations
+
+import difflib
+import functools
+import posixpath
+import re
+import unicodedata
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import yaml
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    Refusal,
+    by_value,
+    some,
+)
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import (
+    TYPES,
+    Type,
+    is_host_address,
+    like,
+    show,
+)
+
+from . import advice, forms, installation, limits, look_alikes, pod_network, virtual_ip
+
+# What Ansible's filter "bool", which the roles use, accepts as well.
+_BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "no": False, "off": False, "0": False}
+_URL = re.compile(r"[a-z]+://[^\s@]+")
+_LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
+_NOTHING = ("None", "null", "~")
+_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts|cluster_backup")
+_UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
+_SERVER = Type(
+    "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
+    like(re.compile(r"[a-z]+://[^\s@?#]+")),
+    action="Correct it. The server must not require a password.",
+)
+_ARMOUR = re.compile(r"(?m)^\ufeff?-----BEGIN PGP PUBLIC KEY BLOCK-----\s*$(?:(?!\n-----)[\s\S])*\n-----END PGP")
+_KEY = Type(
+    "the key itself, or a URL without a password",
+    lambda value: _URL.fullmatch(value) is not None or _ARMOUR.search(value) is not None,
+    action="Correct it. A file on the hosts needs file://. The server must not require a password.",
+)
+_RELEASE = Type("a version such as v1.36.0", like(re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+\S*")), action="Start it with v.")
+_HELM = Type("a release of Helm 4, such as v4.2.0", like(re.compile(r"v4\.[0-9]+\.[0-9]+")))
+_BUNDLE = Type(
+    "an absolute path of a folder on the controller",
+    lambda value: value.startswith(("/", "~")),
+    action="Write one, such as {{ inventory_dir }}/../bundle.",
+)
+_RUNTIME_RELEASE = Type(
+    "a release such as 2.3.4",
+    like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}")),
+    action="Write three numbers, without a v.",
+)
+_LISTENS = Type("an IP address without a port, or *", forms.is_bind_address)
+# A reset empties the folder of etcd's data.
+_SYSTEM_FOLDERS = {
+    *("", "bin", "boot", "dev", "etc", "home", "lib", "mnt", "opt", "proc", "root", "run", "sbin", "srv", "sys", "tmp"),
+    *("usr", "usr/local", "var", "var/lib", "var/log"),
+}
+_ETCD_DATA = Type(
+    "an absolute path of a folder for etcd alone, such as /srv/etcd",
+    lambda value: value.startswith("/") and posixpath.normpath(value).strip("/") not in _SYSTEM_FOLDERS,
+    action="Correct the path.",
+)
+_NODE_ADDRESS = Type(
+    "an IP address of the host, which other hosts can reach, without port and prefix",
+    is_host_address,
+    action="Correct it, or remove it. Without it, the host's address towards the endpoint is used.",
+)
+_NAME = Type("a name without spaces and quotes", lambda value: value.isprintable() and not {*value} & {*" '\""})
+_NAMES = Type("a list of names", lambda value: all(isinstance(one, str) for one in value))
+_MILLISECONDS = Type("a whole number of milliseconds above 0", lambda value: value > 0)
+_ROUTER_ID = Type("a number from 1 to 255", lambda value: 0 < value < 256)
+_ARCHITECTURES = ("amd64", "arm", "arm64", "ppc64le", "s390x")
+_EXPECTED = {bool: "true or false", int: "a whole number", str: "text", list: "a list", dict: "a mapping"}
+
+
+@dataclass(frozen=True)
+class Variable:
+    """One variable.
+
+    Attributes:
+        type: of its value.
+        default: if it is not set; None if there is none, or if it depends on other variables.
+        choices: the values that it can have, if not all of its type.
+        form: of its value, if not every value of its type has it.
+        can_be_empty: an empty text is a value. For all other variables, it means that they are not set.
+        secret: no message shows its value.
+        shared: all hosts must have the same value.
+        groups: only values of hosts in these groups have an effect. Empty for all groups.
+    """
+
+    type: type
+    default: Any = None
+    choices: tuple[str, ...] = ()
+    form: Type | None = None
+    can_be_empty: bool = False
+    secret: bool = False
+    shared: bool = False
+    groups: tuple[str, ...] = ()
+
+
+_CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
+VARIABLES: dict[str, Variable] = {
+    "cluster_architecture": Variable(str, None, _ARCHITECTURES),
+    "cluster_audit_log": Variable(bool, shared=True),
+    "cluster_backup": Variable(dict, secret=True, groups=_CONTROL_PLANE),
+    "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
+    "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
+    "cluster_bundle_images": Variable(list, shared=True),
+    "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
+    "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
+    "cluster_charts": Variable(list, secret=True, groups=_CONTROL_PLANE),
+    "cluster_checksums": Variable(dict),
+    "cluster_cis_benchmark": Variable(bool, shared=True),
+    "cluster_cni_bin_dir": Variable(str, "/opt/cni/bin", form=TYPES["path"]),
+    "cluster_cni_plugins_url": Variable(
+        str, "https://github.com/containernetworking/plugins/releases/download", form=_SERVER
+    ),
+    "cluster_cni_plugins_version": Variable(str, "v1.7.1", form=_RELEASE),
+    "cluster_configuration": Variable(dict, groups=_CONTROL_PLANE),
+    "cluster_container_runtime": Variable(str, "containerd", tuple(container_runtimes.RUNTIMES)),
+    "cluster_container_runtime_version": Variable(str, form=_RUNTIME_RELEASE),
+    "cluster_containerd_cri_settings": Variable(dict),
+    "cluster_containerd_key": Variable(str, form=_KEY),
+    "cluster_containerd_repository": Variable(str, form=_SERVER),
+    "cluster_containerd_settings": Variable(dict),
+    "cluster_containerd_url": Variable(str, "https://github.com/containerd/containerd/releases/download", form=_SERVER),
+    "cluster_control_plane_endpoint": Variable(str, shared=True),
+    "cluster_control_plane_files": Variable(list, secret=True, groups=_CONTROL_PLANE),
+    "cluster_control_plane_schedulable": Variable(bool, False, groups=_CONTROL_PLANE),
+    "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),
+    "cluster_crictl_version": Variable(str, "v1.34.0", form=_RELEASE),
+    "cluster_cri_socket": Variable(str, form=forms.SOCKET),
+    "cluster_crio_key": Variable(str, form=_KEY),
+    "cluster_crio_repository": Variable(str, can_be_empty=True, form=_SERVER),
+    "cluster_crio_settings": Variable(dict),
+    "cluster_dns_domain": Variable(str, "cluster.local", form=TYPES["domain"], shared=True),
+    "cluster_docker_settings": Variable(dict),
+    "cluster_encryption": Variable(str, None, ("none", "secretbox", "aescbc"), shared=True),
+    "cluster_endpoint_confirm": Variable(str, shared=True),
+    "cluster_etcd_ca_file": Variable(str, form=TYPES["path"]),
+    "cluster_etcd_certificate_file": Variable(str, form=TYPES["path"]),
+    "cluster_etcd_client_port": Variable(int, 2379, form=TYPES["port"], groups=_ETCD),
+    "cluster_etcd_data_dir": Variable(str, "/var/lib/etcd", form=_ETCD_DATA, groups=_ETCD),
+    "cluster_etcd_election_milliseconds": Variable(int, 1000, form=_MILLISECONDS, groups=_ETCD),
+    "cluster_etcd_endpoints": Variable(list),
+    "cluster_etcd_extra_args": Variable(dict, groups=_ETCD),
+    "cluster_etcd_heartbeat_milliseconds": Variable(int, 100, form=_MILLISECONDS, groups=_ETCD),
+    "cluster_etcd_key_file": Variable(str, form=TYPES["path"]),
+    "cluster_etcd_local": Variable(dict, groups=_ETCD),
+    "cluster_etcd_peer_port": Variable(int, 2380, form=TYPES["port"], groups=_ETCD),
+    "cluster_etcd_topology": Variable(str, "stacked", ("stacked", "external"), shared=True),
+    "cluster_external_endpoint": Variable(str, shared=True),
+    "cluster_firewall": Variable(str, "keep", ("keep", "open")),
+    "cluster_helm_url": Variable(str, "https://get.helm.sh", form=_SERVER, shared=True),
+    "cluster_helm_version": Variable(str, "v4.2.0", form=_HELM, shared=True),
+    "cluster_hosts_entries": Variable(bool, False),
+    "cluster_image_repository": Variable(str, form=TYPES["images"], shared=True),
+    "cluster_init_configuration": Variable(dict, groups=_CONTROL_PLANE),
+    "cluster_install_method": Variable(str, "binaries", installation.METHODS),
+    "cluster_iptables": Variable(str, None, ("legacy", "nft", "keep")),
+    "cluster_join_configuration": Variable(dict),
+    "cluster_kube_proxy_configuration": Variable(dict, groups=_CONTROL_PLANE),
+    "cluster_kubeadm_ignore_preflight_errors": Variable(list, form=_NAMES),
+    "cluster_kubeadm_skip_phases": Variable(list, form=_NAMES, groups=_CONTROL_PLANE),
+    "cluster_kubeconfig_path": Variable(str, groups=_CONTROL_PLANE),
+    "cluster_kubelet_certificate_names": Variable(list, groups=("control_plane", "workers")),
+    "cluster_kubelet_certificates": Variable(bool, shared=True),
+    "cluster_kubelet_configuration": Variable(dict, groups=("control_plane", "etcd")),
+    "cluster_kubernetes_version": Variable(str, shared=True),
+    "cluster_limit_anonymous_access": Variable(bool, shared=True),
+    "cluster_load_balancer": Variable(str, None, ("local",), shared=True),
+    "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
+    "cluster_load_balancer_monitor_port": Variable(int, 8405, form=TYPES["port"], groups=_BALANCERS),
+    "cluster_load_balancer_port": Variable(int, form=TYPES["port"], groups=_BALANCERS),
+    "cluster_metallb_addresses": Variable(list, shared=True),
+    "cluster_metrics_server": Variable(bool, False, shared=True),
+    "cluster_name": Variable(str, "kubernetes", form=_NAME, shared=True),
+    "cluster_network": Variable(str, "bridge", tuple(pod_network.NETWORKS), shared=True),
+    "cluster_network_manifests": Variable(list, shared=True),
+    "cluster_node_address": Variable(str, form=_NODE_ADDRESS),
+    "cluster_node_kubelet_configuration": Variable(dict, groups=("control_plane", "workers")),
+    "cluster_node_labels": Variable(dict),
+    "cluster_node_name": Variable(str),
+    "cluster_node_taints": Variable(list),
+    "cluster_oidc": Variable(dict, shared=True),
+    "cluster_package_downgrade": Variable(bool, False),
+    "cluster_package_key": Variable(str, form=_KEY),
+    "cluster_package_repository": Variable(str, form=_SERVER),
+    "cluster_patches": Variable(dict),
+    "cluster_pod_security": Variable(str, None, ("privileged", "baseline", "restricted"), shared=True),
+    "cluster_pod_subnet": Variable(str, "10.244.0.0/16", shared=True),
+    "cluster_proxy": Variable(dict),
+    "cluster_registry_credentials": Variable(dict, secret=True),
+    "cluster_registry_mirrors": Variable(dict),
+    "cluster_release_url": Variable(str, "https://dl.k8s.io/release", form=_SERVER),
+    "cluster_security_profile": Variable(str, "default", ("default", "hardened"), shared=True),
+    "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
+    "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
+    "cluster_users": Variable(list, shared=True),
+    "cluster_virtual_ip": Variable(str, shared=True),
+    "cluster_virtual_ip_interface": Variable(str, form=forms.INTERFACE),
+    "cluster_virtual_ip_password": Variable(str, secret=True),
+    "cluster_virtual_ip_provider": Variable(str, "keepalived", tuple(virtual_ip.PROVIDERS), shared=True),
+    "cluster_virtual_router_id": Variable(int, form=_ROUTER_ID, shared=True),
+}
+DEFAULTS = {
+    name: variable.type() if variable.default is None and variable.type in (list, dict) else variable.default
+    for name, variable in VARIABLES.items()
+}
+SHARED = tuple(name for name, variable in VARIABLES.items() if variable.shared)
+ROLES = (
+    "preflight_",
+    "container_runtime_",
+    "kubernetes_packages_",
+    "cni_",
+    "load_balancer_",
+    "local_proxy_",
+    "virtual_ip_",
+    "etcd_",
+)
+"""Prefixes of the variables of the roles that prepare hosts."""
+LATER_ROLES = (
+    *("control_plane_init_", "control_plane_join_", "worker_join_", "node_labels_", "cluster_verify_"),
+    *("reboot_", "recover_", "upgrade_"),
+)
+"""The same for roles that run after them, and for those of other playbooks."""
+# An empty text is a value of these variables, as of those whose default is empty.
+_CAN_BE_EMPTY = ("container_runtime_repository", "container_runtime_repository_key", "virtual_ip_password")
+# Variables with this prefix that users do not set: those of the roles cluster_plan and cluster_verify, and of a run.
+_OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
+
+
+def is_users(name: str) -> bool:
+    """Whether it is a name for users' variables, also if no such variable exists."""
+    return _usual(name).startswith("cluster_") and not name.startswith(_OTHERS)
+
+
+def _usual(name: str) -> str:
+    """A name in the form of this collection's variables, also if it has hyphens or capitals."""
+    return name.lower().replace("-", "_")
+
+
+def convert(host: str, name: str, value: Any) -> Any:
+    """A value in the variable's type, None if it is not set. INI inventories, ``-e name=value`` and surveys pass text.
+
+    Raises:
+        Refusal: the variable has another type, or other choices.
+    """
+    variable = VARIABLES[name]
+    if value is None or (value == "" and not variable.can_be_empty):
+        return None
+    if (
+        isinstance(value, str)
+        and len(value) > limits.LONGEST_LINE
+        and variable.type in (str, int)
+        and variable.form is not _KEY
+    ):
+        error = limits.TooLarge(f"{len(value)} characters", f"at most {limits.LONGEST_LINE}")
+        raise Refusal([error.problem(host, name)])
+    near = advice.choice(value, variable.choices) if isinstance(value, (str, bool)) else None
+    if near and (value in _NOTHING or value is False):
+        expected = f"one of {', '.join(variable.choices)}"
+        raise Refusal([Problem(host, name, show(value), expected, f"Did you mean {near}?", "InvalidVariable")])
+    if value in _NOTHING:
+        action = "For the default, leave the value empty."
+        raise Refusal([Problem(host, name, f"the text {value}", "a value", action, "InvalidVariable")])
+    # YAML changes names and versions that look like numbers. input.py explains this for the version, such as 1.30.
+    is_number = variable.type is str and isinstance(value, float) and name != "cluster_kubernetes_version"
+    converted = None if is_number else _convert(variable.type, value)
+    if converted is None:
+        raise Refusal([_wrong_type(host, name, value)])
+    if isinstance(value, str) and has_space_around(value):
+        found, expected = "a space or a line end around the value", "only the value"
+        raise Refusal([Problem(host, name, found, expected, "Remove it.", "InvalidVariable")])
+    form = variable.form
+    if form and value != "" and not form.accepts(str(value) if variable.type is str else converted):
+        raise Refusal([Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")])
+    if isinstance(value, str) and form is not _KEY and any(unicodedata.category(one) in ("Cc", "Cf") for one in value):
+        found = "a line end or an invisible character" + ("" if variable.secret else f" in {show(value)}")
+        raise Refusal([Problem(host, name, found, "one line of text", "Remove it.", "InvalidVariable")])
+    if variable.choices and converted not in variable.choices:
+        action = f"Did you mean {near}?" if near else "Choose one of them."
+        expected = f"one of {', '.join(variable.choices)}"
+        raise Refusal([Problem(host, name, repr(value), expected, action, "InvalidVariable")])
+    return converted
+
+
+def _convert(wanted: type, value: Any) -> Any:
+    """A value in the wanted type, None if that is not possible."""
+    if wanted is bool:
+        return _BOOLEANS.get(str(value).lower())
+    if wanted is int:
+        return int(value) if not isinstance(value, bool) and re.fullmatch(r"[0-9]+", str(value)) else None
+    if wanted is str:
+        # YAML changes 0123, 1:30, yes and 2030-01-31.
+        return value if isinstance(value, (str, float)) else None
+    return value if isinstance(value, wanted) else None
+
+
+def has_space_around(text: str) -> bool:
+    """Whether one line of text has a space or a line end around it, as ``echo`` adds one. Keys have several lines."""
+    return text != text.strip() and "\n" not in text.strip()
+
+
+def _wrong_type(host: str, name: str, value: Any) -> Problem:
+    variable, action = VARIABLES[name], "Correct the value."
+    found = "a value of another type" if variable.secret else show(value)
+    if variable.choices:
+        return Problem(
+            host, name, found, f"one of {', '.join(variable.choices)}", "Choose one of them.", "InvalidVariable"
+        )
+    if variable.type is str and not isinstance(value, (list, tuple, Mapping)):
+        action = f"""Put it in quotes. On a host's line of an INI inventory, write {name}='"..."'."""
+    elif variable.type in (list, dict):
+        example = "[...]" if variable.type is list else "{...}"
+        action = "See the example in docs/variables.md."
+        if isinstance(value, str):
+            # It can contain a password.
+            found = "text"
+            action += f" In an INI inventory, write {name}={example}, and True instead of true."
+            action += f' On a host\'s line, put it in quotes: {name}="{example}".'
+            action += f""" With -e, write JSON: -e '{{"{name}": {example}}}'."""
+    return Problem(host, name, found, _EXPECTED[variable.type], action, "InvalidVariable")
+
+
+def unresolved(host: str, name: str, error: str, template: str) -> Problem:
+    """A variable whose template fails.
+
+    Args:
+        host: where it fails.
+        name: the variable.
+        error: Ansible's message.
+        template: the variable's text.
+    """
+    if "decrypt" in error:
+        action = "Run with --ask-vault-pass or --vault-password-file. In AWX, add a vault credential."
+        return Problem(host, name, "an encrypted value", "the vault password for it", action, "InvalidVariable")
+    if "'Undefined' is unsupported" in error:
+        action = "If the template has an `if` without `else`, add `else ''`."
+        return Problem(host, name, "a template without a value", "a value", action, "InvalidVariable")
+    undefined = re.search(r"'([^']+)' is undefined|has no attribute '([^']+)'|^(hostvars\[.+\])$", error)
+    secret = _SECRET_NAME.search(name) or "@" in template.partition("://")[2]
+    if undefined is None:
+        found = "a template that fails" + ("" if secret or name not in VARIABLES else f" ({error.rstrip('.')})")
+        return Problem(host, name, found, "a value", f"Correct the template. {_UNSAFE}", "InvalidVariable")
+    missing = undefined[1] or undefined[2] or undefined[3]
+    action = "Correct the name, or define it."
+    if secret and not re.fullmatch(r"vault_\w+|\w+_password", missing):  # the name can be a part of a password
+        found = "a template with an undefined name"
+        return Problem(host, name, found, "defined names", f"{action} {_UNSAFE}", "UndefinedName")
+    if missing.startswith("ansible_") or "ansible_facts" in template:
+        action = "It is a fact, and the playbooks do not gather facts. Write the value itself."
+    found = f"a template with the undefined name {missing}"
+    return Problem(host, name, found, "defined names", action, "UndefinedName")
+
+
+def omitted(host: str, name: str) -> Problem:
+    """A variable whose template returns ``omit``, which is only for options of modules."""
+    action = "To use the default, return an empty text, as with default('')."
+    return Problem(host, name, "a template that returns omit", "a value", action, "InvalidVariable")
+
+
+def unknown(host: str, name: str) -> Problem:
+    """A variable that begins with ``cluster_``, and that does not exist."""
+    # The common prefix would make all names similar.
+    own = _usual(name)[len("cluster_") :]
+    near = difflib.get_close_matches(own, [known[len("cluster_") :] for known in VARIABLES], n=1)
+    same = look_alikes.other_name(own, VARIABLES)
+    action = (
+        f"Did you mean {same or 'cluster_' + near[0]}?" if same or near else "Remove it, or name it without cluster_."
+    )
+    return Problem(
+        host, f"variable {name}", "an unknown name", "a variable from docs/variables.md", action, "UnknownVariable"
+    )
+
+
+@functools.cache
+def role_defaults() -> dict[str, Any]:
+    """The variables of the roles that prepare hosts, with their defaults as text."""
+    found: dict[str, Any] = {}
+    for prefix in ROLES:
+        found |= _load(_role(prefix) / "defaults/main.yml")
+    return found
+
+
+@functools.cache
+def _role_options() -> dict[str, Any]:
+    """The argument specifications of the roles' variables."""
+    found: dict[str, Any] = {}
+    for prefix in ROLES + LATER_ROLES:
+        found |= _load(_role(prefix) / "meta/argument_specs.yml")["argument_specs"]["main"].get("options", {})
+    return found
+
+
+@functools.cache
+def _all_names() -> frozenset[str]:
+    """The variables for users, and those of all roles."""
+    specs = (_load(path)["argument_specs"] for path in _role("").glob("*/meta/argument_specs.yml"))
+    return frozenset(VARIABLES).union(*(one.get("options", ()) for spec in specs for one in spec.values()))
+
+
+@functools.cache
+def _load(path: Path) -> Any:
+    return yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+
+
+def _role(prefix: str) -> Path:
+    """The folder of the role whose variables have this prefix."""
+    return Path(__file__).resolve().parents[3] / "roles" / prefix.rstrip("_")
+
+
+def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -> list[Problem]:
+    """A role's variable with a value that the role would refuse, after the run has changed hosts."""
+    option = _role_options().get(name)
+    if option is None or value is None:
+        return []
+    if not option.get("no_log") and _LOGIN.search(str(value)):  # diffs and logs would show it
+        found, expected = "a URL with a password", "one without"
+        return [Problem(host, name, found, expected, _SERVER.action, "InvalidVariable")]
+    if not ArgumentSpecValidator({name: option}).validate({name: value}).error_messages:
+        form = forms.OF_ROLES.get(name)
+        if form is None or not is_read or value == "" or form.accepts(value):
+            return []
+        return [Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")]
+    expected = f"one of {', '.join(option['choices'])}" if "choices" in option else f"the type {option['type']}"
+    found = "another value" if option.get("no_log") else show(value)
+    role = next(prefix for prefix in ROLES + LATER_ROLES if name.startswith(prefix)).rstrip("_")
+    action = f"Correct it. See roles/{role}/README.md."
+    return [Problem(host, name, found, expected, action, "InvalidVariable")]
+
+
+def as_role_reads(name: str, value: Any) -> Any:
+    """The value of a role's variable, which ``refused_by_role`` accepts, in its type."""
+    return ArgumentSpecValidator({name: _role_options()[name]}).validate({name: value}).validated_parameters[name]
+
+
+def empty(host: str, name: str) -> list[Problem]:
+    """A role's variable with an empty value, which the role would use instead of its default."""
+    if role_defaults().get(name, "") == "" or name in _CAN_BE_EMPTY:
+        return []
+    return [Problem(host, name, "an empty value", "a value", "Remove it to use the default.", "InvalidVariable")]
+
+
+def hidden(host: str, name: str, value: Any) -> Problem:
+    """An empty extra variable. Ansible uses it instead of this value of the inventory, also in templates."""
+    expected = "a value, as in the inventory" if VARIABLES[name].secret else f"{show(value)}, as in the inventory"
+    action = "Remove it from -e. In AWX, remove the question from the survey, or give it a default answer."
+    return Problem(host, name, "an empty extra variable", expected, action, "ConflictingVariables")
+
+
+def unused(host: str, name: str) -> Problem:
+    """A variable of a host whose value only has an effect in other groups."""
+    groups = " or ".join(VARIABLES[name].groups)
+    found, expected = "a value that has no effect there", f"a value for the group {groups}"
+    return Problem(host, name, found, expected, "Set it for this group, or for the group all.", "UnusedVariable")
+
+
+def misspelt(host: str, name: str) -> list[Problem]:
+    """A name that is almost that of a role's variable. Other names can be those of the user's own roles."""
+    prefix = next(role for role in ROLES if name.startswith(role))
+    known = {one[len(prefix) :] for one in role_defaults() if one.startswith(prefix)}
+    near = difflib.get_close_matches(name[len(prefix) :], known, n=1, cutoff=0.8)
+    if not near or near[0] == name[len(prefix) :]:
+        return []
+    expected = f"a variable of the role {prefix.rstrip('_')}"
+    action = f"Did you mean {prefix}{near[0]}?"
+    return [Problem(host, f"variable {name}", "an unknown name", expected, action, "UnknownVariable")]
+
+
+def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem]:
+    """A name that looks like a variable of the collection or of kubespray. It can also be the user's own.
+
+    Args:
+        host: who has it.
+        name: of any variable.
+        given: the names of all variables of this host.
+    """
+    known, found = _all_names(), "an unknown name"
+    ours = look_alikes.SET_BY_THE_PLAN.get(name)
+    if not ours and (name in known or name.startswith(("ansible_", "_"))):
+        return []
+    if name.startswith(ROLES) and name not in known and (of_role := misspelt(host, name)):
+        return of_role
+    if ours := ours or look_alikes.other_name(name, known):
+        ours, found = None if ours in given else ours, "a name that has no effect"
+    else:
+        ours = look_alikes.misspelt(name, known)
+    if not ours:
+        return []
+    expected, action = "a variable of this collection", f"Did you mean {ours}?"
+    return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]
+
+
+def no_network(host: str) -> Problem:
+    """In an INI inventory, ``cluster_network=None`` is no value."""
+    action = "Did you mean none, in lower case? For bridge, remove the variable."
+    return Problem(host, "cluster_network", "no value, which means bridge", "a pod network", action, "UnusedVariable")
+
+
+def differing(values: Mapping[str, Mapping[str, Any]]) -> list[Problem]:
+    """Variables of the whole cluster that do not have the same value on all hosts.
+
+    Args:
+        values: those of each host that are set, by inventory name and variable.
+    """
+    problems = []
+    for name in SHARED:
+        default = VARIABLES[name].default
+        hosts = by_value({host: show(of_host.get(name, default)) for host, of_host in values.items()})
+        if len(hosts) > 1:
+            found = ", ".join(f"{value} on {some(names)}" for value, names in hosts.items())
+            action = "Set it once, for the group all."
+            problems.append(
+                Problem(CLUSTER, name, found, "the same value on all hosts", action, "ConflictingVariables")
+            )
+    return problems
+
+
+def merge(problems: Iterable[Problem], everyone: Collection[str]) -> list[Problem]:
+    """One problem instead of the same one for several hosts.
+
+    Args:
+        problems: each for one host.
+        everyone: the hosts that could have it.
+    """
+    hosts: dict[Problem, set[str]] = {}
+    for problem in problems:
+        hosts.setdefault(replace(problem, host=CLUSTER), set()).add(problem.host)
+    merged = []
+    for problem, found in hosts.items():
+        if len(found) == 1:
+            merged.append(replace(problem, host=min(found)))
+        elif found >= {*everyone}:
+            merged.append(problem)
+        else:
+            merged.append(replace(problem, found=f"{problem.found} on {some(sorted(found))}"))
+    return merged

@@ -1,0 +1,178 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the plan of site.yml checks and prints for nodes that kubespray built. Pure."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+from urllib.parse import urlsplit
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+
+from ..._input import installation
+from ..._input.wanted import Wanted
+from ..._state.observation import Observation
+from ..._subjects.control_plane import settings
+
+OF_KUBEADM = ("apiVersion", "kind", "containerRuntimeEndpoint", "rotateCertificates")
+"""kubeadm sets these fields of the kubelet on each node, whatever its ConfigMap has."""
+_KUBE_PROXY = "kube-proxy"
+_MOVED = (_KUBE_PROXY, "kubelet", constants.KUBELET_CONF)
+"""The users of a proxy that a change of the endpoint moves."""
+
+
+def pending(nodes: Mapping[str, Observation]) -> dict[str, Observation]:
+    """The nodes whose takeover has not finished."""
+    return {host: look for host, look in nodes.items() if "kubespray" in look.kubelet_unit}
+
+
+def moved(nodes: Mapping[str, Observation]) -> dict[str, Observation]:
+    """Pending nodes as they are after the move."""
+    return {
+        host: replace(look, kubelet={**look.kubelet, "configuration": _text(look), "restarts": False})
+        for host, look in nodes.items()
+    }
+
+
+def _text(look: Observation) -> str:
+    return str(look.kubelet_unit["kubespray"]["configuration"])
+
+
+def check(
+    wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, steps: Mapping[str, Any]
+) -> list[Problem]:
+    """Refuse a takeover of these pending nodes that would lose something, at once or in the next upgrade."""
+    problems = []
+    for host, look in nodes.items():
+        extras, method = look.kubelet_unit["kubespray"]["extras"], wanted.installations.get(host)
+        if extras and (method or installation.Installation()).method != installation.EXISTING:
+            action = "Set cluster_install_method to existing, which keeps the unit."
+            found, expected = f"{', '.join(extras)} in the unit or its environment", "nothing that a new unit lacks"
+            problems.append(Problem(host, "kubelet.service", found, expected, action, "KubeletUnit"))
+        if not source.nodes.get(look.node_name, {}).get("ready") and not look.kubelet_unit["reads_flags"]:
+            action = "Repair it first. The takeover compares the kubelet before and after its change."
+            problems.append(Problem(host, "node", "not Ready", "Ready", action, "NodeNotReady"))
+        if steps[host].changes_address:
+            action = "Take the node over with its present address first."
+            expected = str(source.nodes[look.node_name]["address"])
+            problems.append(Problem(host, "cluster_node_address", look.address, expected, action, "FixedSetting"))
+        if not _text(look) or settings.damage(_text(look)):
+            action = "Correct it, and remove staticPodURLHeader until the node is taken over."
+            found = settings.damage(_text(look)) or "staticPodURLHeader"
+            problems.append(Problem(host, constants.KUBESPRAY_KUBELET, found, "settings", action, "KubeletUnit"))
+        elif lost := _lost(wanted, host, look, source):
+            action = "An upgrade would drop them. Run export.yml while this host answers, and use that inventory."
+            expected = "all of them in the inventory"
+            found = f"{some(lost)} only in {constants.KUBESPRAY_KUBELET}"
+            problems.append(Problem(host, "settings of the kubelet", found, expected, action, "ChangedByHand"))
+    return problems
+
+
+def _lost(wanted: Wanted, host: str, look: Observation, source: Observation) -> list[str]:
+    """Fields whose values neither kubelet-config nor the inventory has. The plan shows other values as changes."""
+    named = settings.combined(
+        wanted.details.applied["cluster_kubelet_configuration"], wanted.details.kubelets.get(host, {})
+    )
+    present, recorded = settings.combined(settings.load(_text(look)), named), source.settings.get("kubelet", "")
+    later = settings.combined({} if settings.damage(recorded) else settings.load(recorded), named)
+    return [one.setting for one in settings.kubelet_changes(later, present, sorted(present.keys() - {*OF_KUBEADM}))]
+
+
+def confirming(wanted: Wanted, seen: Mapping[str, Observation | None], confirmation: str) -> Wanted:
+    """The confirmation of the takeover is also that of the move to our proxies.
+
+    While a kubelet is pending, the plan shows the move without one, because the first play then asks for it.
+    """
+    looks = {host: look for host, look in seen.items() if look}
+    is_given = any(look.ca and pki.cluster_id(look.ca) == confirmation for look in looks.values())
+    if wanted.local_proxy and (is_given or pending(looks).keys() & wanted.scope):
+        endpoint = wanted.details.confirmed_endpoint or wanted.endpoint
+        return replace(wanted, details=replace(wanted.details, confirmed_endpoint=endpoint))
+    return wanted
+
+
+def loopback_port(server: str) -> int | None:
+    """The port of a URL on the loopback address."""
+    name, _colon, port = urlsplit(server).netloc.rpartition(":")
+    address = find_address(name.strip("[]"))
+    return int(port) if port.isdigit() and (name == "localhost" or (address and address.is_loopback)) else None
+
+
+def _clients(wanted: Wanted, source: Observation, port: int, *, moves: bool) -> list[str]:
+    """The workloads that need kubespray's proxy at this port after the run."""
+    if loopback_port(f"https://{wanted.endpoint}") == port:
+        return []
+    found = [name for name, ports in source.endpoint_use.get("loopback_clients", {}).items() if port in ports]
+    is_used = loopback_port(source.servers.get("kube-system/kube-proxy", "")) == port and not moves
+    return sorted(found) + [_KUBE_PROXY] * is_used
+
+
+def _advice(wanted: Wanted, users: Collection[str]) -> str:
+    move = f"Run site.yml on all nodes with -e cluster_endpoint_confirm={wanted.endpoint}."
+    others = f"Give them the endpoint {wanted.endpoint}, restart them, and run site.yml again. See docs/kubespray.md."
+    return move if {*users} & {*_MOVED} else others
+
+
+def proxies(
+    wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, *, moves: bool
+) -> tuple[list[str], list[Problem]]:
+    """The nodes that no longer need kubespray's proxy at the end of the run, and warnings for those that keep it."""
+    users = {}
+    for host, look in sorted(nodes.items()) if "loopback_clients" in source.endpoint_use else ():
+        proxy = look.endpoint_use.get("kubespray_proxy")
+        if proxy and loopback_port(f"https://{wanted.endpoint}") != proxy["port"]:
+            own = {*proxy["users"]} - {*(_MOVED if moves else ())}
+            users[host] = (*dict.fromkeys([*_clients(wanted, source, proxy["port"], moves=moves), *sorted(own)]),)
+    warnings = []
+    for found, hosts in by_value({host: names for host, names in users.items() if names}).items():
+        action = f"It stays, with its old list of control planes. {_advice(wanted, found)}"
+        subject = f"proxy of kubespray on {some(hosts)}"
+        warnings.append(Problem(CLUSTER, subject, f"{some(found)} among its users", "none", action, "StaleEndpoint"))
+    return [host for host, names in users.items() if not names], warnings
+
+
+def check_joins(
+    wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, joining: Collection[str], *, moves: bool
+) -> list[Problem]:
+    """Refuse new nodes while workloads need kubespray's proxy, which no run installs."""
+    found = (look.endpoint_use.get("kubespray_proxy") for look in nodes.values())
+    problems = []
+    for port in sorted({constants.API_PORT, *(proxy["port"] for proxy in found if proxy)}):
+        hosts = sorted(host for host in joining if port != constants.API_PORT or host not in wanted.control_plane)
+        if hosts and (users := _clients(wanted, source, port, moves=moves)):
+            action = f"Only kubespray's nodes have a proxy there, and {some(hosts)} would not. {_advice(wanted, users)}"
+            subject = f"API server of {some(users)}"
+            problems.append(Problem(CLUSTER, subject, f"localhost:{port}", wanted.endpoint, action, "StaleEndpoint"))
+    return problems
+
+
+def has_its_folder(source: Observation) -> bool:
+    """Whether kubeadm-config names kubespray's folder of certificates, which new nodes then need."""
+    return f"\ncertificatesDir: {constants.KUBESPRAY_CERTIFICATES}\n" in source.settings.get("cluster", "")
+
+
+def lines(hosts: Sequence[str], unused: Sequence[str], cluster_id: str) -> list[str]:
+    """The lines of the printed plan, for the pending nodes and for those with an unused proxy."""
+    last = [f"At its end, the run stops kubespray's proxy on {some(unused)}"] if unused else []
+    if not hosts:
+        return last
+    return [
+        f"This run moves kubelets from kubespray's files to kubeadm's, one at a time: {some(hosts)}",
+        "  Their settings and containers stay. kubespray's timer for certificates stops.",
+        f"  site.yml needs -e take_over_confirm={cluster_id}. Afterwards, do not run kubespray on this cluster.",
+        *last,
+    ]
+
+
+def result(look: Observation) -> dict[str, str]:
+    """What the tasks of a pending node need."""
+    if "kubespray" not in look.kubelet_unit:
+        return {}
+    return {"kubelet_folder": posixpath.dirname(look.programs.get("kubelet", {}).get("path", ""))}

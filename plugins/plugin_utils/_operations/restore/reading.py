@@ -1,0 +1,67 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Collect what could be restored: a snapshot on the controller, or what the hosts have described."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+
+from ..action import registered
+from . import encrypted
+from .diagnosis import Found, Seen
+from .source import Source
+
+
+def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], seen: Seen, passphrase: str) -> Found:
+    """From the options of ``recover_plan``.
+
+    Raises:
+        AnsibleActionFail: the snapshot on the controller or its key cannot be used.
+    """
+    given, hostvars = options["sources"], task_vars["hostvars"]
+    looks, path = registered({**options, "observation": given["observation"]}, task_vars), str(given["snapshot"])
+    sources = {host: Source(**one["summary"], path=path, host=host) for host, one in looks.items() if "summary" in one}
+    if path and given["private_key"]:
+        ids = [pki.cluster_id(look.ca) for look in seen.values() if look and look.ca]
+        cluster_id = next(iter(ids), options["confirm"].partition("-")[0])
+        sources = {"": _on_controller(path, os.path.expanduser(str(given["private_key"])), passphrase, cluster_id)}
+    absent = [*task_vars["groups"].get("cluster_dead", ()), *(host for host, look in seen.items() if not look)]
+    return Found(
+        sources,
+        [Problem(host, *one) for host, look in looks.items() for one in look.get("problems", ())],
+        {host: look.get("key_names", ()) for host, look in looks.items()},
+        {host: str(hostvars[host].get("cluster_node_name") or host).lower() for host in absent},
+    )
+
+
+def _on_controller(path: str, private_key: str, passphrase: str, cluster_id: str) -> Source:
+    if age.IMPORT_ERROR:
+        raise AnsibleActionFail(NO_CRYPTOGRAPHY)
+    try:
+        return encrypted.source_of(os.path.abspath(encrypted.chosen(path, cluster_id)), private_key, passphrase)
+    except age.AgeError as error:
+        text = f"controller: recover_snapshot {path}: {error}"
+    except Refusal as error:
+        text = str(error)
+    except OSError as error:
+        # The value is not shown, because it may be the key itself.
+        subject = "recover_private_key" if error.filename == private_key else "recover_snapshot"
+        found, action = f"an error ({error.strerror})", "Set it to the path of the file."
+        problem = Problem("controller", subject, found, "a readable file", action, "UnreadableFile")
+        if not error.filename:
+            action = "Set TMPDIR to a folder with enough space."
+            problem = Problem(
+                "controller", "temporary copy of the snapshot", found, "space for it", action, "DiskSpace"
+            )
+        text = str(problem)
+    raise AnsibleActionFail(f"Nothing was changed.\n  Error: {text}")

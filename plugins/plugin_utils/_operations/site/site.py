@@ -1,0 +1,307 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The complete plan of site.yml, which recover.yml also previews; its text, and its return values. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, grouped, listed, report, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+
+from ..._input import variables, virtual_ip
+from ..._input.wanted import Wanted
+from ..._state import conflicts, node_registration
+from ..._state.observation import Observation
+from ..._subjects.control_plane import certificates, settings
+from ..._subjects.hosts import host_software, labels, open_firewalls
+from ..._subjects.network import endpoint_move
+from .. import rolling
+from ..export import kubespray
+from . import build, checks, profile_steps
+from .effective import entry
+
+_NODES = (build.CONTROL_PLANE, build.WORKER)
+
+
+def make(
+    wanted: Wanted,
+    seen: Mapping[str, Observation | None],
+    looked_for_seconds: float = 0.0,
+    *,
+    failed: Sequence[Problem] = (),
+    expired: Sequence[Problem] = (),
+    expiring: Sequence[Problem] = (),
+    takes_over: bool = False,
+) -> build.Plan:
+    """Make all decisions of a run.
+
+    Args:
+        wanted: the state that the user wants.
+        seen: observations by inventory name, of every host in scope, of every control plane, and of every etcd host if
+            ``etcd_hosts.are_asked``. None is a host that did not answer.
+        looked_for_seconds: time between the first and the last observation. Clocks may seem to differ by it.
+        failed: the errors of hosts that answer, but on which ``node_info`` failed.
+        expired: the errors of ``certificates.check``.
+        expiring: its warnings.
+        takes_over: the run can move kubelets from the files of kubespray. Otherwise it refuses them.
+    """
+    plan = build.Plan()
+    run = checks.Run(wanted, seen, plan, looked_for_seconds, expiring, takes_over)
+    _check(run, checks.CONFLICTS)
+    if not plan.refusals:
+        build.decide(plan, wanted, seen)
+        if run.source.api_answers:
+            plan.move = endpoint_move.decide(wanted, seen, build.joined(plan, run.nodes), run.source)
+            _check(run, checks.OF_RECORDS)
+            if not build.has_other_topology(wanted, run.source):
+                _check(run, checks.OF_MEMBERS)
+        _check(run, checks.OF_STEPS)
+    if plan.refusals:
+        plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
+    plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
+    plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
+    plan.settings = _changed_settings(run)
+    plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
+    _check(run, checks.OF_EVERY_RUN)
+    plan.refusals = certificates.explained(_with_failures(plan.refusals, failed), expired)
+    plan.warnings = variables.merge(plan.warnings, wanted.scope)
+    if plan.refusals:
+        plan.api_host = None
+    else:
+        made = profile_steps.decide(run.effective, plan)
+        plan.security = {"additions": run.effective.additions, "objects": made.objects, "parts": made.parts}
+        plan.security_lines = made.lines
+        for host in plan.steps:
+            more = (name for name, hosts in made.groups.items() if host in hosts)
+            plan.groups[host] = [*groups(wanted, plan, host, seen[host]), *more]
+    return plan
+
+
+def _check(run: checks.Run, each: Iterable[checks.Check]) -> None:
+    for check in each:
+        errors, warnings = check(run)
+        run.plan.refusals += errors
+        run.plan.warnings += warnings
+
+
+def _with_failures(refusals: Iterable[Problem], failed: Sequence[Problem]) -> list[Problem]:
+    """A host on which ``node_info`` failed has no observation, but is not unreachable."""
+    hosts = {problem.host for problem in failed}
+    return [*failed, *(one for one in refusals if one.code != conflicts.UNREACHABLE or one.host not in hosts)]
+
+
+def _changed_settings(run: checks.Run) -> settings.Decision:
+    wanted, details = run.wanted, run.wanted.details
+    nodes = build.joined(run.plan, run.nodes) | kubespray.moved(run.of_kubespray)
+    endpoints = wanted.foreign_etcd.get("endpoints") or run.plan.etcd.endpoints
+    complete = wanted.scope >= wanted.control_plane
+    recorded = {} if run.is_between_versions else run.source.settings  # then the settings wait for site.yml
+    return settings.decide(
+        endpoint_move.with_name(run.plan.move, wanted.endpoint, run.effective.applied),
+        wanted.version,
+        recorded,
+        nodes,
+        details.patches,
+        endpoints,
+        complete=complete,
+        of_nodes=details.kubelets,
+        removed=run.effective.removed,
+        files={file.path: entry(file)["digest"] for file in wanted.profile.all_files()},
+    )
+
+
+def _node_labels(wanted: Wanted, plan: build.Plan) -> dict[str, dict[str, Any]]:
+    """The name, labels and taints of each node in this run, by host."""
+    return {
+        host: {"name": step.node_name, **wanted.details.nodes.get(host, {})}
+        for host, step in plan.steps.items()
+        if step.role in _NODES
+    }
+
+
+def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None) -> list[str]:
+    """The groups of a host that has a step. site.yml describes them."""
+    step = plan.steps[host]
+    is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
+    in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
+    nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
+    has_backup = wanted.details.backup or (look and look.backup.get("installed"))
+    found = {
+        "plan_etcd_client": host in plan.etcd.clients,
+        "plan_firewall": host in plan.firewalls,
+        "plan_local_proxy": host in plan.proxies.hosts,
+        # Ansible goes through the whole inventory for each host that gets a group.
+        "plan_local_proxy_permissions": plan.proxies.permits and host == next(nodes, None),
+        "plan_kubespray": host in plan.of_kubespray,
+        "plan_kubespray_folder": joins and plan.has_kubespray_folder,
+        "plan_kubespray_proxy": host in plan.unused_proxies,
+        "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
+        "plan_labels": host in plan.labels,
+        "plan_network": is_node and plan.applies_network,
+        "plan_uncordon": is_node and step.node_name in plan.cordoned,
+        "plan_dns": is_node and plan.spreads_dns,
+        "plan_kube_vip" if in_pods else "plan_virtual_ip": wanted.virtual_ip and host in plan.virtual_ip_hosts,
+        **dict.fromkeys(plan.settings.groups(host), True),
+        **plan.move.groups(host),
+        "plan_join": joins,
+        f"plan_join_{step.role.replace(' ', '_')}": joins,
+        "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
+        "plan_initialise": step.action in (phases.INITIALISE, phases.RESUME),
+        "plan_prepare": not step.prepared,
+        "plan_etcd_endpoints": step.follows,
+        "plan_node_address": step.changes_address,
+        "plan_interrupted_packages": look and look.packages_interrupted,
+        "plan_expired_keys": look and look.expired_keys,
+    }
+    return [name for name, belongs in found.items() if belongs]
+
+
+def text(wanted: Wanted, plan: build.Plan) -> str:
+    """The printed plan: a line for each host with the reason, warnings, and changes. With errors, only warnings."""
+    kind = "external" if wanted.external_etcd else "stacked"
+    cluster = f", cluster {pki.cluster_id(plan.ca)}" if plan.ca else ""
+    version = versions.described(wanted.version)
+    lines = [f"Plan for Kubernetes {version}, {kind} etcd, endpoint {wanted.endpoint}{cluster}"]
+    if plan.refusals:
+        return "\n".join([*lines, *report(plan.warnings)])
+    if wanted.network in network_policies.IGNORED_BY:
+        lines.append(f"Pod network {wanted.network}, which ignores NetworkPolicy objects")
+    if wanted.local_proxy:
+        lines.append(f"A proxy on each node. Other clients use {wanted.external_endpoint or 'one control plane'}")
+    if behind := sorted(host for host in plan.proxies.hosts if plan.steps[host].prepared):
+        lines.append(f"  The run adds control planes to the proxies of {some(behind)}")
+    if wanted.pods and not plan.ca:
+        pods, services = (", ".join(map(str, networks)) for networks in (wanted.pods, wanted.services))
+        lines.append(f"Subnets {pods} for pods and {services} for services, which cannot change later")
+    if plan.taken_over:
+        lines += [
+            f"This run takes over nodes that kubeadm.ha did not create: {listed(plan.taken_over)}",
+            "  It installs missing packages, and configures the kernel and the container runtime.",
+            "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
+        ]
+    lines += kubespray.lines(plan.of_kubespray, plan.unused_proxies, pki.cluster_id(plan.ca))
+    lines += rolling.uncordon_lines(plan.cordoned)
+    rows = grouped({host: (str(step), step.reason) for host, step in sorted(plan.steps.items())})
+    width = max((len(hosts) for hosts, _row in rows), default=0)
+    act = max((len(str(step)) for step in plan.steps.values()), default=0)
+    lines += [f"  {hosts:<{width}}  {step:<{act}}  {reason}" for hosts, (step, reason) in rows]
+    lines += open_firewalls.lines(plan.firewalls)
+    lines += ["Security:", *plan.security_lines] if plan.security_lines else []
+    if timers := sorted(host for host, names in plan.groups.items() if "plan_backup" in names):
+        lines.append(
+            f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
+        )
+    lines += plan.supply_lines + plan.move.lines(wanted.endpoint)
+    changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
+    return "\n".join([*lines, *report(plan.warnings), *changes])
+
+
+def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan) -> dict[str, Any]:
+    """The return values of the module ``cluster_plan``, for a plan without errors."""
+    nodes = _node_labels(wanted, plan)
+    role = build.ETCD_MEMBER if wanted.external_etcd else build.CONTROL_PLANE
+    return {
+        "api_host": plan.api_host,
+        "ca": plan.ca,
+        "cluster_id": pki.cluster_id(plan.ca),
+        "control_plane_addresses": plan.control_plane_addresses,
+        "addresses": plan.addresses,
+        "is_complete": plan.is_complete,
+        "nodes": sorted(node["name"] for node in nodes.values()),
+        "members": sorted(step.node_name for step in plan.steps.values() if step.role == role),
+        "node_labels": nodes,
+        "etcd": {
+            "authority": plan.etcd.authority,
+            "external": wanted.foreign_etcd or plan.etcd.external(),
+            "members": {
+                host: {name: getattr(place, name) for name in ("name", "peer_url", "client_url")}
+                for host, place in plan.etcd.places.items()
+            },
+            "initial_cluster": plan.etcd.initial_cluster,
+        },
+        "virtual_ip": virtual_ip.describe(wanted),
+        "virtual_ip_hosts": plan.virtual_ip_hosts,
+        "local_proxy": {"servers": list(plan.proxies.servers)},
+        "given": plan.given,
+        "settings": {name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
+        "security": plan.security,
+        "charts": plan.charts,
+        "changed_settings": plan.settings.lines(),
+        "warnings_found": [str(problem) for problem in plan.warnings],
+        "hosts": {host: _host(wanted, seen, plan, host) for host in plan.steps},
+    }
+
+
+def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:
+    step, look, runtime = plan.steps[host], seen[host], wanted.runtime_of(host)
+    return {
+        "action": step.action,
+        "plan": str(step),
+        "role": step.role,
+        "reason": step.reason,
+        "node_name": step.node_name,
+        "address": step.address,
+        "package_manager": look.package_manager if look else "auto",
+        "join_role": f"{step.role.replace(' ', '_')}_join",
+        "groups": plan.groups[host],
+        "packages": _packages(wanted, plan, host),
+        "kernel_packages": list(look.machine.get("kernel_packages", ())) if look else [],
+        "upstream_runtime": host_software.needs_upstream(look, wanted.details.packaged_runtimes.get(host)),
+        "has_runtime": host_software.has_runtime(look, wanted.details.runtimes.get(host, CONTAINERD)),
+        "runtime_version": runtime.for_site(look.release_of(runtime), is_member=look.is_member or look.is_reused)
+        if look
+        else "",
+        **_kubelet(wanted, step, host, seen),
+        "kubelet_configuration": plan.settings.kubelets.get(host, ""),
+        "settings_parts": plan.settings.parts(host),
+        "firewall": _firewall(wanted, seen, plan, host),
+        "former_endpoint": plan.move.kept(host),
+        "images": plan.images.get(host, []),
+        "etcd_folder": _etcd_folder(wanted, seen, plan, host),
+    }
+
+
+def _etcd_folder(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> str:
+    """The data folder of the stacked etcd member that a control plane gets."""
+    if wanted.external_etcd or host not in wanted.control_plane:
+        return ""
+    source = seen.get(plan.api_host or "")
+    named = find(wanted.details.applied["cluster_configuration"], "etcd.local.dataDir")
+    return str(named or (source and source.etcd.folder) or constants.ETCD_DATA_DIR)
+
+
+def _firewall(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:
+    look = seen[host]
+    if look is None or host not in plan.firewalls:
+        return {}
+    is_new = build.is_new(plan.steps[host], look)
+    return open_firewalls.options(wanted, seen, host, plan.firewalls[host], is_new=is_new)
+
+
+def _kubelet(wanted: Wanted, step: build.Step, host: str, seen: Mapping[str, Observation | None]) -> dict[str, str]:
+    """The kubelet's ``--node-ip`` and ``--resolv-conf``, and new flags for a node with another address."""
+    look = seen[host]
+    if look is None:
+        return {}
+    node_ip = node_registration.node_ip(look, wanted.pods)
+    flags = {"kubelet_flags": node_registration.flags(look.kubelet["flags"], node_ip)} if step.changes_address else {}
+    resolv_conf = "" if wanted.needs.resolver else host_software.resolv_conf(look, seen)
+    return {"node_ip": node_ip, "resolv_conf": resolv_conf, **flags, **kubespray.result(look)}
+
+
+def _packages(wanted: Wanted, plan: build.Plan, host: str) -> list[str]:
+    """Packages for later steps. They are installed together with those for the first step."""
+    packages = ["python3-cryptography"] if host in {*plan.etcd.clients, *wanted.etcd} else []
+    if wanted.virtual_ip and not wanted.virtual_ip.in_pods and host in plan.virtual_ip_hosts:
+        packages.append("keepalived")
+    if host in plan.proxies.hosts:
+        packages.append("haproxy")
+    return packages

@@ -1,0 +1,207 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The part of plans that reads files and servers: charts, and the bundle. It follows the decisions on hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+
+from .._input import pod_network, presets, variables
+from .._input.inventory import Inventory
+from .._input.release import ABSENT, Release
+from .._input.wanted import Wanted
+from .._state.observation import Observation
+from .._subjects import chart_steps as steps
+from .._subjects.bundle import artifacts, helm, needs, verification
+from .._subjects.bundle.store import Store
+from .._subjects.hosts import machine_checks
+from .._subjects.hosts.machine_checks import Finding
+from . import upgrade
+from .site import build
+
+
+@dataclass
+class Supplies:
+    """What a run does with charts and the bundle.
+
+    Attributes:
+        charts: the return value with this name.
+        images: by host, the archives of its images.
+        lasting: the same without those that only the steps of an upgrade need.
+        groups: by host, without the prefix of the playbook.
+        lines: for the printed plan.
+    """
+
+    errors: list[Problem] = field(default_factory=list)
+    warnings: list[Problem] = field(default_factory=list)
+    charts: list[dict[str, Any]] = field(default_factory=list)
+    images: dict[str, list[str]] = field(default_factory=dict)
+    lasting: dict[str, list[str]] = field(default_factory=dict)
+    groups: dict[str, list[str]] = field(default_factory=dict)
+    lines: list[str] = field(default_factory=list)
+
+    def add(self, findings: Iterable[Finding], wanted: Wanted) -> None:
+        listed = [*findings]
+        errors, warnings = machine_checks.sort_out(listed, {one.problem.host for one in listed}, wanted.needs)
+        self.errors += errors
+        self.warnings += warnings
+
+
+def _source(seen: Mapping[str, Observation | None], api_host: str | None) -> Observation:
+    return seen.get(api_host or "") or Observation("", "")
+
+
+def add_to_site(
+    plan: build.Plan,
+    inventory: Inventory,
+    wanted: Wanted,
+    seen: Mapping[str, Observation | None],
+    *,
+    repairs: bool,
+    restores: bool = False,
+) -> None:
+    """Complete a plan of site.yml. A run that ``restores`` changes charts, unless one of them would stop it."""
+    made = of_site(inventory, wanted, seen, plan, repairs=repairs and not restores)
+    if restores and made.errors:
+        plan.warnings += [replace(one, action=f"{one.action} The charts wait for site.yml.") for one in made.errors]
+        made = of_site(inventory, wanted, seen, plan, repairs=True)
+    plan.refusals += made.errors
+    plan.warnings += made.warnings
+    plan.charts, plan.images, plan.supply_lines = made.charts, made.images, made.lines
+    for host, groups in plan.groups.items():
+        is_node = plan.steps[host].role in (build.CONTROL_PLANE, build.WORKER)
+        groups += [f"plan_{name}" for name in (*made.groups.get(host, ()), *["charts"] * bool(made.charts and is_node))]
+
+
+def of_site(
+    inventory: Inventory, wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, *, repairs: bool
+) -> Supplies:
+    """For a plan of site.yml. If the run ``repairs`` a cluster, it changes no chart, so that none can stop it."""
+    made, source = Supplies(), _source(seen, build.choose_api_host(build.nodes_of(wanted, seen), wanted.control_plane))
+    releases = steps.kept(wanted.charts, steps.installed(source))
+    made.warnings += pod_network.outdated(inventory.cluster, source.network)
+    changing = [host for host, step in plan.steps.items() if not step.prepared]
+    try:
+        store = Store.of(inventory.cluster) if releases or inventory.cluster["cluster_bundle"] else None
+    except Refusal as refusal:
+        return Supplies(refusal.problems)
+    waiting = repairs
+    if store and plan.api_host and not repairs:
+        made.errors += steps.pool_conflicts(inventory.cluster["cluster_metallb_addresses"], wanted, plan.addresses)
+        waiting = _charts(made, inventory, wanted, source, releases, store)
+    if store and not store.online:
+        # The images of a postponed chart may differ from those that run.
+        _bundle(
+            made, inventory, wanted, seen, store, changing, needs.Ask({}, [wanted.version], releases=releases), source
+        )
+        made.groups = {
+            host: [one for one in groups if one != "old_images" or not waiting] for host, groups in made.groups.items()
+        }
+    return made
+
+
+def _charts(
+    made: Supplies, inventory: Inventory, wanted: Wanted, source: Observation, releases: Sequence[Release], store: Store
+) -> bool:
+    """Add the steps. Return whether they have to wait for another run."""
+    digests = {}
+    for one in (one for one in releases if one.state != ABSENT):
+        made.warnings += presets.unsupported(one, one.version, wanted.version)
+        try:
+            digests[one.key] = helm.digest(one)
+        except Refusal as refusal:
+            made.errors += refusal.problems
+    readable = [one for one in releases if one.key in digests or one.state == ABSENT]
+    decided = [*steps.decide(readable, digests, steps.installed(source))]
+    # Nodes that the run leaves out would not get the images of a bundle.
+    nodes = wanted.control_plane | wanted.workers
+    if source.api_answers and not (wanted.scope & wanted.control_plane if store.online else wanted.scope >= nodes):
+        made.warnings += steps.postponed(decided, "a control plane" if store.online else "all nodes")
+        return bool(decided)
+    made.errors += steps.errors(decided, source)
+    made.warnings += [*steps.warnings(decided, source), *steps.namesakes(releases, steps.installed(source))]
+    made.add(_rendered(inventory, wanted, decided, store), wanted)
+    made.charts = [{**step.as_dict(), "is_new_cluster": not source.api_answers} for step in decided]
+    made.lines += steps.lines(decided)
+    return False
+
+
+def _rendered(inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step], store: Store) -> Iterable[Finding]:
+    """Fetch Helm and the charts, and let Helm check the values."""
+    program = helm.Helm(inventory.cluster, store)
+    for release in (step.release for step in decided if step.action != steps.UNINSTALL):
+        try:
+            objects = program.objects(release, str(wanted.version))
+        except Refusal as refusal:
+            # A chart can depend on objects of the cluster, which Helm does not see here.
+            yield from (Finding(one, ignorable=one.code == helm.INVALID) for one in refusal.problems)
+            continue
+        if release.is_network:
+            bin_dir = inventory.cluster["cluster_cni_bin_dir"]
+            found = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, bin_dir)[1]
+            yield from (Finding(one, ignorable=False) for one in found if one.code == "ManifestConflict")
+
+
+def of_upgrade(
+    inventory: Inventory, wanted: Wanted, seen: Mapping[str, Observation | None], plan: upgrade.Upgrade
+) -> Supplies:
+    """For a plan of upgrade.yml, which changes no chart."""
+    made, source = Supplies(), _source(seen, plan.api_host)
+    found = steps.installed(source)
+    made.warnings += pod_network.outdated(inventory.cluster, source.network)
+    for one in (one for one in wanted.charts if one.key in found and one.state != ABSENT):
+        made.warnings += presets.unsupported(one, found[one.key].version, wanted.version)
+    if not inventory.cluster["cluster_bundle"]:
+        return made
+    try:
+        store = Store.of(inventory.cluster)
+    except Refusal as refusal:
+        return Supplies(refusal.problems)
+    between: list[Version] = [one for one in plan.path if one != wanted.version]
+    etcd_images = {host: [image] for host, image in plan.etcd_images.items()}
+    ask = needs.Ask({}, [wanted.version], between, steps.kept(wanted.charts, found), etcd_images=etcd_images)
+    changing = {*plan.kubelets, *plan.etcd, *(host for hosts in plan.rounds for host in hosts)}
+    _bundle(made, inventory, wanted, seen, store, changing, ask, source)
+    if plan.path and (others := sorted(wanted.workers - wanted.scope)):
+        expected = "all nodes in the run, because each needs the new image of kube-proxy"
+        action = "Run without --limit. upgrade_batch sets how many workers are upgraded at once."
+        made.add(
+            [Finding(Problem(CLUSTER, "--limit", f"{some(others)} left out", expected, action, "HostLeftOut"))], wanted
+        )
+    return made
+
+
+def _bundle(
+    made: Supplies,
+    inventory: Inventory,
+    wanted: Wanted,
+    seen: Mapping[str, Observation | None],
+    store: Store,
+    changing: Collection[str],
+    ask: needs.Ask,
+    source: Observation,
+) -> None:
+    if conflicts := variables.merge(verification.conflicts(inventory), inventory.with_kubelet):
+        made.errors += conflicts
+        return
+    looks = {host: look for host in sorted(wanted.scope) if (look := seen.get(host))}
+    platforms: dict[str, list[artifacts.Platform]] = {
+        host: [verification.platform_of(look)] for host, look in looks.items()
+    }
+    network = pod_network.kept_for(inventory.cluster, source.network) or str(wanted.version)
+    listed = needs.collect(inventory, replace(ask, platforms=platforms, networks=[network]), store)
+    supply = verification.check(inventory, store, listed, looks, changing)
+    # The list of images needs each chart, too. One error for each is enough.
+    codes = (helm.INVALID, helm.UNREADABLE)
+    broken = {one.subject for one in made.errors if one.code in codes}
+    made.add(
+        (one for one in supply.findings if one.problem.code not in codes or one.problem.subject not in broken), wanted
+    )
+    made.images, made.lasting, made.groups = supply.images, supply.lasting, supply.groups
+    made.lines += verification.lines(store, supply)

@@ -1,0 +1,142 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Things that a cluster needs from outside, and their places in a bundle. Pure."""
+
+from __future__ import annotations
+
+import hashlib
+import posixpath
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from ..._input.release import Release
+
+PROGRAM, PACKAGE, IMAGE, MANIFEST, CHART = KINDS = ("program", "package", "image", "manifest", "chart")
+
+
+class Platform(NamedTuple):
+    """The system of a host, such as ``debian-12``, and its architecture."""
+
+    system: str
+    architecture: str
+
+    @property
+    def has_apt(self) -> bool:
+        return not self.system.startswith(("rhel-", "centos-", "rocky-", "almalinux-", "ol-"))
+
+    @property
+    def packages(self) -> str:
+        """The index of its packages in a bundle."""
+        return f"packages/{self.system}/{self.architecture}/Packages"
+
+
+@dataclass(frozen=True, order=True)
+class Artifact:
+    """One download.
+
+    Attributes:
+        kind: one of ``KINDS``.
+        name: with the tag or digest for an image.
+        version: empty if it is in the name, or if any will do.
+        architecture: empty if it has none.
+        system: of a package.
+        source: its URL. For a package, that of its own repository if it has one. Empty for an image.
+        sha256: empty if the inventory has none.
+        checksum_url: where the server has the checksum of a program.
+    """
+
+    kind: str
+    name: str
+    version: str = ""
+    architecture: str = ""
+    system: str = ""
+    source: str = ""
+    sha256: str = ""
+    checksum_url: str = ""
+
+    def __str__(self) -> str:
+        return " ".join(filter(None, (self.kind, self.name, self.version, self.system, self.architecture)))
+
+    @property
+    def path(self) -> str:
+        """Its file in a bundle; for a package, the index. That of a program does not depend on the mirror."""
+        if self.kind == PROGRAM:
+            release = re.fullmatch(r".*/(v\d+\.\d+[^/]*/.*)", self.source)
+            return f"programs/{release[1] if release and self.name != 'helm' else posixpath.basename(self.source)}"
+        if self.kind == PACKAGE:
+            return Platform(self.system, self.architecture).packages
+        if self.kind == IMAGE:
+            return f"images/{self.architecture}/{re.sub('[^a-zA-Z0-9.-]', '_', self.name.replace('_', '__'))[:240]}.tar"
+        name = re.sub("[^a-zA-Z0-9.-]", "_", "-".join(filter(None, (self.name, self.version))))
+        origin = hashlib.sha256(self.source.encode()).hexdigest()[:8]
+        return f"{self.kind}s/{origin}-{name.removesuffix('.tgz') + '.tgz' if self.kind == CHART else name}"
+
+
+def program(
+    name: str, version: str, architecture: str, url: str, sha256: str = "", suffix: str = ".sha256"
+) -> Artifact:
+    return Artifact(PROGRAM, name, version, architecture, source=url, sha256=sha256, checksum_url=url + suffix)
+
+
+def helm(cluster: Mapping[str, Any], architecture: str, system: str = "linux", sha256: str = "") -> Artifact:
+    server, version = cluster["cluster_helm_url"], cluster["cluster_helm_version"]
+    url = f"{server}/helm-{version}-{system}-{architecture}.tar.gz"
+    return program("helm", version, architecture, url, sha256, ".sha256sum")
+
+
+def chart(release: Release) -> Artifact:
+    sha256 = release.checksum.partition(":")[2]
+    return Artifact(CHART, release.chart_name, release.version, source=release.address, sha256=sha256)
+
+
+def manifest(url: str, checksum: str | None = None) -> Artifact:
+    name = posixpath.basename(url.partition("?")[0])
+    return Artifact(MANIFEST, name, source=url, sha256=(checksum or "").partition(":")[2])
+
+
+class Reference(NamedTuple):
+    """The parts of an image's name. Source: docker/distribution's reference/normalize.go."""
+
+    registry: str
+    path: str
+    tag: str
+    digest: str
+
+    @classmethod
+    def parse(cls, text: str) -> Reference:
+        name, _at, digest = text.partition("@")
+        tagged = re.fullmatch(r"(.*):([^:/\]]*)", name)
+        name, tag = (tagged[1], tagged[2]) if tagged else (name, "" if digest else "latest")
+        registry, _slash, path = name.partition("/")
+        if not path or not (registry == "localhost" or re.search("[.:]", registry)):
+            registry, path = "docker.io", name
+        registry = registry.replace("index.docker.io", "docker.io")
+        return cls(registry, f"library/{path}" if registry == "docker.io" and "/" not in path else path, tag, digest)
+
+    def __str__(self) -> str:
+        return f"{self.registry}/{self.path}" + f":{self.tag}" * bool(self.tag) + f"@{self.digest}" * bool(self.digest)
+
+    def names(self, digest: str) -> list[str]:
+        """Those under which a container runtime has to know it."""
+        name = f"{self.registry}/{self.path}"
+        return [*[f"{name}:{self.tag}"] * bool(self.tag), f"{name}@{digest}"]
+
+
+def containers(value: Any) -> Iterator[Mapping[str, Any]]:
+    """The containers with an image in objects of any kind."""
+    if isinstance(value, Mapping):
+        for name, inner in value.items():
+            if name in ("containers", "initContainers") and isinstance(inner, list):
+                yield from (
+                    one
+                    for one in inner
+                    if isinstance(one, Mapping) and isinstance(one.get("image"), str) and one["image"]
+                )
+            else:
+                yield from containers(inner)
+    elif isinstance(value, (list, tuple)):
+        for inner in value:
+            yield from containers(inner)

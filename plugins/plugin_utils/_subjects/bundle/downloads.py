@@ -1,0 +1,76 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a run installs on new hosts, from which servers, and whether they answer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
+
+from ..._input.inventory import Inventory
+from ..._state.observation import Observation
+from ..hosts.machine_checks import Finding
+from . import software
+from .artifacts import Platform
+
+# Variables of roles that change what a run installs, or from where.
+_OF_ROLES = (
+    "preflight_packages",
+    *(f"container_runtime_{name}" for name in ("packages", "repository")),
+    *(f"kubernetes_packages_{name}" for name in ("method", "repository", "bin_dir", "cni_bin_dir")),
+    *(f"kubernetes_packages_{name}_url" for name in ("release", "crictl", "cni_plugins")),
+    *(f"kubernetes_packages_{name}" for name in ("version", "crictl_version", "cni_plugins_version")),
+    *(f"kubernetes_packages_{name}" for name in ("architecture", "checksums")),
+)
+
+
+def needed(inventory: Inventory, host: str) -> dict[str, dict[str, str]]:
+    """The options ``packages`` and ``programs`` of the module ``node_info`` for a host, from the list of the bundle.
+
+    Without those that the inventory changes with the variables of roles.
+    """
+    version, is_usual = (
+        versions.parse(inventory.cluster["cluster_kubernetes_version"]),
+        not inventory.values(host, _OF_ROLES),
+    )
+    packages = software.packages(inventory, host, Platform("", ARCHITECTURE), version) if is_usual else ()
+    programs = {} if inventory.cluster["cluster_bundle"] else software.programs(inventory, host, ARCHITECTURE, version)
+    return {
+        "packages": {
+            one.name: one.source for one in packages if one.name != software.LATER or host in inventory.groups["etcd"]
+        },
+        # A mirror needs no file with a checksum that the inventory has. kubeadm stands for its release.
+        "programs": {
+            path: one.source if one.sha256 else one.checksum_url
+            for path, one in programs.items()
+            if one.name == CONTAINERD or (is_usual and one.name not in ("kubelet", "kubectl"))
+        },
+    }
+
+
+def unavailable(seen: Mapping[str, Observation | None]) -> Iterator[Finding]:
+    """Packages and programs that hosts cannot install."""
+    commands = {runtime.packages["deb"]: runtime.command for runtime in RUNTIMES.values()}
+    for host, look in sorted(seen.items()):
+        lacking: dict[str, list[str]] = {}
+        for name, error in sorted(look.unavailable.items() if look else ()):
+            if commands.get(name) not in look.machine.get("runtimes", ()):
+                lacking.setdefault(error, []).append(name)
+        for error, names in lacking.items():
+            if error:
+                found, code = f"no answer from {error}", "PackageRepository"
+                action = "Check the server and the proxy. Set cluster_proxy, or use a mirror that this host can reach."
+                if error.endswith("(status 404)"):
+                    found, action = f"no {error}", "Check the version, and whether the server has it for this host."
+            elif names[0].startswith(KERNEL_PACKAGE):
+                found, code = "no modules for the running kernel", "KernelModule"
+                action = f"Run `dnf upgrade kernel && dnf install {KERNEL_PACKAGE}` on this host, and reboot it."
+            else:
+                found, code = "no such package", "MissingPackage"
+                action = "Run `apt-get update` on this host. If this does not help, add a repository that has it."
+            yield Finding(Problem(host, "downloads", found, some(names), action, code))

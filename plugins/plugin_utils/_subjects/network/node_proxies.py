@@ -1,0 +1,49 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which nodes need a change of their own proxy. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.local_proxy import PROXY
+
+from ..._input.local_proxy import ENDPOINT
+from ..._input.wanted import Wanted
+from ..._state.observation import Observation
+
+
+@dataclass(frozen=True)
+class Decision:
+    """The addresses that each proxy needs, the nodes whose proxy the run configures, and whether it permits them."""
+
+    servers: tuple[str, ...] = ()
+    hosts: frozenset[str] = frozenset()
+    permits: bool = False
+
+
+def decide(nodes: Mapping[str, Observation], unprepared: Collection[str], servers: Collection[str]) -> Decision:
+    """A proxy that has learned the control planes from the API needs nothing.
+
+    Args:
+        nodes: those in the run.
+        unprepared: the hosts that have changed since a run prepared them.
+        servers: the addresses of the control planes that the cluster has, or gets in this run.
+    """
+    hosts = (host for host, look in nodes.items() if host in unprepared or not {*servers} <= {*look.proxy_servers})
+    return Decision(tuple(sorted({*servers})), frozenset(hosts))
+
+
+def port_in_use(wanted: Wanted, nodes: Mapping[str, Observation]) -> list[Problem]:
+    """Nodes without a proxy, on which another program listens on its port."""
+    port = split_endpoint(wanted.endpoint)[1]
+    action = f"Stop this program (ss -tlnp shows it), or set another port in {ENDPOINT}."
+    return [
+        Problem(host, f"port {port}", "in use", f"free for {PROXY}.service", action, f"Port-{port}")
+        for host, look in sorted(nodes.items())
+        if host in wanted.scope and not look.proxy_servers and port in look.machine.get("listening", ())
+    ]
