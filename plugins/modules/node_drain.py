@@ -34,6 +34,15 @@ options:
     type: str
     choices: [drained, schedulable]
     default: drained
+  owner:
+    description:
+      - Who drains the node. The module writes it to the annotation C(kubeadm.ha/drain), and does not uncordon a node
+        of another owner.
+      - The playbooks of this collection use V(upgrade), V(reboot), V(remove_node) and V(site). Every owner can take over
+        or remove their marks, and V(cordoned), the mark of version 1.0.
+      - Without this option, a drain has the owner V(user), and O(state=schedulable) removes the mark of any owner.
+    type: str
+    version_added: 1.1.0
   timeout_seconds:
     description: How long to wait until the pods have left the node. At least 1.
     type: int
@@ -80,12 +89,19 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ADMIN_CONF, DRAINED, SUPER_ADMIN_CONF
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
+    ADMIN_CONF,
+    DRAINED,
+    PLAYBOOK_OWNERS,
+    SUPER_ADMIN_CONF,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.proxy import without_proxy
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready
 
 Object = dict[str, Any]
+USER = "user"
 
 
 class Cluster:
@@ -111,9 +127,9 @@ class Cluster:
                 found[f"{metadata['namespace']}/{metadata['name']}"] = bool(owner)
         return found
 
-    def cordon(self, node: str, cordoned: bool) -> None:
+    def cordon(self, node: str, cordoned: bool, owner: str = USER) -> None:
         """Cordon a node and mark it, or undo both."""
-        annotations = {DRAINED: "cordoned" if cordoned else None}
+        annotations = {DRAINED: owner if cordoned else None}
         patch = json.dumps({"metadata": {"annotations": annotations}, "spec": {"unschedulable": cordoned or None}})
         self._kubectl("patch", "node", node, "--type=merge", f"--patch={patch}")
 
@@ -145,17 +161,16 @@ class Cluster:
             time.sleep(1)
 
 
-def is_ready(node: Object) -> bool:
-    conditions = node.get("status", {}).get("conditions", ())
-    return any((one["type"], one["status"]) == ("Ready", "True") for one in conditions)
+def owner_of(node: Object) -> str | None:
+    return node["metadata"].get("annotations", {}).get(DRAINED)
 
 
-def is_marked(node: Object) -> bool:
-    """Whether this module has cordoned the node."""
-    return DRAINED in node["metadata"].get("annotations", {})
+def is_marked(node: Object, owner: str | None = None) -> bool:
+    """Whether this module has cordoned the node, and this owner may undo it."""
+    return owner_of(node) in (owner, *PLAYBOOK_OWNERS) if owner else owner_of(node) is not None
 
 
-def drain(cluster: Cluster, name: str, seconds: int, *, check_mode: bool) -> Object:
+def drain(cluster: Cluster, name: str, seconds: int, owner: str = USER, *, check_mode: bool) -> Object:
     """Drain a node, and return the module's result.
 
     Raises:
@@ -169,22 +184,23 @@ def drain(cluster: Cluster, name: str, seconds: int, *, check_mode: bool) -> Obj
         return {"changed": False, "evicted": [], "unmanaged": [], "left": []}
     ready, cordons, pods = is_ready(node), not node.get("spec", {}).get("unschedulable"), cluster.pods(name)
     left = set() if ready else {*pods}
-    if cordons and not check_mode:
-        cluster.cordon(name, True)
+    marks = cordons or (is_marked(node, owner) and owner_of(node) != owner)
+    if marks and not check_mode:
+        cluster.cordon(name, True, owner)
     if ready and not check_mode:
         try:
             cluster.evict(name, seconds)
         except Refusal:
             now = cluster.node(name)
             if now and is_ready(now):
-                if cordons or is_marked(node):
+                if cordons or is_marked(node, owner):
                     cluster.cordon(name, False)
                 raise
             left = pods.keys() & cluster.pods(name).keys()
     evicted = sorted(pods.keys() - left)
     before, after = {"schedulable": cordons, "pods": sorted(pods)}, {"schedulable": False, "pods": sorted(left)}
     return {
-        "changed": cordons or bool(evicted),
+        "changed": marks or bool(evicted),
         "evicted": evicted,
         "unmanaged": [title for title in evicted if not pods[title]],
         "left": sorted(left),
@@ -198,10 +214,10 @@ def deleted(node: str, pods: list[str]) -> Problem:
     return Problem(f"node {node}", "pods without a controller", some(pods), "none", action, "UnmanagedPods")
 
 
-def uncordon(cluster: Cluster, name: str, *, check_mode: bool) -> Object:
+def uncordon(cluster: Cluster, name: str, owner: str | None = None, *, check_mode: bool) -> Object:
     """Uncordon the node if this module has cordoned it, and return the module's result."""
     node = cluster.node(name)
-    if node is None or not is_marked(node):
+    if node is None or not is_marked(node, owner):
         return {"changed": False, "diff": []}
     if not check_mode:
         cluster.cordon(name, False)
@@ -218,6 +234,7 @@ def main() -> None:
         argument_spec={
             "name": {"type": "str", "required": True},
             "state": {"type": "str", "choices": ["drained", "schedulable"], "default": "drained"},
+            "owner": {"type": "str"},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
@@ -226,9 +243,10 @@ def main() -> None:
     with reported(module):
         cluster = Cluster(module)
         if options["state"] == "schedulable":
-            result = uncordon(cluster, options["name"], check_mode=module.check_mode)
+            result = uncordon(cluster, options["name"], options["owner"], check_mode=module.check_mode)
         else:
-            result = drain(cluster, options["name"], options["timeout_seconds"], check_mode=module.check_mode)
+            owner = options["owner"] or USER
+            result = drain(cluster, options["name"], options["timeout_seconds"], owner, check_mode=module.check_mode)
             if result["unmanaged"]:
                 module.warn(str(deleted(options["name"], result["unmanaged"])))
     module.exit_json(**result)

@@ -32,8 +32,10 @@ KUBESPRAY_UNIT = f"{KUBERNETES}/kubelet.service.kubespray"
 
 CONTROL_PLANE_PODS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 POD_MANIFESTS = tuple(f"{MANIFESTS}/{pod}.yaml" for pod in CONTROL_PLANE_PODS)
-# Marks a node that node_drain has cordoned.
+# Marks a node that node_drain has cordoned. The value is the owner.
 DRAINED = "kubeadm.ha/drain"
+# The playbooks do not run at the same time, so each may remove the marks of the others. Version 1.0 wrote "cordoned".
+PLAYBOOK_OWNERS = ("upgrade", "reboot", "remove_node", "site", "cordoned")
 POD_LOGS = "/var/log/pods"
 
 # The files of the security profile, and the beginning of the names of the volumes that this collection adds.

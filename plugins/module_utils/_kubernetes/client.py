@@ -168,5 +168,5 @@ def describe_node(node: Document) -> dict[str, Any]:
         "kubelet": status.get("nodeInfo", {}).get("kubeletVersion"),
         "runtime": status.get("nodeInfo", {}).get("containerRuntimeVersion"),
         "pod_cidr": node.get("spec", {}).get("podCIDR"),
-        "drained": constants.DRAINED in metadata.get("annotations", {}),
+        "drained": metadata.get("annotations", {}).get(constants.DRAINED) in constants.PLAYBOOK_OWNERS,
     }

@@ -130,7 +130,7 @@ def _give_keys(active: keys.Keys, retired: keys.Keys, provider: str, used: list[
 def _end_former_runs(api: kube_api.KubeApi) -> None:
     """A snapshot can be from the middle of a drain. And the rollout of another kube-proxy would stop at a dead node."""
     for node in api.get("/api/v1/nodes?fieldSelector=spec.unschedulable%3Dtrue")["items"]:
-        if constants.DRAINED in node["metadata"].get("annotations", {}):
+        if node["metadata"].get("annotations", {}).get(constants.DRAINED) in constants.PLAYBOOK_OWNERS:
             change = {"metadata": {"annotations": {constants.DRAINED: None}}, "spec": {"unschedulable": None}}
             api.request("PATCH", f"/api/v1/nodes/{node['metadata']['name']}", change, "application/merge-patch+json")
     if found := api.find("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"):

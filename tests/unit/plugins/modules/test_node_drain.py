@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import describe_node
 from ansible_collections.kubeadm.ha.plugins.modules import node_drain
 
 PODS = {"shop/cart": "ReplicaSet", "shop/job": "", "kube-system/proxy": "DaemonSet", "kube-system/etcd-w1": "Node"}
@@ -170,3 +171,24 @@ def test_host_without_a_kubeconfig_is_an_error(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(node_drain, "ADMIN_CONF", "/nonexistent")
     with pytest.raises(Refusal, match="NoKubeconfig"):
         real(Cluster())
+
+
+@pytest.mark.parametrize(
+    ("first", "stays"), [("user", True), ("firmware", True), ("upgrade", False), ("cordoned", False)]
+)
+@pytest.mark.parametrize("drains", [True, False])
+def test_playbook_uncordons_only_the_nodes_of_playbooks(first, stays, drains):
+    cluster = Cluster()
+    node_drain.drain(real(cluster), "w1", 10, first, check_mode=False)
+    assert describe_node(cluster.node)["drained"] != stays
+    cluster.drains = drains
+    if drains:
+        node_drain.drain(real(cluster), "w1", 10, "reboot", check_mode=False)
+        assert node_drain.owner_of(cluster.node) == (first if stays else "reboot")
+        node_drain.uncordon(real(cluster), "w1", "site", check_mode=False)
+    else:
+        with pytest.raises(Refusal):
+            node_drain.drain(real(cluster), "w1", 10, "reboot", check_mode=False)
+    assert cluster.cordoned == stays
+    node_drain.uncordon(real(cluster), "w1", check_mode=False)
+    assert not cluster.cordoned
