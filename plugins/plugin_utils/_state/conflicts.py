@@ -264,6 +264,13 @@ def lone_members(looks: Mapping[str, Observation]) -> set[str]:
     return alone.difference(*sides.with_quorum(looks))  # a restored member is alone, too
 
 
+def showing_cluster(looks: Mapping[str, Observation]) -> dict[str, Observation]:
+    """The hosts whose API server shows the cluster. One with an etcd of its own would show an empty or a former one."""
+    able = {host: look for host, look in sorted(looks.items()) if look.api_answers and not look.api_emptied}
+    apart = lone_members(looks) | sides.stale(looks)
+    return {host: look for host, look in able.items() if host not in apart}
+
+
 def split_etcd(nodes: Mapping[str, Observation], control_plane: frozenset[str]) -> list[Problem]:
     """Control planes whose etcd member is a cluster of its own. Their API servers show an empty cluster."""
     looks = {host: nodes[host] for host in control_plane & nodes.keys()}
