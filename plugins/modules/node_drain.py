@@ -38,8 +38,8 @@ options:
     description:
       - Who drains the node. The module writes it to the annotation C(kubeadm.ha/drain), and does not uncordon a node
         of another owner.
-      - The playbooks of this collection use V(upgrade), V(reboot), V(remove_node) and V(site). Every owner can take over
-        or remove their marks, and V(cordoned), the mark of version 1.0.
+      - The playbooks of this collection use V(upgrade), V(reboot), V(remove_node) and V(site). Every owner can take
+        over or remove their marks, and V(cordoned), the mark of version 1.0.
       - Without this option, a drain has the owner V(user), and O(state=schedulable) removes the mark of any owner.
     type: str
     version_added: 1.1.0

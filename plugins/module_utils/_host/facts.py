@@ -536,7 +536,8 @@ def kubelet() -> dict[str, Any]:
         its start, as it does in an interrupted upgrade. ``flags``: the content of kubeadm-flags.env.
         ``configuration``: its YAML. ``restarts``: it has to restart to read it. ``patched``: see
         ``patches.kubelet_fields``. ``patch``: the text of ``patches.OF_NODE``. ``other_cas``: the public key hashes
-        of the CAs that it trusts besides the first one. Missing ones are left out.
+        of the CAs that it trusts besides the first one. ``next_ca``: that of the CA that will sign next.
+        Missing ones are left out.
     """
     running = next((flags for _pid, flags in static_pods.processes("kubelet")), {})
     flags_file = f"{constants.KUBELET}/kubeadm-flags.env"
@@ -551,6 +552,8 @@ def kubelet() -> dict[str, Any]:
     }
     with contextlib.suppress(x509.MalformedCertificate, OSError):
         found["other_cas"] = [one.public_key_hash for one in x509.parse_all(read_text(constants.CLUSTER_CA) or "")[1:]]
+    with contextlib.suppress(x509.MalformedCertificate, OSError):
+        found["next_ca"] = x509.parse(read_text(pki.NEXT_CA.public) or "").public_key_hash
     return {name: value for name, value in found.items() if value}
 
 
