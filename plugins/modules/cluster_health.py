@@ -139,10 +139,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, pod_routes
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, verification
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, verdicts, verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, pods, users
@@ -215,27 +216,18 @@ def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
     if not api["answers"]:
         subject, action = "API server of this host", "See the kubelet's journal on this host."
         problems.append(Problem(CLUSTER, subject, api["error"], "an answer", action, "NoAPIServer"))
-    fine = {name for name, node in nodes.items() if node["ready"] or not options["ready"]}
-    for name in sorted(set(options["nodes"]) - fine):
-        found, action = "not Ready" if name in nodes else "no such node", "See the kubelet's journal on that host."
-        problems.append(Problem(name, "node", found, "Ready", action, "NodeNotReady"))
+    problems += verdicts.of_nodes(nodes, options["nodes"], ready=options["ready"])
     problems += silent_api_servers(nodes, sorted(options["nodes"]))
     routes = [route for route in pod_routes.missing() or () if route.partition(":")[0] in options["nodes"]]
     problems += pod_routes.check(facts.identity() or CLUSTER, routes)
     problems += cluster_dns.unavailable(api.get("dns", {})) if options["ready"] else []
     members = etcd_members(options["external_etcd"]) if options["members"] or options["external_etcd"] else []
-    healthy = {member["name"] for member in members if member["healthy"] and not member["learner"]}
-    errors = {member["name"]: member["error"] for member in members}
-    for name in sorted(set(options["members"]) - healthy):
-        found = f"not healthy ({errors[name]})" if errors.get(name) else "not healthy"
-        action = "See etcd's log on that host."
-        problems.append(Problem(name, "etcd member", found, "a healthy voter", action, "EtcdMemberUnhealthy"))
-    voters = [member for member in members if not member["learner"]]
+    listed = [*map(etcd.Member.from_dict, members)]
+    problems += verdicts.of_members(listed, options["members"])
     if options["external_etcd"]:
         problems += external_problems(options["external_etcd"])
-    elif voters and len(healthy) < etcd.quorum(len(voters)):
-        found, expected = f"{len(healthy)} healthy of {len(voters)} voters", f"at least {etcd.quorum(len(voters))}"
-        problems.append(Problem(CLUSTER, "etcd quorum", found, expected, "Start the other members.", "EtcdQuorum"))
+    elif listed:
+        problems += filter(None, [membership.quorum_problem(listed, CLUSTER)])
     try:
         kube_api.cluster_info(f"https://{options['endpoint']}", 5.0)
     except RequestFailed as error:

@@ -9,12 +9,14 @@ from collections.abc import Collection, Iterable, Sequence
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
+from .._state import unfinished
 from .._subjects.hosts import machine_checks
 from . import charts, drift, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
     running.hosts,
+    running.work,
     running.api_servers,
     running.programs,
     running.settings,
@@ -85,7 +87,7 @@ def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.F
     except NotObserved:  # the run finds out itself, when it waits for the evicted pods
         return []
     # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
-    resumes = any(node.get("drained") for node in state.api.nodes.values())
+    resumes = unfinished.cordoned(state.api)
     return [machine_checks.Finding(one.problem, fatal=one.status == FAIL and not resumes) for one in found]
 
 

@@ -12,12 +12,15 @@ from functools import cached_property
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.maintenance import despite_alarm
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host
 
 from .._input.wanted import Wanted
-from .._state import conflicts, sides
+from .._state import conflicts
 from .._state.observation import Observation
+from .._state.unfinished import Unfinished, unfinished
 
 FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
 """The worst one first."""
@@ -76,9 +79,18 @@ class State:
     @cached_property
     def control_planes(self) -> dict[str, Observation]:
         """Those whose API server shows the cluster. One with an etcd of its own would show an empty one."""
-        able = {host: look for host, look in self.looks.items() if host in self.wanted.control_plane}
-        lone = conflicts.lone_members(able) | sides.stale(self.looks)
-        return {host: one for host, one in able.items() if one.api_answers and not one.api_emptied and host not in lone}
+        able = conflicts.showing_cluster(self.looks)
+        return {host: look for host, look in able.items() if host in self.wanted.control_plane}
+
+    @cached_property
+    def members(self) -> tuple[Member, ...]:
+        """The longest list of etcd's members. A member that has lost its data may list only itself."""
+        views = (look.members for look in self.looks.values())
+        return max(views, key=lambda view: (len(view), sum(one.healthy for one in despite_alarm(view))), default=())
+
+    @cached_property
+    def unfinished(self) -> dict[str, Unfinished]:
+        return {work.name: work for work in unfinished(self.looks, self.wanted.endpoint)}
 
     @property
     def api(self) -> Observation:

@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external, maintenance, membership
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, quorum
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
 from .._state import conflicts
@@ -21,12 +21,6 @@ from .._subjects.hosts import machine_checks
 from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, NotObserved, State, check, each
 
 _DEFAULT_QUOTA = 2 << 30
-
-
-def _members(state: State) -> Sequence[Member]:
-    """The longest list of members. A member that has lost its data may list only itself."""
-    views = [maintenance.despite_alarm(look.members) for look in state.looks.values()]
-    return max(views, key=lambda view: (len(view), sum(one.healthy for one in view)), default=[])
 
 
 @check("EtcdQuorum", "etcd", "a quorum")
@@ -39,18 +33,14 @@ def etcd(state: State) -> Iterator[Finding]:
         yield from (Finding(FAIL if one.code == "EtcdQuorum" else WARN, one) for one in warnings)
         yield from each(FAIL, errors)
         return
-    members = _members(state)
+    members = maintenance.despite_alarm(state.members)
     yield from each(FAIL, conflicts.split_etcd(state.looks, state.wanted.control_plane))
-    for member in members:
-        host, action = state.host_of(member.name) or CLUSTER, "recover.yml shows how to repair it."
-        if not member.healthy:
-            found = f"not healthy ({member.error or 'no answer'})"
-            yield Finding(FAIL, Problem(host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy"))
-        elif member.learner:
-            yield Finding(WARN, Problem(host, "etcd member", "a learner", "a voter", action, "EtcdLearner"))
-    voters = membership.voters(members)
-    healthy = sum(one.healthy for one in voters)
-    spare = healthy - quorum(len(voters))
+    learners = {one.name for one in members if one.healthy and one.learner}
+    for one in verdicts.of_members(members, (member.name for member in members)):
+        problem = replace(one, host=state.host_of(one.host))
+        yield Finding(WARN, replace(problem, code="EtcdLearner")) if one.host in learners else Finding(FAIL, problem)
+    voters, spare = membership.voters(members), verdicts.spare_voters(members)
+    healthy = len(verdicts.healthy_voters(members))
     found = f"{healthy} of {len(voters)} voters healthy" if voters else "no member that lists the others"
     if spare < 0:
         yield Finding(FAIL, Problem(CLUSTER, "etcd", found, "a quorum", "Run recover.yml.", "EtcdQuorum"))
@@ -63,10 +53,11 @@ def etcd(state: State) -> Iterator[Finding]:
 
 @check("EtcdQuota", "etcd's database", "enough space, and no alarm")
 def etcd_space(state: State) -> Iterator[Finding]:
-    if not any(member.healthy for member in _members(state)):
+    members = maintenance.despite_alarm(state.members)
+    if not any(member.healthy for member in members):
         raise NotObserved("no healthy member")
     yield from each(FAIL, {one for look in state.looks.values() for one in conflicts.etcd_alarms(look.members)})
-    for member in _members(state):
+    for member in members:
         host = state.host_of(member.name)
         if member.healthy and host in state.looks:
             given = state.looks[host].etcd.flags.get("quota-backend-bytes", "")
@@ -115,8 +106,6 @@ def certificates(state: State) -> Iterator[Finding]:
     expired, expiring = renewal.check(files, now)
     yield from each(FAIL, expired)
     yield from each(WARN, expiring)
-    action = "The former CA is still trusted. certificates.yml prints the next stage."
-    yield from each(WARN, [replace(one, action=action) for one in conflicts.unfinished_ca(state.looks)])
     for host, found in state.hosts.items():
         for one in map(Expiry.from_dict, found.served):
             if one.is_due(now) and one.ends not in {file.ends for file in files[host]}:
@@ -144,16 +133,13 @@ def machines(state: State) -> Iterator[Finding]:
             yield Finding(WARN, Problem(host, "reboot", some(found.reboot), "none due", "Run reboot.yml.", "RebootDue"))
 
 
-@check("VersionSkew", "versions", "the same on all control planes, and supported kubelets")
+@check("VersionSkew", "versions", "kubelets that the control planes support")
 def skew(state: State) -> Iterator[Finding]:
     planes = state.api.versions["control_planes"]
     known = sorted({version for text in planes.values() if (version := versions.find(text))})
     if not known:
         raise NotObserved("no pod of the control plane with a version")
     action = "Run upgrade.yml."
-    if len(known) > 1:
-        found = ", ".join(f"{version} on {name}" for name, version in planes.items())
-        yield Finding(WARN, Problem(CLUSTER, "control planes", found, "one version", action, "VersionSkew"))
     for name, node in state.api.nodes.items():
         kubelet = versions.find(node["kubelet"])
         if rule := kubelet and versions.kubelet_rule(kubelet, known[0]):

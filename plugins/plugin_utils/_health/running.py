@@ -10,12 +10,12 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import self_hosted, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components, verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
-from .._state import conflicts, sides
+from .._state import conflicts, unfinished
 from .._subjects.hosts import host_changes
 from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
 
@@ -29,9 +29,16 @@ def hosts(state: State) -> Iterator[Finding]:
         yield Finding(UNKNOWN, Problem(host, "connection", "no answer", "an answer", action, "Unreachable"))
 
 
+@check("UnfinishedRestore", "restores, upgrades, rotations and other work", "none unfinished")
+def work(state: State) -> Iterator[Finding]:
+    for name, found in state.unfinished.items():
+        if name != unfinished.DRAIN:  # ``nodes`` reports all cordons
+            yield from each(FAIL if name in (unfinished.RESTORE, unfinished.SELF_HOSTED) else WARN, found.problems)
+
+
 @check("NoAPIServer", "API servers", "an answer")
 def api_servers(state: State) -> Iterator[Finding]:
-    yield from each(FAIL, sides.problems(state.looks) or conflicts.empty_etcd(state.looks))
+    yield from each(FAIL, () if unfinished.RESTORE in state.unfinished else conflicts.empty_etcd(state.looks))
     unreadable = {host for host, look in state.looks.items() if look.api_error.startswith(constants.ADMIN_CONF)}
     if not unreadable and not any(look.api_answers for look in state.looks.values()):
         yield Finding(FAIL, conflicts.no_api_server(state.wanted.control_plane))
@@ -58,8 +65,6 @@ def programs(state: State) -> Iterator[Finding]:
                     action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
                 yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
         look = state.looks[host]
-        if look.self_hosted:
-            yield Finding(FAIL, self_hosted.problem())
         needed = [] if look.self_hosted else [*constants.POD_MANIFESTS]
         needed += [] if state.wanted.external_etcd else [constants.ETCD_MANIFEST]
         for path in needed if host in state.wanted.control_plane and look.has_run else ():
@@ -90,11 +95,13 @@ def nodes(state: State) -> Iterator[Finding]:
         host, action = state.host_of(name), f"See `kubectl describe node {name}`, and the kubelet's journal."
         for kind, message in conditions.items():
             if kind == "Ready":
-                yield Finding(FAIL, Problem(host, "node", f"not Ready ({message})", "Ready", action, "NodeNotReady"))
+                yield Finding(FAIL, verdicts.not_ready(host, name, f"not Ready ({message})"))
             else:
                 yield Finding(FAIL, Problem(host, "node", f"{kind} ({message})", "no problem", action, "NodeCondition"))
     for name in state.cluster.cordoned:
         action = f"If this is not intended, run `kubectl uncordon {name}`."
+        if state.api.nodes.get(name, {}).get("drained"):
+            action = unfinished.left_cordoned(name).action
         yield Finding(WARN, Problem(state.host_of(name), "node", "cordoned", "schedulable", action, "CordonedNode"))
     for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
         look = state.looks[host]

@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import 
 
 from .._input.parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
 from .._state.observation import Observation
+from .._state.unfinished import KEY_ROTATION
 from .._subjects.control_plane import rotation
 from .finding import FAIL, PASS, WARN, Finding, NotObserved, State, check, each
 
@@ -109,7 +110,7 @@ def encryption(state: State) -> Iterator[Finding]:
         action = action if provider == rotation.NONE else _RUN
         shown, expected = " and ".join(sorted(found)), f"{provider}, as in the inventory"
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, expected, action, "EncryptionIncomplete"))
-    elif any(ring.damaged for ring in rings.values()):
+    elif KEY_ROTATION in state.unfinished or any(ring.damaged for ring in rings.values()):
         return
     elif in_use and not rotation.is_finished(provider, rings):
         shown, action = "an unfinished change of keys", "Run encryption.yml with encryption_action=rewrite."

@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 
+from .._state.observation import Observation
 from .._subjects.hosts import firewalls, machine_checks, open_firewalls
 from .finding import FAIL, UNKNOWN, WARN, Finding, NotObserved, State, check, each
 
@@ -52,14 +53,19 @@ def waiting_budgets(state: State, drained: Collection[str]) -> Iterator[Finding]
             yield Finding(FAIL if budget["stuck"] else WARN, problem)
 
 
+def strict_budgets(cluster: Observation, drained: Collection[str]) -> Iterator[Problem]:
+    """Budgets that keep pods on these nodes although all their pods are Ready."""
+    for name, places in cluster.budgets.items():
+        if nodes := sorted({*places} & {*drained}):
+            found = f"no eviction allowed, with pods on {some(nodes)}"
+            action = "Add a replica, or change the budget while nodes are drained."
+            yield Problem(CLUSTER, f"PodDisruptionBudget {name}", found, "at least one", action, "PodDisruptionBudget")
+
+
 @check("PodDisruptionBudget", "PodDisruptionBudgets", "none that keeps a node from being drained")
 def budgets(state: State) -> Iterator[Finding]:
     yield from each(WARN, (one.problem for one in waiting_budgets(state, state.api.nodes)))
-    for name, nodes in state.api.budgets.items():
-        if nodes:
-            found, action = f"no eviction allowed from {some(nodes)}", "Add a replica before an upgrade or a reboot."
-            subject = f"PodDisruptionBudget {name}"
-            yield Finding(WARN, Problem(CLUSTER, subject, found, "at least one", action, "PodDisruptionBudget"))
+    yield from each(WARN, strict_budgets(state.api, state.api.nodes))
 
 
 @check("EndpointUnreachable", "control plane endpoint", "an API server, for each host")

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, restarts
+from .._health import drift, restarts, working
 from .._health.finding import State
 from .._input.wanted import Wanted
 from .._state import conflicts
@@ -59,9 +59,9 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     """
     made, nodes = Reboot(), wanted.control_plane | wanted.workers
     scope = wanted.scope & (nodes | wanted.etcd)
-    made.refusals += rolling.silent(scope, seen) + rolling.check_batch(ask.batch, "reboot_batch")
-    looks = {host: look for host, look in seen.items() if look}
-    cluster = rolling.begin(made, wanted, {host: look for host, look in looks.items() if host in nodes})
+    made.refusals += rolling.check_batch(ask.batch, "reboot_batch")
+    state = State(wanted, seen)
+    looks, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
     for host in sorted(scope & looks.keys()):
@@ -69,7 +69,6 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         why = [*ask.reasons.get(host, ()), *([f"updates of {some(updates)}"] if updates else [])]
         if why or ask.force:
             made.hosts[host] = "; ".join(why) or "forced"
-    members = rolling.find_members(made, looks)
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
     starting = {look.node_name for host, look in looks.items() if not ask.reasons.get(host)} & {*made.cordoned}
     made.nodes = sorted({*made.nodes, *starting})
@@ -83,16 +82,13 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if made.hosts.keys() & (wanted.etcd if wanted.external_etcd else wanted.control_plane):
         made.warnings += _lost_quorum(made)
     drained = {looks[host].node_name for host in made.hosts}
-    errors, warnings = rolling.blocked_drains(cluster, drained, wanted.needs)
-    made.refusals += errors + (conflicts.etcd_alarms(members) if made.hosts else [])
-    made.warnings += warnings
-    state = State(wanted, seen)
+    made.add(map(Finding, working.strict_budgets(cluster, drained)), wanted.needs)
+    made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
     found = map(Finding, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     rolling.look_first(made, state, found, drained & cluster.nodes.keys())
     if made.hosts.keys() - wanted.workers:
-        made.refusals += rolling.unhealthy_members(one for one in members if one.name not in starting)
-        missing = sorted({*made.control_planes} - {*made.nodes})
-        made.refusals += [rolling.not_ready(name, "ControlPlaneNodesReady") for name in missing]
+        made.refusals += rolling.unhealthy_members([one for one in members if one.name not in starting])
+        made.refusals += rolling.missing_control_planes(made, cluster)
     return made
 
 

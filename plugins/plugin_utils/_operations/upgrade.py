@@ -29,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, restarts
+from .._health import drift, restarts, working
 from .._health.finding import State
 from .._input import installation, runtimes
 from .._input.wanted import Wanted
@@ -106,30 +106,25 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         seen: the state of each checked host; None if it did not answer.
         ask: the user's options.
     """
-    made = Upgrade()
-    nodes = wanted.control_plane | wanted.workers
-    scope = wanted.scope & (nodes | wanted.etcd)
-    made.refusals += rolling.silent(scope, seen) + rolling.check_batch(ask.batch, "upgrade_batch")
-    everyone = {host: look for host, look in seen.items() if look}
-    looks = {host: look for host, look in everyone.items() if host in nodes}
-    cluster = rolling.begin(made, wanted, looks)
+    made, state = Upgrade(refusals=rolling.check_batch(ask.batch, "upgrade_batch")), State(wanted, seen)
+    everyone, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
-    members = rolling.find_members(made, everyone)
+    looks = {host: everyone[host] for host in made.names}
     _plan_runtimes(made, wanted, everyone)
     _plan_etcd_hosts(made, wanted, everyone, members)
     _plan_control_planes(made, wanted, cluster, ask)
     _plan_kubelets(made, wanted, looks, cluster)
-    made.refusals += _foreign(made, wanted, looks)
+    made.refusals += _foreign(made, wanted)
     if made.path or made.kubelets or made.etcd:
         _check_cluster(made, wanted, everyone, cluster)
         _check_hosts(made, wanted, everyone)
         _check_runtimes(made, wanted, everyone, cluster)
         made.refusals += conflicts.unfinished_ca(looks) + conflicts.etcd_alarms(members)
-        errors, warnings = rolling.blocked_drains(cluster, {made.names[host] for host in made.kubelets}, wanted.needs)
-        made.refusals += errors + removed_settings.check(cluster.settings, wanted.version)
-        made.warnings += warnings
-    _look_first(made, State(wanted, seen))
+        drained = {made.names[host] for host in made.kubelets}
+        made.add(map(machine_checks.Finding, working.strict_budgets(cluster, drained)), wanted.needs)
+        made.refusals += removed_settings.check(cluster.settings, wanted.version)
+    _look_first(made, state)
     if made.affects_etcd(wanted):
         made.refusals += _check_etcd(made, wanted, looks, members)
     if made.path or made.etcd.keys() & _old_etcd_hosts(wanted, everyone):
@@ -147,9 +142,7 @@ def _plan_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
             made.refusals += runtimes.check_change(host, runtime, found)
             path = software.containerd_path(runtime.version)
             lacking = replace(look, unavailable={name: why for name, why in look.unavailable.items() if name == path})
-            errors, warnings = machine_checks.sort_out(downloads.unavailable({host: lacking}), {host}, wanted.needs)
-            made.refusals += errors
-            made.warnings += warnings
+            made.add(downloads.unavailable({host: lacking}), wanted.needs)
 
 
 def _check_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
@@ -236,10 +229,11 @@ def _plan_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         version = versions.find(node["kubelet"])
         if version is None:
             continue
+        found = made.warnings if name in made.dead and not node["ready"] else made.refusals
         if version > wanted.version:
-            made.refusals.append(_downgrade(f"node {name}", "kubelet", version, wanted.version))
+            found.append(_downgrade(f"node {name}", "kubelet", version, wanted.version))
         elif rule := versions.kubelet_rule(version, wanted.version):
-            made.refusals.append(_left_behind(name, version, wanted.version, rule))
+            found.append(_left_behind(name, version, wanted.version, rule))
     for host in sorted(wanted.scope & looks.keys()):
         node = cluster.nodes.get(looks[host].node_name)
         if node is None:
@@ -267,9 +261,10 @@ def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         for code, (kind, hosts) in lagging.items()
         if hosts - wanted.scope
     ]
-    for name in made.control_planes if made.path or made.runtimes.keys() & wanted.control_plane else ():
-        if not cluster.nodes[name]["ready"]:
-            made.refusals.append(rolling.not_ready(name, "ControlPlaneNodesReady"))
+    if made.path or made.runtimes.keys() & wanted.control_plane:
+        made.refusals += rolling.missing_control_planes(made, cluster)
+    elif made.kubelets.keys() & wanted.control_plane:  # a new kubelet restarts the static pods of its host
+        made.refusals += rolling.missing_control_planes(made, cluster, awaited=made.control_planes)
     ready = {*made.nodes}
     for host in made.kubelets:
         if host in wanted.workers and looks[host].node_name not in ready:
@@ -375,9 +370,7 @@ def _check_hosts(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]
         if host in with_new_pods or host in made.etcd:
             # A kubelet that needs space deletes the images of a stopped pod, which then may not start again.
             lasting = [replace(one, fatal=one.fatal or one.problem.code == "DiskSpace") for one in lasting]
-        errors, warnings = machine_checks.sort_out(lasting, {host}, wanted.needs)
-        made.refusals += errors
-        made.warnings += warnings
+        made.add(lasting, wanted.needs)
         if host in made.kubelets:
             made.refusals += removed_settings.check_kubelet(host, look.kubelet, wanted.version)
         made.refusals += installation.check_kubelet_files(host, unit) or installation.check_new_node(
@@ -427,7 +420,7 @@ def _hosts(made: Upgrade, wanted: Wanted) -> dict[str, str]:
     return {host: made.names.get(host) or wanted.node_name(host) for host in wanted.control_plane}
 
 
-def _foreign(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]) -> list[Problem]:
+def _foreign(made: Upgrade, wanted: Wanted) -> list[Problem]:
     """Control planes that no run can upgrade, as the inventory does not have them."""
     unknown = sorted({*made.control_planes} - {*_hosts(made, wanted).values()}) if made.path else []
     return [

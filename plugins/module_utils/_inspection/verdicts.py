@@ -1,0 +1,46 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What is wrong with nodes and etcd members. The report, the plans and the waits of a run share this. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any
+
+from .._common.problems import CLUSTER, Problem
+from .._etcd import membership
+from .._etcd.client import Member, quorum
+
+
+def not_ready(host: str, name: str, found: str = "not Ready", code: str = "NodeNotReady") -> Problem:
+    action = f"See `kubectl describe node {name}`, and the kubelet's journal. If its host is dead, run recover.yml."
+    return Problem(host, "node", found, "Ready", action, code)
+
+
+def of_nodes(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[str], *, ready: bool = True) -> list[Problem]:
+    """The nodes with these names have to exist, and with ``ready`` to be Ready."""
+    wrong = (name for name in sorted({*names}) if name not in nodes or (ready and not nodes[name]["ready"]))
+    return [not_ready(name, name, "not Ready" if name in nodes else "no such node") for name in wrong]
+
+
+def healthy_voters(members: Iterable[Member]) -> list[str]:
+    return sorted(one.name for one in members if one.healthy and not one.learner)
+
+
+def of_members(members: Collection[Member], names: Iterable[str]) -> list[Problem]:
+    """The members with these names have to be healthy voters."""
+    states = {one.name: "a learner" if one.healthy else f"not healthy ({one.error or 'no answer'})" for one in members}
+    expected = "a healthy voter"
+    action = "See etcd's log on that host. If it has just restarted, wait a minute. recover.yml shows how to repair it."
+    return [
+        Problem(
+            name or CLUSTER, "etcd member", states.get(name, "not healthy"), expected, action, "EtcdMemberUnhealthy"
+        )
+        for name in sorted({*names} - {*healthy_voters(members)})
+    ]
+
+
+def spare_voters(members: Collection[Member]) -> int:
+    """How many more may fail; negative without a quorum."""
+    return len(healthy_voters(members)) - quorum(len(membership.voters(members)))
