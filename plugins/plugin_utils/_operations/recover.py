@@ -378,6 +378,24 @@ def diagnose(
     return made
 
 
+def needed_variables(wanted: Wanted, looks: sides.Looks) -> dict[str, Any]:
+    """What a repair needs besides the inventory: the cluster's own version, and the servers of ``cluster_dead``."""
+    state = State(wanted, looks)
+    if not state.control_planes:
+        return {}
+    down = {name for name, node in state.api.nodes.items() if node["control_plane"] and not node["ready"]}
+    down |= {one.name for one in state.members if one.name and not one.healthy}
+    down -= {
+        looks[host].node_name if host in looks else wanted.node_name(host)
+        for host in wanted.control_plane | wanted.etcd
+    }
+    recorded = state.api.versions.get("recorded")
+    return {
+        **({"recover_forget": sorted(down)} if down and wanted.details.has_dead else {}),
+        **({"cluster_kubernetes_version": recorded} if recorded and recorded != str(wanted.version) else {}),
+    }
+
+
 def _resume_restore(diagnosis: _Diagnosis) -> bool:
     """Continue after an interrupted restore: etcd runs, but the manifests of API servers are still moved away."""
     made, wanted = diagnosis.made, diagnosis.wanted
@@ -612,7 +630,7 @@ def _check_unlisted(diagnosis: _Diagnosis) -> None:
             diagnosis.remove(member)
             diagnosis.report(NOT_IN_INVENTORY, title, evidence, "The run removes it, because recover_forget has it.")
         else:
-            remedy = _how_to_forget(membership.title(member), alive=member.healthy)
+            remedy = _how_to_forget(wanted, membership.title(member), alive=member.healthy)
             diagnosis.report(NOT_IN_INVENTORY, title, evidence, remedy, repaired=False)
     names = {diagnosis.name(host) for host in wanted.control_plane | wanted.workers}
     for name, node in sorted(diagnosis.nodes.items()):
@@ -625,11 +643,13 @@ def _check_unlisted(diagnosis: _Diagnosis) -> None:
             diagnosis.nodes_out.add(name)
             diagnosis.report(NOT_IN_INVENTORY, title, evidence, "The run deletes it, because recover_forget has it.")
         else:
-            remedy = _how_to_forget(name, alive=node["ready"])
+            remedy = _how_to_forget(wanted, name, alive=node["ready"])
             diagnosis.report(NOT_IN_INVENTORY, title, evidence, remedy, repaired=False)
 
 
-def _how_to_forget(name: str, *, alive: bool) -> str:
+def _how_to_forget(wanted: Wanted, name: str, *, alive: bool) -> str:
+    if wanted.details.has_dead and not alive:
+        return f"If its host does not return, remove it with -e recover_forget={name}."
     return "Add its host to the inventory" + ("." if alive else f", or remove it with -e recover_forget={name}.")
 
 
@@ -715,6 +735,12 @@ def _plan_build(
     made.after = site.make(wanted, seen, looked_for_seconds, expired=expired, expiring=expiring)
     # That plan has no dead hosts, so it would advise to remove their nodes. The diagnosis names unlisted nodes itself.
     made.after.warnings = [one for one in made.after.warnings if (one.subject, one.code) != ("nodes", "NotInInventory")]
+    if version := needed_variables(wanted, State(wanted, seen).looks).get("cluster_kubernetes_version"):
+        # site.yml would advise upgrade.yml, which needs this repair first.
+        action = f"Repair the cluster with -e cluster_kubernetes_version={version}, then run upgrade.yml."
+        made.after.refusals = [
+            replace(one, action=action) if "upgrade.yml" in one.action else one for one in made.after.refusals
+        ]
     made.refusals += made.after.refusals
     made.warnings += made.after.warnings
     prepared = made.after.steps.keys() & (wanted.control_plane | wanted.workers | wanted.etcd)

@@ -106,7 +106,9 @@ def _not_back(name: str) -> Problem:
 def missing_control_planes(made: Rolling, cluster: Observation, awaited: Collection[str] = ()) -> list[Problem]:
     """The control planes without which no other one may restart, unless the run waits for them."""
     missing = {name for name, node in cluster.nodes.items() if node["control_plane"]} - {*made.nodes, *awaited}
-    return [not_ready(name, "ControlPlaneNodesReady") for name in sorted(missing)]
+    problems = {name: not_ready(name, "ControlPlaneNodesReady") for name in sorted(missing)}
+    action = "Start its host, or remove it: recover.yml -e recover_apply=true -e recover_forget={}."
+    return [replace(one, action=action.format(name)) if name in made.dead else one for name, one in problems.items()]
 
 
 def closing_lines(made: Rolling) -> list[str]:

@@ -10,6 +10,7 @@ certificate from its own API server. The module kubeadm_join replaces kubeadm's 
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, field
 from types import SimpleNamespace
@@ -18,12 +19,16 @@ from unittest import mock
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init, kubeadm_join
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
 
 ENDPOINT = "192.0.2.10:6443"
@@ -520,3 +525,114 @@ class SimulatedCluster:
         """Remove everything, as ``kubeadm reset`` or a new installation does."""
         host.files.clear()
         host.ca, host.has_run, host.identity = None, False, None
+
+
+NOBODY = Host("nobody", "10.9.9.9", up=False)
+
+
+class Damaged(SimulatedCluster):
+    """A cluster in which the data on each host belongs to a member.
+
+    Attributes:
+        given_up: hosts in the group cluster_dead.
+        removed: healthy voters that were removed.
+    """
+
+    def __init__(self, control_plane: int = 3, workers: int = 1) -> None:
+        super().__init__(control_plane, workers)
+        self.data: dict[str, str] = {}
+        self.given_up: frozenset[str] = frozenset()
+        self.removed: list[str] = []
+
+    def healthy(self, member: SimulatedMember) -> bool:
+        return super().healthy(member) and self.data.get(member.host.name) == member.id
+
+    def _start_member(self, host: Host) -> None:
+        super()._start_member(host)
+        member = self.member_of(host)
+        assert member is not None
+        if self.data.setdefault(host.name, member.id) != member.id:
+            raise Failed("data of another member")
+
+    def _add_member(self, host: Host) -> None:
+        if self.member_of(host) is None and ETCD_DATA in host.files:
+            raise Failed("data of a member that is none")
+        super()._add_member(host)
+
+    def look(self, name: str) -> build.Observation | None:
+        look = super().look(name)
+        if look is None:
+            return None
+        told = self.data.get(name) if ETCD_DATA in look.files else None
+        own = EtcdLook(
+            answers=look.etcd.answers,
+            leader=look.etcd.answers,
+            cluster_id="1" if told else "",
+            data=bool(told),
+            formed=bool(told),
+            member_id=told or "",
+        )
+        return dataclasses.replace(look, etcd=own)
+
+    def wanted(self, scope: Any = None, **changes: Any) -> build.Wanted:
+        made = super().wanted(scope, **changes)
+        kept = {group: getattr(made, group) - self.given_up for group in ("control_plane", "workers", "scope")}
+        return dataclasses.replace(made, **kept)
+
+    def looks(self, scope: Any = None) -> dict[str, build.Observation | None]:
+        return {name: look for name, look in super().looks(scope).items() if name not in self.given_up}
+
+    # Damages.
+
+    def die(self, name: str) -> None:
+        self.hosts[name].up = False
+
+    def reinstall(self, name: str) -> None:
+        self.hosts[name].up = True
+        self.reset(self.hosts[name])
+        self.data.pop(name, None)
+
+    def lose_data(self, name: str) -> None:
+        self.hosts[name].files.discard(ETCD_DATA)
+        self.data.pop(name, None)
+
+    def leave_unstarted(self, *, learner: bool = False) -> None:
+        self._new_member(NOBODY, learner=learner)
+
+    def be_taken_out(self, name: str) -> None:
+        """Remove its member and its node, but do not reset the host."""
+        self._remove_member(self.hosts[name])
+        self.nodes.pop(name, None)
+
+    # The repair.
+
+    def diagnose(self, **asked: Any) -> recover.Recovery:
+        self.given_up = frozenset()
+        return recover.diagnose(self.wanted(), self.looks(), recover.Ask(**asked))
+
+    def recover(self, **asked: Any) -> recover.Recovery:
+        made = self.diagnose(**asked)
+        if made.refusals:
+            return made
+        for action in made.actions:
+            self._act(action)
+        self.given_up = frozenset(made.skipped_hosts)
+        for _round in range(3):
+            self.run()
+            self.pass_time()
+        return made
+
+    def _act(self, action: recover.Action) -> None:
+        if action.kind == recover.REMOVE_MEMBER:
+            (member,) = (one for one in self.members if one.id == action.subject)
+            listed = [Member.from_dict(self.as_result(one)) for one in self.members]
+            change = membership.Remove(next(one for one in listed if one.id == member.id))
+            assert membership.problem(change, listed, "", least_voters=1) is None
+            if self.healthy(member) and not member.learner:
+                self.removed.append(member.host.name)
+            self.members.remove(member)
+        elif action.kind == recover.DELETE_NODE:
+            assert not self.nodes.pop(action.subject)["ready"] or not self.hosts[action.subject].files
+        elif action.kind == recover.WIPE:
+            self.hosts[action.on].files -= {ETCD_DATA, constants.ETCD_MANIFEST, _API_SERVER}
+            self.data.pop(action.on, None)

@@ -15,8 +15,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.machine_needs import Needs
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import rolling, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, rolling, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.plan import among
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 NEWEST = {minor: Version(minor, 9) for minor in range(20, 39)}
@@ -453,3 +454,37 @@ def test_etcd_without_the_data_of_the_cluster_is_refused() -> None:
     cluster.more = {"api_emptied": True}
     made = upgrade.decide(cluster.wanted(NEWEST[36]), cluster.looks(), upgrade.Ask())
     assert {problem.code for problem in made.refusals} == {"EtcdDataLost"}
+
+
+def with_dead(cluster, host, target):
+    """The plans of an upgrade and of a forced reboot, with this host in cluster_dead."""
+    seen = {name: look for name, look in cluster.looks().items() if name != host}
+    wanted = among(cluster.wanted(versions.parse(target), details=Details(has_dead=True)), seen)
+    return upgrade.decide(wanted, seen, upgrade.Ask(NEWEST)), reboot.decide(wanted, seen, reboot.Ask(force=True))
+
+
+@pytest.mark.parametrize(("not_ready", "kubelet"), [(set(), "1.35.1"), ({"w2"}, "1.35.1"), ({"w2"}, "1.32.1")])
+def test_dead_worker_is_neither_a_refusal_nor_awaited(not_ready, kubelet):
+    cluster = replace(Cluster.of("1.35.1"), not_ready=not_ready, drained={"w2"})
+    cluster.kubelets["w2"] = versions.parse(kubelet)
+    for made in with_dead(cluster, "w2", "1.36.9"):
+        assert (made.refusals, made.nodes) == ([], ["cp1", "cp2", "cp3", "w1"])
+        assert "NodeNotReady" not in {one.code for one in made.warnings}
+
+
+@pytest.mark.parametrize(("host", "pods"), [("cp3", "1.35.1"), ("cp3", "1.36.9"), ("etcd3", "1.35.1")])
+def test_dead_server_is_sent_to_recover(host, pods):
+    names = [f"{host[:-1]}{number}" for number in (1, 2, 3)]
+    cluster = replace(
+        Cluster.of(pods), not_ready={host}, members=tuple(member(one, healthy=one != host) for one in names)
+    )
+    cluster.kubelets = dict.fromkeys(cluster.kubelets, Version(35, 1))
+    cluster.etcd = dict.fromkeys(names, pods) if host == "etcd3" else {}
+    for made in with_dead(cluster, host, "1.36.9"):
+        assert made.refusals
+        assert all("recover.yml" in one.action for one in made.refusals)
+
+
+def test_workers_are_upgraded_without_a_wait_for_a_dead_control_plane():
+    made, _reboot = with_dead(replace(Cluster.of("1.36.9", "1.35.1"), not_ready={"cp3"}), "cp3", "1.36.9")
+    assert (made.refusals, made.control_planes, [*made.kubelets]) == ([], ["cp1", "cp2"], ["w1", "w2"])
