@@ -51,7 +51,6 @@ endpoints:
 """
 
 import os
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -64,7 +63,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints as etcd_endpoints
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, guarded, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
@@ -94,16 +93,16 @@ def follow(endpoints: list[str], timeout: float, check_mode: bool) -> dict[str, 
     api = api_servers.answering_api()
     config_map = api.get(constants.KUBEADM_CONFIG)
     restarts = _manifest_change(manifest, endpoints)
-    changes = _configuration_change(api, config_map, endpoints) + restarts
+    records = _configuration_change(api, config_map, endpoints)
+    changes = records + restarts
     # In check mode, the new member may not run yet, because the same run starts it first.
     if changes and not check_mode:
         refuse(etcd_problems(manifest, before, endpoints))
-        with api_servers.locked(timeout, endpoints):
-            refuse(api_servers.restart_problems(api) if restarts else [])
-            for change in changes:
+        with guarded.turn(timeout, api_servers.own_etcd(endpoints), api_server=bool(restarts), others_seconds=60):
+            for change in records:
                 change.apply()
-            if restarts:
-                wait_until_ready(endpoints, timeout)
+            for change in restarts:
+                restart(change, timeout)
     return {"changed": bool(changes), "endpoints": before, "diff": [change.diff() for change in changes]}
 
 
@@ -152,23 +151,27 @@ def etcd_problems(manifest: str, before: list[str], endpoints: list[str]) -> lis
     return etcd_endpoints.problems(api_servers.own_name(), answers, before, endpoints)
 
 
-def wait_until_ready(endpoints: list[str], timeout: float) -> None:
-    """Wait until the API server of this host is ready and runs with these endpoints.
+def restart(change: Change, timeout: float) -> None:
+    """Run the API server with the new manifest, or else with the old one; see ``guarded.change``."""
 
-    Raises:
-        Refusal: this takes longer than the time-out.
-    """
-    deadline = time.monotonic() + timeout
-    while True:
-        running = running_with()
-        fine = running and all(external_etcd.same_endpoints(one, endpoints) for one in running)
-        if fine and kube_api.local_is_ready():
-            return
-        if time.monotonic() > deadline:
-            found = f"{'not ready' if fine else 'not running with the new endpoints'} after {timeout:.0f} s"
-            action = "See the kubelet's journal and the log of kube-apiserver."
-            raise Refusal([Problem(api_servers.own_name(), "API server", found, "ready", action, "PodNotHealthy")])
-        time.sleep(0.5)
+    def write() -> bool:
+        change.apply()
+        return True
+
+    def works(_since: float) -> bool:
+        running, endpoints = running_with(), etcd_endpoints.of_manifest(read_text(MANIFEST) or "")
+        fine = bool(running) and all(external_etcd.same_endpoints(one, endpoints) for one in running)
+        return fine and kube_api.local_is_ready()
+
+    def put_back() -> None:
+        write_atomic(MANIFEST, change.before.encode(), os.stat(MANIFEST).st_mode & 0o777)
+
+    def problem(log: str, _restored: bool) -> Problem:
+        found = f"not running with the new endpoints, or not ready (its log ends with: {log})"
+        action = "Its old manifest is restored. See the kubelet's journal, correct the cause, and run again."
+        return Problem(api_servers.own_name(), "API server", found, "ready", action, "PodNotHealthy")
+
+    guarded.change("kube-apiserver", timeout, write=write, works=works, put_back=put_back, problem=problem)
 
 
 def running_with() -> list[list[str]]:

@@ -50,14 +50,8 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.lock import Lock
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, pod_restart, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, guarded, pod_restart
 
 
 def lock(patience: float, *, check_mode: bool) -> str:
@@ -71,18 +65,11 @@ def lock(patience: float, *, check_mode: bool) -> str:
     if os.path.exists(constants.ETCD_MANIFEST):
         name, cluster = pod_restart.own_member(api_servers.own_name(), patience)
     else:
-        flags = static_pods.flags_of(read_text(constants.POD_MANIFESTS[0]) or "")
-        name, cluster = "", api_servers.etcd_of(flags)
-
-    def problem(members: list[Member]) -> Problem | None:
-        return membership.restart_problem(name, members, unavoidable=True) if name else None
-
+        name, cluster = "", api_servers.own_etcd()
     if not check_mode:
-        cluster.wait(problem)
-        with Lock(cluster.ask).held(patience, expires=True):
-            refuse([problem(cluster.members())])
-            if pod_restart.has_api_server() and kube_api.local_is_ready():
-                refuse(api_servers.restart_problems(kube_api.local_admin(), patience))
+        serves = pod_restart.has_api_server()
+        with guarded.turn(patience, cluster, api_server=serves, member=name, waits=True, expires=True):
+            pass  # the host stops before the lock expires
     return name
 
 

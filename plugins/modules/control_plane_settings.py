@@ -75,12 +75,12 @@ pods:
 
 import os
 import tempfile
-import time
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     finish_together,
@@ -89,12 +89,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     write_together,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem, Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     api_servers,
     facts,
+    guarded,
     init_phase,
-    pod_logs,
     pod_restart,
     stacked_etcd,
     static_pods,
@@ -139,8 +139,7 @@ class ControlPlane:
 
     def _kubernetes(self) -> list[str]:
         """Apply it to the other pods, and return those that have changed."""
-        with api_servers.locked(self._seconds):
-            refuse(api_servers.restart_problems(api_servers.answering_api(), self._seconds))
+        with guarded.turn(self._seconds):
             self._certify()
             try:
                 self._files.apply(self._module.params["envelope"])
@@ -179,41 +178,37 @@ class ControlPlane:
     def _write(self, pod: str) -> bool:
         """Let kubeadm write the manifest of a pod, and return whether it has changed. It adds no missing manifest."""
         path = stopped_pods.manifest(pod)
-        before, began = read_text(path), time.time()
+        before = read_text(path)
         if before is None:
             return False
-        self._run(["control-plane", pod[len("kube-") :]], self._cluster, patches.FOLDER)
-        after = read_text(path) or ""
-        if after == before:
-            return False
-        if not self._serves(pod, began):
-            message = pod_logs.last_message(pod)  # the kubelet soon deletes the log
+
+        def write() -> bool:
+            self._run(["control-plane", pod[len("kube-") :]], self._cluster, patches.FOLDER)
+            return read_text(path) != before
+
+        def works(since: float) -> bool:
+            return stopped_pods.runs(pod) and not static_pods.started_before(pod, since) and pod_restart.answers(pod)
+
+        def put_back() -> None:
             self._files.undo()
             write_atomic(path, before.encode(), 0o600)
-            restored = self._serves(pod, time.time())
-            raise Refusal([_unhealthy(self._host, pod, message, restored=restored)])
-        self._diffs.append(difference(path, before, after))
-        return True
+
+        problem = partial(_unhealthy, self._host, pod)
+        changed = guarded.change(pod, self._seconds, write=write, works=works, put_back=put_back, problem=problem)
+        if changed:
+            self._diffs.append(difference(path, before, read_text(path) or ""))
+        return changed
 
     def _run(self, phase: list[str], cluster: dict[str, Any], folder: str = "") -> None:
         config = init_phase.configuration(self._kubeadm, self._host, kubeadm_config.dump([cluster]), folder)
         init_phase.run(self._kubeadm, phase, config, folder)
 
-    def _serves(self, pod: str, since: float) -> bool:
-        """Wait until the pod runs with its new manifest and is healthy, and return whether it is."""
 
-        def is_new() -> bool:
-            return stopped_pods.runs(pod) and not static_pods.started_before(pod, since) and pod_restart.answers(pod)
-
-        wait.until(lambda: pod_restart.ends_at_once(pod, since) or is_new(), self._seconds)
-        return wait.until(is_new, 0.0)
-
-
-def _unhealthy(host: str, pod: str, message: str, *, restored: bool) -> Problem:
+def _unhealthy(host: str, pod: str, message: str, restored: bool) -> Problem:
     return Problem(
         host=host,
         subject=pod,
-        found=f"not healthy with its changed settings (its log ends with: {message or 'nothing'})",
+        found=f"not healthy with its changed settings (its log ends with: {message})",
         expected="healthy",
         action=f"Its old manifest and files are restored. The pod is {'healthy again' if restored else 'starting'}. "
         "The next hosts keep their old settings. Correct the settings, and run the same command again.",

@@ -69,15 +69,14 @@ alarms:
 """
 
 import contextlib
-import re
 import socket
 import ssl
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import JsonClient, RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
     CLUSTER,
     Problem,
@@ -86,7 +85,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     refuse,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, membership, space
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.lock import Lock
@@ -96,7 +95,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archiv
 
 # A member may still be busy with the defragmentation of an interrupted run.
 SETTLE_SECONDS = 30.0
-_QUOTA = re.compile(r"^etcd_server_quota_backend_bytes (\S+)", re.MULTILINE)
 
 
 class Maintenance:
@@ -108,14 +106,7 @@ class Maintenance:
 
     def look(self) -> State:
         """The state of etcd. If it has no leader, wait for the election of one."""
-        deadline = time.monotonic() + SETTLE_SECONDS
-        while True:
-            try:
-                return self._look()
-            except RequestFailed as error:
-                if time.monotonic() > deadline or not etcd.waits(error):
-                    raise
-            time.sleep(1)
+        return wait.result(self._look, SETTLE_SECONDS, 1, repeats=etcd.waits)
 
     def _look(self) -> State:
         try:
@@ -129,18 +120,17 @@ class Maintenance:
         if any(kind == maintenance.CORRUPT for kind, _member in alarms):
             return State((), alarms)  # etcd may answer no other request
         members = maintenance.despite_alarm(self._cluster.members())
-        return State(members, alarms, {one.id: self._quota(one) for one in members if one.healthy})
+        return State(members, alarms, {one.id: self._cluster.quota(one) for one in members if one.healthy})
 
     def plan(self) -> tuple[State, list[Member], list[Problem]]:
         """The state, the members to defragment, and why that is refused."""
-        deadline = time.monotonic() + SETTLE_SECONDS
-        while True:
+
+        def attempt() -> tuple[State, list[Member], list[Problem]]:
             state = self.look()
             chosen = maintenance.choose(state, force=self._force)
-            problems = maintenance.problems(state, chosen)
-            if not any(one.code == "EtcdQuorum" for one in problems) or time.monotonic() > deadline:
-                return state, chosen, problems
-            time.sleep(1)
+            return state, chosen, maintenance.problems(state, chosen)
+
+        return wait.result(attempt, SETTLE_SECONDS, 1, done=lambda made: all(p.code != "EtcdQuorum" for p in made[2]))
 
     def run(self) -> list[str]:
         """Run the planned steps under the lock, and return the names of the defragmented members.
@@ -163,7 +153,8 @@ class Maintenance:
                 left, state = {one.id for one in chosen}, self.look()
                 chosen = [one for one in maintenance.choose(state, force=True) if one.id in left]
             if state.full:
-                self._disarm()
+                refuse(maintenance.over_quota(self.look()))  # etcd would raise the alarm again at once
+                space.disarm(self._cluster)
         return done
 
     def _defragment(self, member: Member) -> str:
@@ -188,21 +179,6 @@ class Maintenance:
         except RequestFailed as error:
             if "has been compacted" not in str(error):  # by an interrupted run
                 raise
-
-    def _disarm(self) -> None:
-        """Disarm the alarm, if etcd would not raise it again at once."""
-        state = self.look()
-        refuse(maintenance.over_quota(state))
-        for kind, member in state.alarms:
-            self._cluster.ask("/maintenance/alarm", {"action": "DEACTIVATE", "alarm": kind, "memberID": member})
-
-    def _quota(self, member: Member) -> int:
-        """The quota of a member in bytes, or 0 if it is not known. Before etcd 3.6, only the metrics have it."""
-        with contextlib.suppress(RequestFailed):
-            text = JsonClient(member.client_urls[0], self._context, 5.0).request("GET", "/metrics").get("text", "")
-            found = _QUOTA.search(text)
-            return int(float(found[1])) if found else 0
-        return 0
 
 
 def main() -> None:

@@ -102,7 +102,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, membership, space
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
@@ -196,8 +196,17 @@ def keep(module: AnsibleModule, pod: StaticPod, cluster: EtcdCluster, patience: 
     if module.check_mode:
         refuse([membership.restart_problem(pod.place.name, members)])
     else:
+        full = space.FLAG in pod.diff[0]["after"] and space.is_full(cluster)
+        if full:
+            space.let_others_go_first(cluster, pod.place.name)
         pod_restart.change_member(
-            pod.place.name, cluster, module.run_command, patience, lambda: pod.write(first_start), pod.put_back
+            pod.place.name,
+            cluster,
+            module.run_command,
+            patience,
+            lambda: pod.write(first_start),
+            pod.put_back,
+            full=full,
         )
     return "restart with changed settings"
 

@@ -73,9 +73,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    api_servers,
     certificates,
     facts,
+    guarded,
     images,
     init_phase,
     pod_restart,
@@ -197,7 +197,7 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             # A single controller manager creates no pods for some time after the restart of its API server.
             ignored = [*ignored, "CreateJob"]
         options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
-        with api_servers.locked(module.params["lock_timeout_seconds"]):
+        with guarded.turn(module.params["lock_timeout_seconds"], others_seconds=60):
             kubeadm.run(["upgrade", *command, *options])
     return result
 

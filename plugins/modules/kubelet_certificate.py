@@ -66,7 +66,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
@@ -74,6 +74,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     api_servers,
     certificates,
     facts,
+    guarded,
     signing,
     stopped_pods,
 )
@@ -134,6 +135,11 @@ def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
         new = {one.path for one in certificates.find() if one not in before and one != expiry.LOST}
         return [path for path in paths if path not in new]
 
+    def problems() -> list[Problem]:
+        found, action = f"no new certificate after {patience:.0f} s", "See the kubelet's journal, and run again."
+        return [Problem(host, path, found, "a renewed one", action, "CertificateNotRenewed") for path in former()]
+
+    patience = float(options["timeout_seconds"])
     try:
         if CLIENT in paths and os.path.exists(str(pki.CLUSTER_CA.private)):
             signing.renew_kubelet_client(Kubeadm(module, lock), facts.identity() or node_name())
@@ -148,13 +154,8 @@ def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
         for path in (*reversed(expiry.KUBELET_SERVING.paths if SERVING in paths else ()), *{REQUESTED} & {*paths}):
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(path)
-        stopped_pods.restart_kubelet(host, module.run_command)
-        patience = float(options["timeout_seconds"])
-        if not wait.until(lambda: not former(), patience):
-            found, action = f"no new certificate after {patience:.0f} s", "See the kubelet's journal, and run again."
-            raise Refusal(
-                [Problem(host, path, found, "a renewed one", action, "CertificateNotRenewed") for path in former()]
-            )
+        # After an expiry, the API servers may not run yet. So the new certificates are the proof, and not the Lease.
+        guarded.kubelet(host, module.run_command, patience, None, works=lambda: not former(), problems=problems)
     finally:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(constants.BOOTSTRAP_CONF)

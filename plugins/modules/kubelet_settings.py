@@ -56,12 +56,12 @@ name:
   sample: w1
 """
 
-import contextlib
 import re
+from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import (
@@ -71,8 +71,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
     url,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
@@ -112,25 +112,17 @@ def apply(module: AnsibleModule, name: str, before: str, after: str) -> None:
 
     mode = 0o600 if node.BENCHMARK in node.recorded() else 0o644
     write_atomic(PATH, after.encode(), mode)
-    with contextlib.suppress(Refusal):  # with Type=notify, the restart itself fails
-        stopped_pods.restart_kubelet(name, module.run_command)
-        if wait.until(is_healthy, seconds):
-            return
-    write_atomic(PATH, before.encode(), mode)
-    stopped_pods.restart_kubelet(name, module.run_command)
-    raise Refusal(
-        [
-            Problem(
-                host=name,
-                subject="kubelet",
-                found=f"not healthy {seconds} s after its settings changed",
-                expected="healthy",
-                action="The run has restored its old configuration, and the next hosts keep theirs. See the kubelet's "
-                "journal, correct the settings, and run the same command again.",
-                code="SettingsRejected",
-            )
-        ]
+    problem = Problem(
+        host=name,
+        subject="kubelet",
+        found=f"not healthy {seconds} s after its settings changed",
+        expected="healthy",
+        action="The run has restored its old configuration, and the next hosts keep theirs. See the kubelet's "
+        "journal, correct the settings, and run the same command again.",
+        code="SettingsRejected",
     )
+    undo = partial(write_atomic, PATH, before.encode(), mode)
+    guarded.kubelet(name, module.run_command, seconds, api, works=is_healthy, put_back=undo, problems=lambda: [problem])
 
 
 def main() -> None:

@@ -60,18 +60,17 @@ before:
 
 import os
 import re
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
@@ -95,6 +94,7 @@ class Upgrade:
     def __init__(self, module: AnsibleModule, lock: int | None) -> None:
         self._module, self._lock = module, lock
         self._version = versions.parse(module.params["version"])
+        self._seconds = module.params["timeout_seconds"]
         self._name = facts.identity() or ""
         self._api = kube_api.kubelet_api(module.params["endpoint"])
 
@@ -108,15 +108,16 @@ class Upgrade:
         """
         before = self._node()["kubelet"] or ""
         if before == f"v{self._version}":
-            if self._module.params["restart"] and not self._module.check_mode:
-                self._wait()  # an interrupted run may have restarted it just now
+            # An interrupted run may have restarted it just now.
+            waits = self._module.params["restart"] and not self._module.check_mode
+            if waits and not wait.until(self._works, self._seconds):
+                raise Refusal(self._problems())
             return {"changed": False, "before": before}
         if not self._module.check_mode:
             diffs = self._configure()
             if not self._module.params["restart"]:
                 return {"changed": bool(diffs), "before": before, "diff": diffs}
             self._restart()
-            self._wait()
         diff = difference(f"kubelet of {self._name}", before, f"v{self._version}")
         return {"changed": True, "before": before, "diff": diff}
 
@@ -140,31 +141,29 @@ class Upgrade:
             for change in security.permissions(parts, self._module.run_command):
                 change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
-        stopped_pods.restart_kubelet(self._name, self._module.run_command)
+        run = self._module.run_command
+        guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)
 
-    def _wait(self) -> None:
-        """Return when the node is Ready with the new version."""
-        seconds = self._module.params["timeout_seconds"]
-        deadline, node = time.monotonic() + seconds, {}
-        while time.monotonic() < deadline:
-            try:
-                node = self._node()
-            except RequestFailed as error:
-                node = {"kubelet": f"no answer ({error})", "ready": False}
-            if node["ready"] and node["kubelet"] == f"v{self._version}":
-                return
-            time.sleep(0.5)
+    def _works(self) -> bool:
+        node = self._node()
+        return node["ready"] and node["kubelet"] == f"v{self._version}"
+
+    def _problems(self) -> list[Problem]:
+        try:
+            node = self._node()
+        except RequestFailed as error:
+            node = {"kubelet": f"no answer ({error})", "ready": False}
         ready = "Ready" if node["ready"] else "not Ready"
         problem = Problem(
             host=self._name,
             subject="kubelet",
-            found=f"{node['kubelet']}, {ready}, after {seconds} s",
-            expected=f"v{self._version}, Ready",
+            found=f"{node['kubelet']}, {ready}, after {self._seconds} s",
+            expected=f"v{self._version}, Ready, with a renewed Lease",
             action="See its journal (journalctl -u kubelet). After you have corrected the cause, run the same command "
             "again. It continues with this host.",
             code="KubeletUpgrade",
         )
-        raise Refusal([problem])
+        return [problem]
 
 
 def main() -> None:

@@ -48,10 +48,8 @@ files:
   sample: [/etc/kubernetes/kubelet.conf]
 """
 
-import contextlib
 import os
 import stat
-import time
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -61,12 +59,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use, facts, pod_restart, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use, facts, guarded, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
-
-LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
 
 def write(path: str, server: str) -> None:
@@ -82,9 +78,8 @@ def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) 
     """
     name, endpoint, seconds = facts.identity() or "", module.params["endpoint"], module.params["timeout_seconds"]
     api, subject = kube_api.kubelet_api(endpoint, 5.0), f"control plane endpoint {endpoint}"
-    wait.until(lambda: bool(api.get("/version")), seconds)
     try:
-        api.get("/version")
+        wait.result(lambda: api.get("/version"), seconds, repeats=lambda _error: True)
     except RequestFailed as error:
         action = "This host and the next ones keep their endpoint. Check load balancer and firewalls, and run again."
         problem = Problem(name, subject, str(error), "an API server of this cluster", action, "EndpointUnreachable")
@@ -98,20 +93,16 @@ def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) 
     former = found[constants.KUBELET_CONF]
     write_atomic(endpoint_use.FORMER, former.encode(), 0o644)
     write(constants.KUBELET_CONF, targets[constants.KUBELET_CONF])
-    reports = False
-    with contextlib.suppress(Refusal):
-        stopped_pods.restart_kubelet(name, module.run_command)
-        # The kubelet writes the time of this host's clock. The condition Ready would outlast a kubelet that has failed.
-        since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
-        reports = wait.until(lambda: api.get(f"{LEASES}/{name}")["spec"]["renewTime"] >= since, seconds)
-    if not reports:
+
+    def put_back() -> None:
         write(constants.KUBELET_CONF, former)
+        os.remove(endpoint_use.FORMER)
+
+    action = f"It uses {former} again, and so do the next hosts. See its journal, and run again."
+    shown = f"no report of the kubelet within {seconds} s"
+    problem = Problem(name, subject, shown, "a renewed lease", action, "SettingsRejected")
+    guarded.kubelet(name, module.run_command, seconds, api, put_back=put_back, problems=lambda: [problem])
     os.remove(endpoint_use.FORMER)
-    if not reports:
-        stopped_pods.restart_kubelet(name, module.run_command)
-        action = f"It uses {former} again, and so do the next hosts. See its journal, and run again."
-        shown = f"no report of the kubelet within {seconds} s"
-        raise Refusal([Problem(name, subject, shown, "a renewed lease", action, "SettingsRejected")])
 
 
 def main() -> None:

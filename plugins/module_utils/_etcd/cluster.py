@@ -7,14 +7,17 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import re
 import ssl
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from operator import not_
 from typing import Union
 
-from .._common.https_json import Document, RequestFailed
-from .._common.problems import Problem, Refusal
+from .._common import wait
+from .._common.https_json import Document, JsonClient, RequestFailed
+from .._common.problems import Problem, Refusal, refuse
 from . import client as etcd
 from . import membership
 from .client import Member
@@ -24,6 +27,7 @@ from .membership import Change
 Decide = Callable[[list[Member]], Union[Change, None]]
 
 _PAUSE_SECONDS = 0.5
+_QUOTA = re.compile(r"^etcd_server_quota_backend_bytes (\S+)", re.MULTILINE)
 # etcd cancels a change after 5 s and two election time-outs of 1 s by default (ReqTimeout in etcd's
 # server/config/config.go). Until then, a change without an answer can still happen.
 _REQUEST_SECONDS = 10.0
@@ -118,6 +122,13 @@ class EtcdCluster:
                 return known
         raise failure
 
+    def quota(self, member: Member) -> int:
+        """The quota of a member in bytes, or 0 if it is not known. Before etcd 3.6, only the metrics have it."""
+        with contextlib.suppress(RequestFailed, IndexError):
+            text = JsonClient(member.client_urls[0], self._context, 5.0).request("GET", "/metrics").get("text", "")
+            return int(float(_QUOTA.findall(text)[0]))
+        return 0
+
     def wait(self, problem: Callable[[list[Member]], Problem | None]) -> None:
         """Wait until ``problem`` returns None.
 
@@ -125,20 +136,10 @@ class EtcdCluster:
             Refusal: the problem has lasted too long.
             RequestFailed: etcd has not answered for too long.
         """
-        deadline = time.monotonic() + self._patience
-        while True:
-            late = time.monotonic() > deadline
-            try:
-                found = problem(self.members())
-            except RequestFailed as error:
-                if late or not etcd.waits(error):
-                    raise
-            else:
-                if found is None:
-                    return
-                if late:
-                    raise Refusal([found])
-            time.sleep(_PAUSE_SECONDS)
+        found = wait.result(
+            lambda: problem(self.members()), self._patience, _PAUSE_SECONDS, done=not_, repeats=etcd.waits
+        )
+        refuse([found])
 
     def change(self, decide: Decide, host: str, *, least_voters: int = 2, check_mode: bool = False) -> list[Change]:
         """Make changes until ``decide`` returns None. Each change follows from a new list of members, under the lock.

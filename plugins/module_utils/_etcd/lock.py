@@ -92,7 +92,7 @@ class Lock:
                     self._ask("/kv/lease/revoke", {"ID": self._lease})  # every version has this path
 
     @contextlib.contextmanager
-    def kept(self, patience: float) -> Iterator[None]:
+    def kept(self, patience: float, *, expires: bool = False) -> Iterator[None]:
         """Hold the lock, and renew it until the end. For arguments and errors, see ``held``."""
         over = threading.Event()
 
@@ -101,7 +101,7 @@ class Lock:
                 with contextlib.suppress(RequestFailed):  # a single member may be restarting
                     self.renew()
 
-        with self.held(patience):
+        with self.held(patience, expires=expires):
             renewing = threading.Thread(target=renew, daemon=True)
             renewing.start()
             try:

@@ -113,7 +113,8 @@ def over_quota(state: State, part: float = 1.0) -> list[Problem]:
             subject="etcd database",
             found=f"{_mebibytes(one.used_bytes)} in use",
             expected=f"less than {part:.0%} of the quota of {_mebibytes(quota)}",
-            action="Delete objects that you do not need, or set a higher --quota-backend-bytes for etcd.",
+            action="Delete objects that you do not need, or set a higher --quota-backend-bytes for etcd, "
+            "and run site.yml with no other change.",
             code="EtcdQuota",
         )
         for one in state.members

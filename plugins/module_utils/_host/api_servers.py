@@ -5,18 +5,15 @@
 
 from __future__ import annotations
 
-import contextlib
-import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
-from .._common import constants
+from .._common import constants, wait
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, present_certificate, url, verified_context
 from .._common.problems import Problem
 from .._etcd import client as etcd
 from .._etcd import endpoints as etcd_endpoints
 from .._etcd.cluster import EtcdCluster
-from .._etcd.lock import Lock
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from . import facts, static_pods
@@ -53,23 +50,10 @@ def etcd_of(api_server: Mapping[str, str]) -> EtcdCluster:
     return EtcdCluster(api_server["etcd-servers"].split(","), context)
 
 
-@contextlib.contextmanager
-def locked(patience: float, endpoints: Sequence[str] = ()) -> Iterator[None]:
-    """Hold the lock in etcd, so that no other run stops a part of the control plane meanwhile.
-
-    Args:
-        patience: seconds to wait while another run holds it.
-        endpoints: client URLs of etcd; by default those of this host's API server.
-
-    Raises:
-        Refusal: another run still holds it.
-        RequestFailed: etcd does not answer.
-        OSError: a certificate or key cannot be read.
-    """
+def own_etcd(endpoints: Sequence[str] = ()) -> EtcdCluster:
+    """The same from the manifest, optionally with other client URLs."""
     flags = static_pods.flags_of(read_text(constants.POD_MANIFESTS[0]) or "")
-    etcd_cluster = etcd_of({**flags, "etcd-servers": ",".join(endpoints) or flags["etcd-servers"]})
-    with Lock(etcd_cluster.ask).kept(patience):
-        yield
+    return etcd_of({**flags, "etcd-servers": ",".join(endpoints) or flags["etcd-servers"]})
 
 
 def restart_problems(api: kube_api.KubeApi, patience: float = 60.0) -> list[Problem]:
@@ -81,9 +65,7 @@ def restart_problems(api: kube_api.KubeApi, patience: float = 60.0) -> list[Prob
             host's API server is not ready, because then it may always restart.
     """
     own, others = kube_api.local_is_ready(), other_api_servers(api)
-    deadline = time.monotonic() + patience
-    while not all(answering := [ready(address) for address in others.values()]) and own and time.monotonic() < deadline:
-        time.sleep(1)
+    answering = wait.result(lambda: [*map(ready, others.values())], patience if own else 0, 1, done=all)
     return etcd_endpoints.restart_problems(own_name(), own=own, others=len(others), ready=sum(answering))
 
 

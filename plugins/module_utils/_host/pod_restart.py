@@ -10,19 +10,17 @@ import glob
 import os
 import re
 import signal
-import time
 from collections.abc import Callable, Iterator, Sequence
 
 from .._common import constants, wait
 from .._common.files import read_text
-from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
-from .._common.problems import Problem, Refusal, refuse
+from .._common.https_json import JsonClient, unverified_context, url
+from .._common.problems import Problem, Refusal
 from .._etcd import client as etcd
-from .._etcd import lock as etcd_lock
-from .._etcd import membership
+from .._etcd import maintenance, space
 from .._etcd.cluster import EtcdCluster
 from .._kubernetes import client as kube_api
-from . import api_servers, pod_logs, static_pods, stopped_pods, systemd
+from . import guarded, static_pods, stopped_pods, systemd
 
 # A program reads these files when it starts. Some programs also follow changes of some of them.
 _FILES = re.compile(rf"""(?:{constants.KUBERNETES}|{constants.KUBELET}/pki)/[\w./-]+\.(?:crt|key|conf|pem)\b""")
@@ -75,16 +73,16 @@ def restart(pod: str, host: str, run: systemd.Runner, patience: float, also_read
     if pod == stopped_pods.ETCD:
         _restart_member(host, run, patience)
     elif kube_api.local_is_ready():
-        with api_servers.locked(patience):
-            restart_locked(pod, host, run, patience, also_reads)
+        with guarded.turn(patience, api_server=pod == _API_SERVER):
+            _restart(pod, host, run, patience, also_reads)
     else:  # etcd may have no quorum
         _restart(pod, host, run, patience, also_reads)
 
 
 def restart_locked(pod: str, host: str, run: systemd.Runner, patience: float, also_reads: Sequence[str] = ()) -> None:
     """Do the same for a pod other than etcd. The caller holds the lock in etcd."""
-    if pod == _API_SERVER and kube_api.local_is_ready():
-        refuse(api_servers.restart_problems(kube_api.local_admin(), patience))
+    if pod == _API_SERVER:
+        guarded.spare_api_server(patience)
     _restart(pod, host, run, patience, also_reads)
 
 
@@ -97,6 +95,7 @@ def change_member(
     put_back: Callable[[], None],
     *,
     unavoidable: bool = False,
+    full: bool = False,
 ) -> None:
     """Change the manifest of this host's etcd member under the lock, and wait until the member is healthy with it.
 
@@ -108,56 +107,68 @@ def change_member(
         write: writes the new manifest.
         put_back: writes the old one.
         unavoidable: see ``membership.restart_problem``.
+        full: the change raises the quota during the alarm NOSPACE. The last member disarms the alarm.
 
     Raises:
-        Refusal: the other members have no quorum, no other API server is ready, or another run holds the lock.
-        RequestFailed: etcd does not answer, or the member is not healthy in time. Its old manifest is restored.
+        Refusal: see ``guarded.turn``, or the member is not healthy in time. Then its old manifest is restored.
+        RequestFailed: etcd does not answer.
     """
-    with etcd_lock.Lock(cluster.ask).kept(patience):
-        # Read the members again under the lock, because another one may have restarted.
-        refuse([membership.restart_problem(name, cluster.members(), unavoidable=unavoidable)])
-        with _without_api_server(name, run, patience):
-            before, old, began = read_text(constants.ETCD_MANIFEST), _pids(stopped_pods.ETCD), time.time()
-            write()
-            if read_text(constants.ETCD_MANIFEST) == before:
-                return
-            # Before the kubelet starts a changed pod, it deletes the former one from the API (DeleteMirrorPod in its
-            # kubelet.go). It waits for a minute for an API server without etcd. After a restart, it does not.
-            _end(stopped_pods.ETCD, old)
-            stopped_pods.restart_kubelet(name, run)
 
-            def serves() -> bool:
-                return bool({*_pids(stopped_pods.ETCD)} - {*old}) and _is_healthy(name, cluster)
+    def replace() -> bool:
+        before = read_text(constants.ETCD_MANIFEST)
+        write()
+        if read_text(constants.ETCD_MANIFEST) == before:
+            return False
+        # Before the kubelet starts a changed pod, it deletes the former one from the API (DeleteMirrorPod in its
+        # kubelet.go). It waits for a minute for an API server without etcd. After a restart, it does not.
+        _end(stopped_pods.ETCD, old)
+        stopped_pods.restart_kubelet(name, run)
+        return True
 
-            wait.until(lambda: ends_at_once(stopped_pods.ETCD, began) or serves(), patience, pause=1.0)
-            if wait.until(serves, 0.0):
-                return
-            message = pod_logs.last_message(stopped_pods.ETCD)  # the kubelet soon deletes the log
-            put_back()
-            stopped_pods.restart_kubelet(name, run)
-            wait.until(lambda: _is_healthy(name, cluster), patience, pause=1.0)
-            raise RequestFailed(
-                f"etcd member {name}: found it not healthy after a change of its manifest (its log ends with: "
-                f"{message or 'nothing'}), expected it healthy [EtcdMemberUnhealthy]. Its old manifest was restored. "
-                "See the kubelet's journal and etcd's log, and correct the cause."
+    def undo() -> None:
+        put_back()
+        stopped_pods.restart_kubelet(name, run)
+
+    def is_healthy() -> bool:
+        return _is_healthy(name, cluster, full=full)
+
+    def problem(log: str, _restored: bool) -> Problem:
+        found = f"it not healthy after a change of its manifest (its log ends with: {log})"
+        action = "Its old manifest was restored. See the kubelet's journal and etcd's log, and correct the cause."
+        return Problem(name, f"etcd member {name}", found, "it healthy", action, "EtcdMemberUnhealthy")
+
+    serves = bool(_pids(_API_SERVER))
+    with guarded.turn(
+        patience, cluster, api_server=serves, member=name, unavoidable=unavoidable, waits=full, full=full
+    ):
+        with _without_api_server(name, run, patience, ends=not full):  # a new one may have to write before it is ready
+            old = _pids(stopped_pods.ETCD)
+            guarded.change(
+                stopped_pods.ETCD,
+                patience,
+                write=replace,
+                works=lambda _since: bool({*_pids(stopped_pods.ETCD)} - {*old}) and is_healthy(),
+                put_back=undo,
+                works_again=is_healthy,
+                problem=problem,
             )
+        if full:
+            space.disarm_if_raised(cluster, name)
 
 
 @contextlib.contextmanager
-def _without_api_server(host: str, run: systemd.Runner, patience: float) -> Iterator[None]:
+def _without_api_server(host: str, run: systemd.Runner, patience: float, *, ends: bool = True) -> Iterator[None]:
     """Stop this host's API server before its etcd member stops. Without an error, wait until it is ready again.
 
     It cannot serve without its member, and its clients would wait for it. Now they use another API server at once. The
     member also stops within a second, and not after half a minute, because no watch is open.
 
     Raises:
-        Refusal: no other API server is ready, or this one does not become ready again.
+        Refusal: it does not become ready again.
     """
     old = _pids(_API_SERVER)
     was_ready = bool(old) and kube_api.local_is_ready()  # a load balancer can answer, too
-    if was_ready:
-        refuse(api_servers.restart_problems(kube_api.local_admin(), patience))
-    _end(_API_SERVER, old)
+    _end(_API_SERVER, old if ends else [])
     yield
     if was_ready:
         _wait_until_started(_API_SERVER, host, run, patience)
@@ -195,8 +206,9 @@ def own_member(host: str, patience: float) -> tuple[str, EtcdCluster]:
     return flags.get("name", host), EtcdCluster([endpoint], etcd.local_context(), patience=patience)
 
 
-def _is_healthy(name: str, cluster: EtcdCluster) -> bool:
-    return any(member.name == name and member.healthy for member in cluster.members())
+def _is_healthy(name: str, cluster: EtcdCluster, *, full: bool = False) -> bool:
+    members = maintenance.despite_alarm(cluster.members()) if full else cluster.members()
+    return any(member.name == name and member.healthy for member in members)
 
 
 def _pids(pod: str) -> list[int]:
@@ -211,13 +223,11 @@ def _restart_member(host: str, run: systemd.Runner, patience: float) -> None:
     if not wait.until(lambda: _is_healthy(name, cluster), 0.0):
         _restart(stopped_pods.ETCD, host, run, patience)
         return
-    cluster.wait(lambda members: membership.restart_problem(name, members, unavoidable=True))
-    with etcd_lock.Lock(cluster.ask).kept(patience):
-        refuse([membership.restart_problem(name, cluster.members(), unavoidable=True)])
-        with _without_api_server(host, run, patience):
-            _restart(stopped_pods.ETCD, host, run, patience)
-            if not wait.until(lambda: _is_healthy(name, cluster), patience):
-                raise Refusal([_unhealthy(host, stopped_pods.ETCD, patience)])
+    turn = guarded.turn(patience, cluster, api_server=bool(_pids(_API_SERVER)), member=name, waits=True)
+    with turn, _without_api_server(host, run, patience):
+        _restart(stopped_pods.ETCD, host, run, patience)
+        if not wait.until(lambda: _is_healthy(name, cluster), patience):
+            raise Refusal([_unhealthy(host, stopped_pods.ETCD, patience)])
 
 
 def _restart(pod: str, host: str, run: systemd.Runner, patience: float, also_reads: Sequence[str] = ()) -> None:
@@ -264,16 +274,6 @@ def wait_until_healthy(host: str, patience: float) -> None:
 def _wait_until_healthy(pod: str, host: str, patience: float) -> None:
     if not wait.until(lambda: stopped_pods.runs(pod) and answers(pod), patience):
         raise Refusal([_unhealthy(host, pod, patience)])
-
-
-def ends_at_once(pod: str, since: float) -> bool:
-    """Whether the program of a pod that the kubelet created after this time has already ended twice."""
-    with contextlib.suppress(FileNotFoundError):  # the kubelet removes old logs
-        return any(
-            os.stat(path).st_mtime >= since and os.path.exists(f"{path}/{pod}/2.log")  # the number of restarts
-            for path in glob.glob(f"{constants.POD_LOGS}/kube-system_{pod}-*")
-        )
-    return False
 
 
 def answers(pod: str) -> bool:

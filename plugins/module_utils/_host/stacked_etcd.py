@@ -20,6 +20,7 @@ from .._common.changes import difference
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
 from .._etcd import data_dir as etcd_data
+from .._etcd import space
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm import control_plane, patches
 from .._kubeadm.command import Kubeadm
@@ -64,8 +65,8 @@ def apply(
         KubeadmFailed: kubeadm refuses the configuration.
         RequestFailed: see ``pod_restart.change_member``.
     """
-    own = facts.etcd_files()
-    if not control_plane.etcd_differences(cluster, own["flags"], own["folder"], own["patched"]):
+    own, changes = facts.etcd_files(), differences(cluster)
+    if not changes:
         return []
     old, before = own["folder"], read_text(constants.ETCD_MANIFEST) or ""
     new = control_plane.etcd_folder(cluster, old, own["patched"])
@@ -89,6 +90,7 @@ def apply(
             lambda: switch(old, new, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)),
             lambda: switch(new, old, lambda: write_atomic(constants.ETCD_MANIFEST, before.encode(), 0o600)),
             unavoidable=True,
+            full=any(space.FLAG in one.setting for one in changes) and space.is_full(members),
         )
     if moves:
         shutil.rmtree(f"{old}/{stale}")

@@ -19,8 +19,8 @@ from typing import TypeVar
 from .._common import constants, wait
 from .._common.files import read_text
 from .._common.https_json import Document, RequestFailed
-from .._common.problems import Problem, Refusal, refuse
-from .._host import api_servers, pod_logs, pod_restart, self_hosted, stopped_pods, systemd
+from .._common.problems import Problem, Refusal
+from .._host import api_servers, guarded, pod_logs, pod_restart, self_hosted, stopped_pods, systemd
 from .._host.self_hosted import DAEMON_SETS, PODS, PREFIX, SELECTOR
 from .._kubernetes import client as kube_api
 from .._kubernetes import components
@@ -134,9 +134,8 @@ class Change:
     def enter(self, plan: Plan) -> None:
         """Replace the static pods. If a new pod does not work, the host gets all of them back."""
         api = kube_api.local_admin()
-        with api_servers.locked(self._patience) if COMPONENTS[0] in plan.switch else contextlib.nullcontext():
-            if COMPONENTS[0] in plan.switch:
-                refuse(api_servers.restart_problems(api))
+        turn = guarded.turn(self._patience, others_seconds=60)
+        with turn if COMPONENTS[0] in plan.switch else contextlib.nullcontext():
             for daemon_set in plan.create:
                 api.create(DAEMON_SETS, daemon_set)
             for pod in plan.switch:
@@ -172,7 +171,7 @@ class Change:
 
     def leave(self) -> None:
         """Delete the DaemonSets and this node's pods, and wait for the static pods. Their manifests are in place."""
-        with api_servers.locked(self._patience):
+        with guarded.turn(self._patience, api_server=False):  # this also repairs the last control plane
             self._leave()
 
     def _leave(self) -> None:

@@ -11,7 +11,6 @@ from __future__ import annotations
 import contextlib
 import os
 import posixpath
-import time
 from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Any
@@ -19,16 +18,14 @@ from typing import Any
 from .._common import constants, wait
 from .._common.changes import Change
 from .._common.files import read_text, write_atomic
-from .._common.problems import Failure, Problem, Refusal, refuse, some
+from .._common.problems import Failure, Problem, Refusal, some
 from .._etcd import client as etcd
 from .._etcd import membership, static_pod
-from .._etcd.lock import Lock
 from .._host import (
     api_servers,
     facts,
+    guarded,
     init_phase,
-    pod_logs,
-    pod_restart,
     stacked_etcd,
     static_pods,
     stopped_pods,
@@ -166,24 +163,33 @@ class Service:
         return bool((own := self._own()) and own.healthy and own.name == name)
 
     def _switch(self) -> None:
-        with Lock(self._etcd.ask).kept(self._patience), stacked_etcd.patched(self.recorded) as patches:
-            own, config, began = self._own(), self._config(patches), time.time()
-            refuse([membership.restart_problem(own.name if own else "", self._etcd.members())])
-            systemd.control(self._run, "disable", "--now", SERVICE)
-            try:
-                init_phase.run(self._kubeadm, ["etcd", "local"], config, patches)
+        def write() -> bool:
+            with stacked_etcd.patched(self.recorded) as patches:
+                config = self._config(patches)
+                systemd.control(self._run, "disable", "--now", SERVICE)
+                try:
+                    init_phase.run(self._kubeadm, ["etcd", "local"], config, patches)
+                except Failure:
+                    self._restore()
+                    raise
+            return True
 
-                def serves() -> bool:
-                    return stopped_pods.runs("etcd", name=self._host) and self._is_healthy(self._host)
+        def problem(log: str, _restored: bool) -> Problem:
+            found = f"not healthy as a pod (its log ends with: {log})"
+            action = f"{SERVICE} runs it again, and the next members stay. Correct the cause, and run again."
+            return Problem(self._host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy")
 
-                wait.until(lambda: pod_restart.ends_at_once("etcd", began) or serves(), self._patience, pause=1.0)
-                if not wait.until(serves, 5.0):
-                    found = f"not healthy as a pod (its log ends with: {pod_logs.last_message('etcd') or 'nothing'})"
-                    action = f"{SERVICE} runs it again, and the next members stay. Correct the cause, and run again."
-                    raise Refusal([Problem(self._host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy")])
-            except Failure:
-                self._restore()
-                raise
+        name = own.name if (own := self._own()) else ""
+        with guarded.turn(self._patience, self._etcd, api_server=False, member=name, unavoidable=False):
+            guarded.change(
+                "etcd",
+                self._patience,
+                write=write,
+                works=lambda _since: stopped_pods.runs("etcd", name=self._host) and self._is_healthy(self._host),
+                put_back=self._restore,
+                works_again=lambda: True,  # _restore waits for the service
+                problem=problem,
+            )
 
     def _restore(self) -> None:
         with contextlib.suppress(FileNotFoundError):

@@ -297,7 +297,10 @@ def _unlisted_nodes(run: Run) -> Found:
 
 
 def _etcd_hosts(run: Run) -> Found:
-    return run.plan.etcd.refusals, run.plan.etcd.warnings
+    """During an alarm, members can get a higher quota, but no host can join."""
+    members = [one for host in run.wanted.etcd if (look := run.seen.get(host)) for one in look.members]
+    grows = run.plan.etcd.changes or build.joining(run.plan) or run.doing(phases.INITIALISE)
+    return run.plan.etcd.refusals + (conflicts.etcd_alarms(members) if grows else []), run.plan.etcd.warnings
 
 
 def _external_etcd(run: Run) -> Found:

@@ -29,6 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
     lost_data_problem,
     quorum,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.maintenance import despite_alarm
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.static_pod import EXISTING, Place, moved
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -100,6 +101,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None]) -> Decision:
     if not are_asked(wanted):
         return decision
     decision.refusals += _without_address(decision, wanted, looks) + _moved(decision, wanted, looks)
+    # Members without space still vote, and this run may raise their quota.
+    looks = {host: replace(look, members=tuple(despite_alarm(look.members))) for host, look in looks.items()}
     healthy = with_quorum(looks)
     clusters = {looks[host].etcd.cluster_id for host in healthy}
     if len(clusters) > 1:
