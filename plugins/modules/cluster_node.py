@@ -53,14 +53,14 @@ node:
 """
 
 import re
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 PAUSE_SECONDS = 1.0
@@ -139,19 +139,18 @@ def main() -> None:
         supports_check_mode=True,
     )
     options: dict[str, Any] = module.params
-    deadline = time.monotonic() + options["timeout_seconds"]
     removal = Removal(options["name"])
-    while True:
-        try:
-            removal.attempt(kube_api.local_admin(), check_mode=module.check_mode)
-        except RequestFailed as error:
+    with reported(module):
+        wait.result(
+            lambda: removal.attempt(kube_api.local_admin(), check_mode=module.check_mode),
+            options["timeout_seconds"],
+            PAUSE_SECONDS,
+            done=lambda _result: True,
             # The API server does not answer for a moment, or there was another change at the same time.
-            if time.monotonic() < deadline and (error.status in (0, 409, 429) or error.status >= 500):
-                time.sleep(PAUSE_SECONDS)
-                continue
-            module.fail_json(msg=error.explained())
-        diffs = list(removal.diffs.values())
-        module.exit_json(changed=bool(diffs), node=removal.node, diff=diffs)
+            repeats=lambda error: error.status in (0, 409, 429) or error.status >= 500,
+        )
+    diffs = list(removal.diffs.values())
+    module.exit_json(changed=bool(diffs), node=removal.node, diff=diffs)
 
 
 if __name__ == "__main__":

@@ -140,13 +140,12 @@ import os
 import re
 import socket
 import tempfile
-import time
 from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
@@ -239,12 +238,8 @@ def accepts(path: str) -> bool:
 
 def lacking(module: AnsibleModule, name: str, path: str, patience: float) -> str | None:
     """Why the kubelet cannot use the runtime after waiting for it, or None."""
-    deadline = time.monotonic() + patience
-    while True:
-        found = LACKS.get(name, lack_of_answer)(module, path)
-        if found is None or time.monotonic() >= deadline:
-            return found
-        time.sleep(0.2)
+    lack = LACKS.get(name, lack_of_answer)
+    return wait.result(lambda: lack(module, path), patience, 0.2, done=lambda found: found is None)
 
 
 def stale(name: str, files: list[runtime_files.RuntimeFile]) -> list[str]:

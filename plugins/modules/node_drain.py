@@ -84,11 +84,12 @@ left:
 
 import json
 import os
-import time
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
     ADMIN_CONF,
     DRAINED,
@@ -145,20 +146,17 @@ class Cluster:
 
     def _kubectl(self, *argv: str, patience: int = 60) -> str:
         """Run kubectl, and repeat it for so many seconds, because an API server may restart."""
-        deadline = time.monotonic() + patience
         kubectl = self._module.get_bin_path("kubectl", required=True, opt_dirs=["/usr/local/bin", "/opt/bin"])
-        while True:
-            code, output, error = self._module.run_command(
-                [kubectl, f"--kubeconfig={self._kubeconfig}", *argv], environ_update=without_proxy()
-            )
-            if code == 0:
-                return output
-            if time.monotonic() > deadline:
-                lines = [line.strip() for line in error.splitlines() if not line.lower().startswith("warning")]
-                action = "Correct what kubectl reports, or allow more time."
-                command, found = f"kubectl {' '.join(argv[:2])}", some([*dict.fromkeys(lines)])
-                raise Refusal([Problem(CLUSTER, command, found, "success", action, "KubectlFailed")])
-            time.sleep(1)
+        run = partial(self._module.run_command, [kubectl, f"--kubeconfig={self._kubeconfig}", *argv])
+        code, output, error = wait.result(
+            lambda: run(environ_update=without_proxy()), patience, 1, done=lambda ended: ended[0] == 0
+        )
+        if code == 0:
+            return output
+        lines = [line.strip() for line in error.splitlines() if not line.lower().startswith("warning")]
+        action = "Correct what kubectl reports, or allow more time."
+        command, found = f"kubectl {' '.join(argv[:2])}", some([*dict.fromkeys(lines)])
+        raise Refusal([Problem(CLUSTER, command, found, "success", action, "KubectlFailed")])
 
 
 def owner_of(node: Object) -> str | None:

@@ -73,13 +73,13 @@ changed_nodes:
   elements: str
 """
 
-import time
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.node_labels import (
     Change,
@@ -100,16 +100,12 @@ def registered(api: kube_api.KubeApi, names: set[str], patience: float) -> dict[
         Refusal: some are not registered in time.
         RequestFailed: the API server does not answer.
     """
-    deadline = time.monotonic() + patience
-    while True:
-        nodes = {node["metadata"]["name"]: node for node in api.get(NODES)["items"]}
-        missing = names - nodes.keys()
-        if not missing:
-            return nodes
-        if time.monotonic() >= deadline:
-            action = "See the kubelet's journal on that host."
-            raise Refusal(Problem(name, "node", "no node", "a node", action, "NodeNotReady") for name in missing)
-        time.sleep(1)
+    nodes = wait.result(
+        lambda: {node["metadata"]["name"]: node for node in api.get(NODES)["items"]}, patience, 1, done=names.issubset
+    )
+    action = "See the kubelet's journal on that host."
+    refuse(Problem(name, "node", "no node", "a node", action, "NodeNotReady") for name in names - nodes.keys())
+    return nodes
 
 
 def bring_about(api: kube_api.KubeApi, node: Document, wanted: Wanted) -> Change | None:

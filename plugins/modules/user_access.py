@@ -114,12 +114,11 @@ ca:
 
 import base64
 import hashlib
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
@@ -217,12 +216,8 @@ def sign(api: kube_api.KubeApi, request: str, days: int | None, timeout: float) 
         approval = {"type": "Approved", "status": "True", "reason": "kubeadm.ha", "message": "Asked for by a playbook."}
         found["status"]["conditions"] = [approval]
         api.replace(f"{path}/approval", found)
-        deadline = time.monotonic() + timeout
-        while time.monotonic() < deadline:
-            certificate = api.get(path)["status"].get("certificate")
-            if certificate:
-                return base64.b64decode(certificate).decode()
-            time.sleep(0.2)
+        if certificate := wait.result(lambda: api.get(path)["status"].get("certificate"), timeout, 0.2):
+            return base64.b64decode(certificate).decode()
     finally:
         api.delete(path)
     raise RequestFailed(

@@ -101,20 +101,16 @@ import os
 import re
 import shutil
 import tarfile
-import time
-from http.client import HTTPException
 from pathlib import Path
 from typing import Any
-from urllib.error import HTTPError
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.urls import open_url
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
 
-ATTEMPTS = 3
 PAUSE_SECONDS = 2.0
 
 
@@ -192,28 +188,12 @@ class Installer:
         with contextlib.suppress(OSError, RuntimeError):
             os.makedirs(Path.home() / ".ansible/tmp", mode=0o700, exist_ok=True)
         path = os.path.join(self._module.tmpdir, "download")
-        for attempt in range(1, ATTEMPTS + 1):
-            try:
-                self._download(url, path)
-                break
-            except (OSError, HTTPException, ValueError) as error:
-                is_refused = isinstance(error, HTTPError) and error.code < 500 and error.code != 429
-                if is_refused or attempt == ATTEMPTS:
-                    raise ChangeFailed(
-                        without_secrets(
-                            f"Failure downloading {url}: found {error}, expected the file [PackageRepository]. "
-                            "Check the version, the server and the proxy."
-                        )
-                    ) from error
-                time.sleep(PAUSE_SECONDS * attempt)
+        try:
+            download.save(url, path, PAUSE_SECONDS, timeout=self._timeout)
+        except download.ERRORS as error:
+            text = f"Failure downloading {url}: found {error}, expected the file [PackageRepository]."
+            raise ChangeFailed(without_secrets(f"{text} Check the version, the server and the proxy.")) from error
         return path
-
-    def _download(self, url: str, path: str) -> None:
-        response = open_url(url, timeout=self._timeout, http_agent="ansible-httpget")
-        with contextlib.closing(response), open(path, "wb") as file:
-            shutil.copyfileobj(response, file)
-            if getattr(response, "length", None):  # Python does not report a connection that ends too early
-                raise HTTPException("an incomplete answer")
 
     def _published_checksum(self, url: str) -> str:
         with open(self._fetch(url), encoding="ascii", errors="replace") as file:

@@ -9,6 +9,7 @@ import os
 import re
 from base64 import b64encode
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -17,8 +18,10 @@ from conftest import EtcdKind, LocalEtcd
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, space
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_maintenance
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
@@ -123,3 +126,34 @@ def test_nothing_is_defragmented_without_a_quorum_of_others_or_with_corrupt_data
     assert "CORRUPT" in refused["msg"] and "[EtcdAlarm]" in refused["msg"]
     local_etcd.processes["m1"].kill()
     assert "[EtcdQuorum]" in run()["msg"]
+
+
+def test_parallel_hosts_raise_the_quota_of_a_full_etcd_in_turn(local_etcd, run):
+    fill(local_etcd, same_key=False)
+    local_etcd.wait_until(lambda: space.is_full(local_etcd.cluster()))
+    steps = []
+
+    def raise_quota(name):
+        cluster, own = local_etcd.cluster(), local_etcd.processes[name]
+        space.let_others_go_first(cluster, name)
+        with guarded.turn(60, cluster, api_server=False, member=name, waits=True, full=True):
+            steps.append((name, space.is_full(cluster)))
+            own.kill()
+            if name == "m0":
+                cluster.wait(
+                    lambda members: maintenance.membership.quorum_problem(maintenance.despite_alarm(members), "")
+                )
+                with (
+                    pytest.raises(Refusal, match="EtcdQuorum"),
+                    guarded.turn(0, cluster, api_server=False, member="m1", full=True),
+                ):
+                    pass
+            own.arguments = [f"--quota-backend-bytes={16 * QUOTA}"]
+            own.start()
+            cluster.wait(lambda members: next(iter(maintenance.unhealthy(maintenance.despite_alarm(members))), None))
+            space.disarm_if_raised(cluster, name)
+
+    with ThreadPoolExecutor() as threads:
+        [*threads.map(raise_quota, ("m2", "m1", "m0"))]
+    assert steps == [("m0", True), ("m1", True), ("m2", True)]
+    local_etcd.wait_until(local_etcd.accepts_writes)

@@ -14,6 +14,12 @@ CLUSTER = "cluster"
 MANY = 20
 """With more hosts than this, messages and plans do not name each of them."""
 T = TypeVar("T")
+SECRET_WORDS = (
+    r"(?:pass(?:word|wd|phrase)|[_-]pass\b|(?-i:[a-z]Pass)\b|pwd\b|secret|token|credential|cookie|signature|\bsig\b"
+    r"|auth\b|authorization(?![\w.-]|:[ \t]*$)"
+    r"|(?:api|access|private|license|account|encryption|certificate)[_-]?key|key-data)"
+)
+"""The pattern for a part of a name, in any case, that makes its value a secret."""
 # Passwords can contain @ and /. The scheme can be missing.
 _QUERY_IN_URL = re.compile(r"(?<!\w)(\w+://[^\s?'\"]+\?)[^\s'\"]+")
 _LOGIN_IN_URL = re.compile(

@@ -12,11 +12,12 @@ from typing import Any
 
 from .._common.constants import CNI_CONFIGURATIONS
 from .._common.https_json import Document
-from .._common.problems import without_secrets
+from .._common.problems import SECRET_WORDS, without_secrets
 from .._kubeadm.values import find
 from .._kubernetes import apply
 
-_SECRET_NAME = re.compile(r"pass|pwd|secret|token|credential|cookie$|authorization$|[\w.-]key$", re.IGNORECASE)
+# In logs, the further words would also match ordinary text.
+_SECRET_NAME = re.compile(rf"{SECRET_WORDS}|pass|pwd|[\w.-]key$", re.IGNORECASE)
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----", re.DOTALL)
 _SHORTEST = 4
 _HIDDEN = "(not shown)"
@@ -27,7 +28,8 @@ def secrets(values: Any, *, is_secret: bool = False) -> Iterator[str]:
     if isinstance(values, Mapping):
         for name, inner in values.items():
             says = f"{values.get('name', '')}" if name == "value" else str(name)  # as in a list of variables
-            yield from secrets(inner, is_secret=is_secret or _SECRET_NAME.search(says) is not None)
+            is_section = says == "auth" and isinstance(inner, Mapping)  # also has the names of users and databases
+            yield from secrets(inner, is_secret=is_secret or bool(_SECRET_NAME.search(says) and not is_section))
     elif isinstance(values, list):
         for inner in values:
             yield from secrets(inner, is_secret=is_secret)

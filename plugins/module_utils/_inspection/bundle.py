@@ -23,6 +23,7 @@ from urllib.parse import quote, unquote
 
 from .._common import constants
 from .._common.https_json import RequestFailed
+from .._common.problems import SECRET_WORDS
 from .._kubernetes import client as kube_api
 
 SOURCE_BYTES, HOST_BYTES, LIST_BYTES, API_BYTES = 512 << 10, 8 << 20, 8 << 20, 32 << 20
@@ -76,12 +77,7 @@ _LISTS = {
 _DROPPED = ("managedFields", "images", "kubeconfig.conf", "kubectl.kubernetes.io/last-applied-configuration")
 
 # Each pattern begins with a fixed text or has a bound, so that no line of a log takes quadratic time.
-_NAME = (
-    r"(?:pass(?:word|wd|phrase)|[_-]pass\b|(?-i:[a-z]Pass)\b|pwd\b|secret|token|credential|cookie|signature|\bsig\b"
-    r"|auth\b|authorization(?![\w.-]|:[ \t]*$)"
-    r"|(?:api|access|private|license|account|encryption|certificate)[_-]?key|key-data)"
-    r"[\w.-]{0,40}(?![\w.-])(?<!file)(?<!path)(?<!name)(?<!dir)(?<!ref)(?<!ttl)(?<!\.go)"
-)
+_NAME = SECRET_WORDS + r"[\w.-]{0,40}(?![\w.-])(?<!file)(?<!path)(?<!name)(?<!dir)(?<!ref)(?<!ttl)(?<!\.go)"
 _QUOTED = r"""\\+".*?(?:\\+"|$)|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?"""
 _VALUE = rf"(?!(?:true|false|null)\b)(?:{_QUOTED}|\[[^]\n]*]?|(?:(?:bearer|basic|token) +)?\S+)"
 _SECRET_NAME = re.compile(rf"{_NAME}$", re.IGNORECASE)

@@ -6,10 +6,9 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable, Iterable
 
-from .._common import changes
+from .._common import changes, wait
 from .._common.https_json import Document, RequestFailed
 from . import client as kube_api
 
@@ -97,13 +96,13 @@ class Objects:
 
     def _wait_until_established(self, definition: Document) -> None:
         path = self._path(definition)
-        deadline = time.monotonic() + ESTABLISHED_SECONDS
-        while not _is_established(self._api.get(path)) or any(
-            self._resource({"apiVersion": version, "kind": kind}) is None for version, kind in _kinds_of(definition)
-        ):
-            if time.monotonic() > deadline:
-                raise RequestFailed(f"not Established after {ESTABLISHED_SECONDS:.0f} s", 404)
-            time.sleep(0.2)
+        kinds = [{"apiVersion": version, "kind": kind} for version, kind in _kinds_of(definition)]
+
+        def is_served() -> bool:
+            return _is_established(self._api.get(path)) and None not in map(self._resource, kinds)
+
+        if not wait.result(is_served, ESTABLISHED_SECONDS, 0.2):
+            raise RequestFailed(f"not Established after {ESTABLISHED_SECONDS:.0f} s", 404)
 
     def _path(self, wanted: Document) -> str:
         """The path of an object.

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-import time
+from functools import partial
 
+from .._common import wait
 from .._common.https_json import JsonClient, RequestFailed, verified_context
 from .._common.problems import Problem
 from .._pki import x509
@@ -42,12 +43,9 @@ def check(
     Returns:
         No problem if the cluster does not answer, because kubeadm waits for it.
     """
-    deadline = time.monotonic() + patience
-    while True:
-        problem, temporary = _ask(host, endpoint, token, ca_hash, downloads, timeout)
-        if not problem or not temporary or time.monotonic() > deadline:
-            return [problem] if problem else []
-        time.sleep(0.5)
+    ask = partial(_ask, host, endpoint, token, ca_hash, downloads, timeout)
+    problem, _temporary = wait.result(ask, patience, 0.5, done=lambda answer: not all(answer))
+    return [problem] if problem else []
 
 
 def _ask(

@@ -95,7 +95,6 @@ def voters_that_agree(endpoints: Sequence[str], context: ssl.SSLContext | None, 
     """
     if context is None or not endpoints:
         return ()
-    deadline = time.monotonic() + patience
 
     def ask(endpoint: str) -> tuple[str, ...]:
         try:
@@ -105,11 +104,7 @@ def voters_that_agree(endpoints: Sequence[str], context: ssl.SSLContext | None, 
         return tuple(member.name or member.id for member in listed if not member.learner)
 
     with ThreadPoolExecutor(max_workers=len(endpoints)) as threads:
-        while True:
-            found = max(threads.map(ask, endpoints), key=len)
-            if found or time.monotonic() > deadline:
-                return found
-            time.sleep(0.5)
+        return wait.result(lambda: max(threads.map(ask, endpoints), key=len), patience, 0.5)
 
 
 def is_alone(endpoint: str, context: ssl.SSLContext, member: restore_steps.Member) -> bool:

@@ -9,23 +9,19 @@ import contextlib
 import errno
 import fcntl
 import hashlib
-import http.client
 import json
 import os
 import re
 import shutil
 import tarfile
 import tempfile
-import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
-from urllib.error import HTTPError
-
-from ansible.module_utils.urls import open_url
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.download import ERRORS, save
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
     CLUSTER,
@@ -40,7 +36,6 @@ from .artifacts import PROGRAM, Artifact
 FORMAT = 1
 INDEX = "index.json"
 MISSING, DAMAGED = "MissingArtifact", "DamagedArtifact"
-_ATTEMPTS = 3
 
 Fetch = Callable[[str], Mapping[str, Any] | None]
 """Writes a file to this path, and returns more fields for its entry in the index."""
@@ -271,22 +266,10 @@ def _published(artifact: Artifact) -> str:
 
 def download(url: str, target: str, **options: Any) -> None:
     """The options are those of ``open_url``."""
-    for attempt in range(1, _ATTEMPTS + 1):
-        try:
-            with (
-                contextlib.closing(open_url(url, timeout=30, http_agent="ansible-httpget", **options)) as answer,
-                open(target, "wb") as file,
-            ):
-                shutil.copyfileobj(answer, file)
-                if getattr(answer, "length", None):  # Python does not report a connection that ends too early
-                    raise http.client.HTTPException("an incomplete answer")
-            return
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            if getattr(error, "errno", None) == errno.ENOSPC:
-                raise
-            if attempt == _ATTEMPTS or (isinstance(error, HTTPError) and error.code < 500 and error.code != 429):
-                action = "Check the version, the server, and https_proxy on the controller."
-                raise Refusal(
-                    [Problem(CLUSTER, url, f"an error ({error})", "the file", action, "PackageRepository")]
-                ) from error
-            time.sleep(attempt)
+    try:
+        save(url, target, 1.0, timeout=30, **options)
+    except ERRORS as error:
+        if getattr(error, "errno", None) == errno.ENOSPC:
+            raise
+        found, action = f"an error ({error})", "Check the version, the server, and https_proxy on the controller."
+        raise Refusal([Problem(CLUSTER, url, found, "the file", action, "PackageRepository")]) from error

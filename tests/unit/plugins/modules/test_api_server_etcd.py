@@ -121,7 +121,7 @@ def cp1(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Host:
     monkeypatch.setattr(api_servers, "ready", host.ready.__contains__)
     monkeypatch.setattr(api_server_etcd, "running_with", host.running)
     monkeypatch.setattr(api_servers, "etcd_of", lambda _flags: host)
-    monkeypatch.setattr(api_server_etcd.time, "sleep", lambda _seconds: None)
+    monkeypatch.setattr("time.sleep", lambda _seconds: None)
     monkeypatch.setattr(etcd_probe, "look", host.look)
     monkeypatch.setattr(facts, "identity", lambda: "cp1")
     return host
@@ -194,7 +194,7 @@ def test_errors_are_found_before_any_change(
     cp1.answers, cp1.ready = answers, ready
     monkeypatch.setattr(api_servers, "ready", ready.__contains__)
     times = iter(range(0, 10000, 61))
-    monkeypatch.setattr(api_server_etcd.time, "monotonic", lambda: next(times))
+    monkeypatch.setattr("time.monotonic", lambda: next(times))
     with pytest.raises(Refusal, match=code):
         follow(URLS)
     assert cp1.manifest.read_text() == MANIFEST.format(URLS[0])
@@ -205,7 +205,7 @@ def test_api_server_that_is_not_ready_can_restart(cp1: Host, monkeypatch: pytest
     monkeypatch.setattr(
         api_servers,
         "restart_problems",
-        lambda _api: etcd_endpoints.restart_problems("cp1", own=False, others=2, ready=0),
+        lambda _api, _patience: etcd_endpoints.restart_problems("cp1", own=False, others=2, ready=0),
     )
     assert follow(URLS)["changed"]
 
@@ -214,6 +214,8 @@ def test_api_server_that_does_not_start_again_is_an_error(cp1: Host) -> None:
     cp1.starts = False
     with pytest.raises(Refusal, match="cp1: API server: found not running with the new endpoints"):
         follow(URLS)
+    assert cp1.manifest.read_text() == MANIFEST.format(URLS[0])
+    assert all(cp1.locked)
 
 
 def test_host_without_an_api_server_is_an_error(cp1: Host) -> None:

@@ -30,7 +30,7 @@ def test_old_certificate_stays_until_there_is_a_new_one(
     monkeypatch.setattr(constants, "BOOTSTRAP_CONF", str(tmp_path / "bootstrap.conf"))
     monkeypatch.setattr(kubelet_certificate, "bootstrap_kubeconfig", str)
     monkeypatch.setattr(kubelet_certificate.stopped_pods, "restart_kubelet", lambda *_: seen.append(link.exists()))
-    monkeypatch.setattr(kubelet_certificate.wait, "until", lambda *_: False)
+    monkeypatch.setattr(kubelet_certificate.guarded.wait, "until", lambda *_: False)
     params = {"token": "a.b", "replace_client": replace_client, "timeout_seconds": 0}
     module: Any = SimpleNamespace(params=params, run_command=None)
     with pytest.raises(Refusal) as refusal:

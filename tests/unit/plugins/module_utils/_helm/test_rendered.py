@@ -28,6 +28,8 @@ def config(**data):
         ({"url": "postgres://me:geheim@db"}, "postgres://me:geheim@db"),
         ({"headers": {"Authorization": "Basic geheim"}}, "Basic geheim"),
         ({"auth": {"erlangCookie": "geheim"}}, "geheim"),
+        ({"registry": {"auth": "geheim"}, "auth": {"image": IMAGE}}, "geheim"),
+        ({"signature": "geheim"}, "geheim"),
         ({}, KEY),
     ],
 )

@@ -17,6 +17,6 @@ def test_only_a_ready_api_server_waits_for_others(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(api_servers.kube_api, "local_is_ready", lambda: own)
     monkeypatch.setattr(api_servers, "other_api_servers", lambda _api: {"cp2": "192.0.2.12", "cp3": "192.0.2.13"})
     monkeypatch.setattr(api_servers, "ready", lambda address: address == "192.0.2.13" or bool(slept))
-    monkeypatch.setattr(api_servers.time, "sleep", slept.append)
+    monkeypatch.setattr("time.sleep", slept.append)
     assert api_servers.restart_problems(api, 60.0) == []
     assert bool(slept) is waits

@@ -11,10 +11,12 @@ import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, pod_restart, stopped_pods
 
 # Not the name of a real program, because this machine may run a lab.
@@ -52,15 +54,16 @@ def test_holds_the_lock_during_a_restart_while_the_host_serves(
     steps = []
 
     @contextlib.contextmanager
-    def locked(_patience: float) -> Iterator[None]:
+    def locked(_lock, _patience, **_options) -> Iterator[None]:
         steps.append("lock")
         yield
         steps.append("unlock")
 
-    monkeypatch.setattr(api_servers, "locked", locked)
+    monkeypatch.setattr(pod_restart.guarded.Lock, "kept", locked)
+    monkeypatch.setattr(api_servers, "own_etcd", lambda: pod_restart.EtcdCluster([], None))
     monkeypatch.setattr(api_servers, "restart_problems", lambda _api, _patience: [])
     monkeypatch.setattr(pod_restart.kube_api, "local_is_ready", lambda: ready)
-    monkeypatch.setattr(pod_restart.kube_api, "local_admin", lambda: None)
+    monkeypatch.setattr(api_servers, "answering_api", lambda: None)
     monkeypatch.setattr(pod_restart, "_restart", lambda name, *_others: steps.append(name))
     pod_restart.restart(pod, "cp1", lambda _command: None, 1.0)
     # Without an API server that is ready, etcd may have no quorum, and so no lock.
@@ -73,12 +76,16 @@ def test_api_server_stops_before_etcd_and_is_ready_after_it(monkeypatch: pytest.
     monkeypatch.setattr(stopped_pods, "pids", lambda _pod, **_flags: [1] if runs else [])
     # On an etcd host without an API server, a load balancer can answer.
     monkeypatch.setattr(pod_restart.kube_api, "local_is_ready", lambda: True)
-    monkeypatch.setattr(pod_restart.kube_api, "local_admin", lambda: steps.append("connect"))
+    monkeypatch.setattr(api_servers, "answering_api", lambda: steps.append("connect"))
     monkeypatch.setattr(api_servers, "restart_problems", lambda _api, _patience: [])
     monkeypatch.setattr(pod_restart, "_end", lambda pod, pids: steps.append(f"end {len(pids)} {pod}"))
     monkeypatch.setattr(pod_restart, "_wait_until_started", lambda pod, *_others: steps.append(f"wait for {pod}"))
-    with pod_restart._without_api_server("cp1", lambda _command: None, 1.0):
-        steps.append("restart etcd")
+    monkeypatch.setattr(pod_restart, "_restart", lambda pod, *_others: steps.append(f"restart {pod}"))
+    members = [Member("1", "cp1", (), (), False, healthy=True)]
+    granted = {"ID": "1", "TTL": "60", "succeeded": True}
+    cluster = SimpleNamespace(members=lambda: members, wait=lambda _problem: None, ask=lambda *_: granted)
+    monkeypatch.setattr(pod_restart, "own_member", lambda *_: ("cp1", cluster))
+    pod_restart.restart("etcd", "cp1", lambda _command: None, 1.0)
     if runs:
         assert steps == ["connect", "end 1 kube-apiserver", "restart etcd", "wait for kube-apiserver"]
     else:

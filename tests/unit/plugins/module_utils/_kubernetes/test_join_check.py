@@ -96,7 +96,7 @@ def test_rejected_token_is_an_error_that_does_not_show_it(cluster: Cluster, chec
 def test_token_that_is_not_known_yet_is_sent_again(
     cluster: Cluster, check: Check, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(join_check.time, "sleep", lambda _seconds: None)
+    monkeypatch.setattr("time.sleep", lambda _seconds: None)
     cluster.refusals = 3
     assert check(patience=60) == []
 

@@ -798,3 +798,18 @@ def test_etcd_with_keys_prevents_initialisation() -> None:
     seen = changed(begun(etcd), CONTROL_PLANE, files=frozenset(), unusable=())
     problem = only(decide(etcd, seen), "EtcdNotEmpty")
     assert problem.found == "100 keys of a Kubernetes cluster on etcd1, etcd2, etcd3"
+
+
+@pytest.mark.parametrize("grows", [False, True])
+def test_members_without_space_can_get_a_higher_quota_but_no_new_member(grows):
+    etcd = built()
+    if grows:
+        etcd.grow()
+    full = {"healthy": False, "error": "memberID:1 alarm:NOSPACE"}
+    seen = {
+        host: look
+        and dataclasses.replace(look, members=tuple(dataclasses.replace(one, **full) for one in look.members))
+        for host, look in looks(etcd).items()
+    }
+    made = decide(etcd, seen, scope=frozenset(etcd.hosts))
+    assert {one.code for one in made.refusals} == ({"EtcdAlarm"} if grows else set())

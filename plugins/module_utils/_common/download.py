@@ -1,0 +1,36 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Download a file, with retries."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import shutil
+import time
+from http.client import HTTPException
+from typing import Any
+from urllib.error import HTTPError
+
+from ansible.module_utils.urls import open_url
+
+ERRORS = (OSError, HTTPException, ValueError)
+_ATTEMPTS = 3
+
+
+def save(url: str, path: str, pause: float, **options: Any) -> None:
+    """Raises the last of the ``ERRORS``. The pause grows with each attempt. The options are those of ``open_url``."""
+    for attempt in range(1, _ATTEMPTS + 1):
+        try:
+            answer = open_url(url, http_agent="ansible-httpget", **options)
+            with contextlib.closing(answer), open(path, "wb") as file:
+                shutil.copyfileobj(answer, file)
+                if getattr(answer, "length", None):  # Python does not report a connection that ends too early
+                    raise HTTPException("an incomplete answer")
+            return
+        except ERRORS as error:
+            is_refused = isinstance(error, HTTPError) and error.code < 500 and error.code != 429
+            if is_refused or attempt == _ATTEMPTS or getattr(error, "errno", None) == errno.ENOSPC:
+                raise
+            time.sleep(pause * attempt)
