@@ -3,7 +3,8 @@
 
 It removes the lab and boots a new one. Ratios are higher on slow processors, because Ansible needs more computing time
 than plain commands. So compare only results from the same machine and day. The arguments are names of parts; without
-any, all run. With KUBESPRAY, only the comparison with it runs.
+any, all run. With KUBESPRAY, only the comparison with it runs. The part `unchanged` runs only by its name. It uses the
+cluster of `make cluster`, and leaves it running.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ import json
 import os
 import re
 import shutil
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -36,6 +38,7 @@ from release import RELEASE, newest
 from support import INVENTORY, ROOT, STATE, api, cluster_id, executions, extended, host, rewritten
 
 DEAD = "cp3"
+RELEASED = "9a8a4ced"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
 INSTALL_GOALS = {"stacked": 1.25, "external_etcd": 1.5}
 # The plain commands start with the name of the dead host. recover.yml first has to find it. It also takes a snapshot,
@@ -100,15 +103,19 @@ def say(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
-def run(*argv: str | Path) -> None:
-    """Run a command in the clone and log its output. If it fails, print the log's path and exit."""
+def run(*argv: str | Path, tree: Path = ROOT) -> str:
+    """Run a command in the clone. Log and return its output. If it fails, print the log's path and exit."""
     log = STATE / "logs" / "bench.log"
     log.parent.mkdir(parents=True, exist_ok=True)
-    environment = {**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg")}
+    environment = {**os.environ, "ANSIBLE_CONFIG": str(tree / "ansible.cfg")}
     with log.open("a") as stream:
-        done = subprocess.run(argv, cwd=ROOT, env=environment, stdout=stream, stderr=stream, check=False)
+        begin = stream.tell()
+        done = subprocess.run(argv, cwd=tree, env=environment, stdout=stream, stderr=stream, check=False)
     if done.returncode != 0:
         sys.exit(f"{' '.join(map(str, argv))} failed: see {log}")
+    with log.open(errors="replace") as stream:
+        stream.seek(begin)
+        return stream.read()
 
 
 def seconds(work: Callable[[], None]) -> float:
@@ -240,6 +247,29 @@ def without_changes(topology: str) -> list[Figure]:
         Figure("noop_over_ping", 15, idle / ping, f"{idle:.1f} s over {ping:.1f} s"),
         Figure("health_over_plan", 1.5, health / plan, f"{health:.1f} s over {plan:.1f} s"),
     ]
+
+
+def unchanged() -> list[Figure]:
+    """A run without changes, divided by that of the release. The trees take turns, because the load varies."""
+    command = ("ansible-playbook", "site.yml", "-i", INVENTORY)
+
+    def idle(tree: Path) -> None:
+        output = run(*command, tree=tree)
+        if {*re.findall(r": ok=\d+\s+changed=(\d+)", output)} != {"0"}:
+            sys.exit(f"{output}\nThis run of {tree} should have changed nothing.")
+
+    with tempfile.TemporaryDirectory() as folder:
+        released = Path(folder)
+        run("git", "archive", "--output", released / "tree.tar", RELEASED)
+        run("tar", "-xf", "tree.tar", tree=released)
+        times: dict[Path, list[float]] = {released: [], ROOT: []}
+        for tree in (released, ROOT) * 2:
+            say(f"runs without changes with {RELEASED if tree == released else 'this clone'} ...")
+            run(*command, tree=tree)  # it prepares hosts again that another tree has prepared
+            took = [seconds(lambda tree=tree: idle(tree)) for _round in range(3)]
+            say("  " + ", ".join(f"{one:.1f} s" for one in took))
+            times[tree] += took
+    return [ratio("noop_over_release", 1.0, statistics.median(times[ROOT]), statistics.median(times[released]))]
 
 
 def external() -> list[Figure]:
@@ -465,12 +495,13 @@ PARTS = {
 
 def main() -> None:
     parts = sys.argv[1:] or (["kubespray"] if kubespray.CHECKOUT else PARTS)
-    figures = [figure for part in parts for figure in PARTS[part]()]
+    figures = [figure for part in parts for figure in {**PARTS, "unchanged": unchanged}[part]()]
     print(re.sub(r" +$", "", table(figures), flags=re.MULTILINE))
     results = STATE / "bench.json"
     earlier = json.loads(results.read_text()) if results.exists() else {}
     results.write_text(json.dumps(earlier | {figure.key: round(figure.value, 3) for figure in figures}, indent=2))
-    lab("down")
+    if parts != ["unchanged"]:
+        lab("down")
     sys.exit(not figures or any(figure.value > figure.goal for figure in figures))
 
 
