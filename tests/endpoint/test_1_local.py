@@ -250,7 +250,15 @@ def test_health_finds_a_stopped_proxy_and_recover_starts_it(cluster):
 
 
 def test_reboot(cluster):
+    def boots():
+        return {name: host(name).check_output("cat /proc/sys/kernel/random/boot_id") for name in NODES}
+
+    before = boots()
     succeed(cluster.play("reboot", "--limit", "w1", reboot_force=True))
+    assert [name for name, boot in boots().items() if boot != before[name]] == ["w1"]
+    node = cluster.nodes()["w1"]
+    assert is_ready(node)
+    assert not node["spec"].get("unschedulable")
     wait_for_servers(["w1"], PLANES)
 
 
