@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Calls every module on real hosts and a real cluster.
+"""Calls modules on real hosts and a real cluster. tests/operations/test_z_modules.py checks that the others run, too.
 
 Each call runs in check mode, for real, and a second time. Check mode reports the same changes as the real call, and the
 second call changes nothing. Results match the documentation and contain no secret. Other calls have invalid arguments
@@ -495,52 +495,6 @@ CHECK_ONLY = [
 ]
 ACCEPTED = [call for call in CALLS if not call.refused]
 REFUSED = [call for call in CALLS if call.refused]
-MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py"))
-
-# Other suites test these modules, because they need another cluster or other hosts.
-ELSEWHERE = {
-    "cluster_backup": "tests/backup/test_timer.py",
-    "latest_snapshot": "tests/backup/test_timer.py",
-    "snapshot_etcd_key": "tests/backup/test_timer.py",
-    **dict.fromkeys(("pki_export", "pki_import"), "tests/variants/test_certificates.py"),
-    **dict.fromkeys(("certificate_request", "certificate_issue"), "tests/kubeadm/test_certificates.py"),
-    **dict.fromkeys(("cluster_snapshot", "open_snapshot"), "tests/etcd/test_cluster_snapshot.py"),
-    "rehearse_restore": "tests/operations/test_3_snapshot.py",
-    "etcd_authority": "tests/kubeadm/test_etcd_authority.py",
-    **dict.fromkeys(
-        ("etcd_restore", "etcd_wipe", "control_plane_pods", "kubelet_restart"), "tests/operations/test_5_quorum.py"
-    ),
-    "api_server_etcd": "tests/external/test_6_foreign.py",
-    "etcd_static_pod": "tests/external/test_3_settings.py",
-    "host_firewall": "tests/variants/test_firewall_open.py",
-    "host_packages": "tests/unit/plugins/action/test_host_packages.py",
-    **dict.fromkeys(("bundle_images", "bundle_packages", "offline_bundle"), "tests/offline/test_3_bundle.py"),
-    **dict.fromkeys(("node_endpoint", "cluster_endpoint"), "tests/endpoint/test_2_change.py"),
-    "helm_release": "tests/operations/test_9_upgrade.py",
-    "local_proxy": "tests/endpoint/test_1_local.py",
-    **dict.fromkeys(("export_info", "export_inventory", "kubespray_node"), "tests/upgrade/test_export.py"),
-    "kubespray_etcd": "tests/upgrade/test_kubespray.py",
-    "self_hosting": "tests/systems/test_self_hosting.py",
-    "etcd_image": "tests/etcd/test_image.py",
-    "support_bundle": "tests/operations/test_1_bundle.py",
-    "control_plane_files": "tests/security/test_2_files.py",
-    "encryption_plan": "tests/security/test_3_rotation.py",
-    "health_report": "tests/operations/test_1_health.py",
-    **dict.fromkeys(
-        ("cluster_snapshot_info", "cluster_snapshot_open", "kubeadm_config", "snapshot_key"),
-        "tests/unit/test_old_names.py",
-    ),
-    "cluster_restore": "tests/operations/test_5_total_loss.py",
-    "recover_plan": "tests/operations/test_4_recover.py",
-    "certificates_plan": "tests/operations/test_6_certificates.py",
-    **dict.fromkeys(("cluster_ca", "cluster_ca_published"), "tests/operations/test_7_rotate_ca.py"),
-    "upgrade_plan": "tests/upgrade/test_upgrade.py",
-    **dict.fromkeys(("reboot_plan", "before_shutdown", "node_ready"), "tests/operations/test_7_maintenance.py"),
-    **dict.fromkeys(
-        ("control_plane_settings", "kubelet_settings", "kube_proxy_settings"), "tests/operations/test_2_settings.py"
-    ),
-    **dict.fromkeys(("kubeadm_reset", "reset_plan"), "tests/operations/test_9_reset.py"),
-}
 
 Results = dict[str, dict[str, Any]]
 
@@ -586,14 +540,6 @@ each_refused = pytest.mark.parametrize("call", REFUSED, ids=str)
 def documented(module: str) -> dict[str, Any]:
     source = (ROOT / "plugins" / "modules" / f"{module}.py").read_text()
     return yaml.safe_load(source.split('RETURN = r"""')[1].split('"""')[0]) or {}
-
-
-@pytest.mark.parametrize("module", MODULES)
-def test_every_module_has_a_test(module: str) -> None:
-    if module in ELSEWHERE:
-        assert module in (ROOT / ELSEWHERE[module]).read_text()
-        return
-    assert any(call.module == module for call in ACCEPTED)
 
 
 @each_accepted

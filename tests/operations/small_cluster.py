@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small cluster on its own hosts is upgraded.
+"""A small cluster on its own hosts is upgraded. Unlike the others, it is hardened and has a proxy on each node.
 
 If the lab has an older version, as in `make test`, the upgrade begins there. Otherwise it goes to another patch
 release, whose programs are the same and report another version.
@@ -7,20 +7,24 @@ release, whose programs are the same and report another version.
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import hashlib
 import json
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from charts import history, killed, kubectl, sample
 from kubelab.releases import order
 from lookups import look_up
 from release import RELEASE, has_coredns, variables
-from support import Run, host, lab, playbook, served, succeed, two_nodes
+from support import STATE, Run, host, lab, playbook, served, succeed, two_nodes
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
+LOG = STATE / "logs" / "small-cluster.log"
 MOST_PODS = {CONTROL_PLANE: "41", WORKER: "42"} if RELEASE.minor > 25 else dict.fromkeys(MACHINES, "110")
 OWN = {
     name: {"cluster_node_kubelet_configuration": {"maxPods": int(pods)}} if pods != "110" else None
@@ -28,6 +32,9 @@ OWN = {
 }
 PREVIOUS = max((one for one in RELEASE.offered if order(one) < order(RELEASE.version)), key=order, default=None)
 OLDER, NEWER = sorted([RELEASE.version, PREVIOUS or RELEASE.other_patch], key=order)
+HARDENED = order(OLDER) >= order("1.32.0")  # older versions lack parts of the profile
+SETTINGS = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
+SETTINGS |= {"cluster_security_profile": "hardened"} if HARDENED else {}
 
 
 @contextlib.contextmanager
@@ -57,7 +64,7 @@ def serve(tree: Path) -> Iterator[str]:
 
 def runner(downloads: str, folder: Path) -> Callable[..., Run]:
     """A function that runs a playbook for the small cluster."""
-    inventory = two_nodes(folder, CONTROL_PLANE, WORKER, own=OWN, cluster_release_url=downloads)
+    inventory = two_nodes(folder, CONTROL_PLANE, WORKER, own=OWN, cluster_release_url=downloads, **SETTINGS)
     ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
     if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
         ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]
@@ -65,7 +72,7 @@ def runner(downloads: str, folder: Path) -> Callable[..., Run]:
     def play(version: str, book: str, *argv: str, **chart: object) -> Run:
         given = {"cluster_kubernetes_version": version, "cluster_kubeadm_ignore_preflight_errors": ignored}
         (folder / "group_vars/all/charts.yml").write_text(json.dumps({"cluster_charts": [sample(**chart)]}))
-        return playbook("-e", json.dumps(given), *argv, inventory=inventory, book=book)
+        return playbook("-e", json.dumps(given), *argv, inventory=inventory, book=book, log=LOG)
 
     return play
 
@@ -93,21 +100,49 @@ def change_chart(run):
     return {**steps, "removed": (removed, kubectl(CONTROL_PLANE, objects), None)}
 
 
-def build_and_upgrade(tree: Path, folder: Path) -> tuple:
-    """Return the versions after the build and after the upgrade, a second run of both, the health, and DNS times.
+def keys_in_etcd():
+    """The keys that encrypt the stored Secrets, without the random part of their names."""
+    first, last = (base64.b64encode(key).decode() for key in (b"/registry/secrets/", b"/registry/secrets0"))
+    answer = host(CONTROL_PLANE).check_output(
+        "cd /etc/kubernetes/pki/etcd && curl -sSf --cacert ca.crt --cert server.crt --key server.key -d %s %s",
+        json.dumps({"key": first, "range_end": last}),
+        "https://127.0.0.1:2379/v3/kv/range",
+    )
+    stored = (base64.b64decode(one["value"]) for one in json.loads(answer)["kvs"])
+    found = (re.match(rb"k8s:enc:\w+:v1:(\w+)", value) for value in stored)
+    return {match[1].decode() if match else "identity" for match in found}
 
-    The last value is the result of ``change_chart``.
-    """
+
+def observe():
+    server = "awk '/server:/ { print $2 }' /etc/kubernetes/kubelet.conf"
+    return SimpleNamespace(
+        versions=versions(),
+        flags=host(CONTROL_PLANE).check_output("ps -ww -o args= -C kube-apiserver").split(),
+        keys=keys_in_etcd(),
+        proxies={name: host(name).run("systemctl is-active local-proxy").stdout.strip() for name in MACHINES},
+        server_of_worker=host(WORKER).check_output(server),
+    )
+
+
+def build_and_upgrade(tree: Path, folder: Path) -> SimpleNamespace:
+    """Return the runs, and what the cluster was like between them. test_9_upgrade.py judges them."""
+    seen = SimpleNamespace()
     with serve(tree) as downloads:
         run = runner(downloads, folder)
         succeed(run(OLDER, "site.yml"))
-        before, unchanged = versions(), succeed(run(OLDER, "site.yml"))
-        chart = change_chart(run)
+        kubectl(CONTROL_PLANE, "create secret generic kept --from-literal=key=value")
+        seen.before, seen.unchanged = observe(), succeed(run(OLDER, "site.yml"))
+        seen.chart = change_chart(run)
         succeed(run(NEWER, "playbooks/upgrade.yml"))
-        again = succeed(run(NEWER, "playbooks/upgrade.yml"))
-        after, health = versions(), run(NEWER, "playbooks/health.yml", state="absent")
-    lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
+        seen.again, seen.after = succeed(run(NEWER, "playbooks/upgrade.yml")), observe()
+        if HARDENED:
+            seen.rotation = run(NEWER, "playbooks/encryption.yml", "--diff", "-e", "encryption_action=rotate")
+        seen.rotated_keys, seen.health = keys_in_etcd(), run(NEWER, "playbooks/health.yml", state="absent")
+    seen.lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
     # The hosts stay for the search for secrets. Their programs would take processor time from the other tests.
     for name in MACHINES:
-        host(name).run("systemctl stop kubelet bridge-network; pkill -KILL '^(kube-|etcd|coredns)'")
-    return before, after, unchanged, again, health, lookups, chart
+        host(name).run(
+            "systemctl stop kubelet bridge-network 'kubelet-approver*' 'local-proxy*';"
+            " pkill -KILL '^(kube-|etcd|coredns)'"
+        )
+    return seen

@@ -136,9 +136,6 @@ def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation(
     assert not writer.lost()
     assert not writer.wrong
     expect_healthy_cluster()
-    checked = repair("--check")
-    assert "No problems." in checked.output, checked.output.partition("Diagnosis of")[2][:3000]
-    assert checked.changes == set()
     expect_service_across_nodes("w1", "cp1")
 
 

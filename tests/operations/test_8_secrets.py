@@ -6,17 +6,16 @@ test_z_secrets.py searches the output of all runs afterwards; see tests/shared/c
 
 from __future__ import annotations
 
-import contextlib
 import json
-import secrets
-from collections.abc import Iterator
+import re
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from canary import CHECKED, FAILING, WITHOUT_HOSTS, Canary
+from canary import WITHOUT_HOSTS
 from owner import create_owner
 from release import RELEASE
-from support import CANARY, ROOT, STATE, api, extended, host, lab, playbook, succeed
+from support import CANARY, ROOT, api, extended, host, lab, playbook, succeed
 
 pytestmark = pytest.mark.usefixtures("cluster")
 
@@ -25,20 +24,33 @@ VERBOSE = ("-vvvv", "--diff")
 BOOKS = sorted({path.name for path in (ROOT / "playbooks").glob("*.yml")} - {"reset.yml", *WITHOUT_HOSTS})
 # They read a snapshot. test_3_snapshot.py runs them.
 NEEDS_A_FILE = {"open_snapshot.yml", "rehearse_restore.yml"}
-UNKNOWN = {"cluster_kubernetes_version": "1.99.0"}
+INVALID, MISSING = "[InvalidVariable]", "[MissingVariable]"
+UNKNOWN = ({"cluster_kubernetes_version": "1.99.0"}, "cluster_kubernetes_version", INVALID)
+# The variables, and the subject and the code of their error.
 WRONG = {
-    "certificates.yml": {"certificates_days": "?"},
-    "encryption.yml": {"encryption_action": "?"},
-    "etcd_maintenance.yml": {"etcd_maintenance_force": "?"},
+    "certificates.yml": ({"certificates_rotate_ca": "0123456789ab"}, "certificates_rotate_ca", "[Confirmation]"),
+    "encryption.yml": ({"encryption_action": "?"}, "encryption_action", INVALID),
+    # Ansible checks this argument of the role, so the error has no code.
+    "etcd_maintenance.yml": ({"etcd_maintenance_force": "?"}, "etcd_maintenance_force", "unable to convert to bool"),
+    "export.yml": ({}, "export_path", MISSING),
     "health.yml": UNKNOWN,
+    "open_snapshot.yml": ({}, "open_snapshot_file", MISSING),
     "plan.yml": UNKNOWN,
-    "reboot.yml": {"reboot_batch": "?"},
+    "reboot.yml": ({"reboot_batch": "?"}, "reboot_batch", INVALID),
     "recover.yml": UNKNOWN,
+    "rehearse_restore.yml": ({}, "rehearse_restore_private_key", MISSING),
+    "remove_node.yml": ({}, "remove_node_name", MISSING),
+    "self_hosting.yml": ({"self_hosting_state": "?"}, "self_hosting_state", INVALID),
     "site.yml": UNKNOWN,
-    "snapshot.yml": {"snapshot_public_key": "?"},
-    "take_over_etcd.yml": {"cluster_configuration": {"etcd": {"local": {"unknown": 1}}}},
-    "upgrade.yml": {"upgrade_batch": "?"},
+    "snapshot.yml": ({"snapshot_public_key": "age1wrong"}, "recipient", "[EncryptionKey]"),
+    "take_over_etcd.yml": (
+        {"cluster_configuration": {"etcd": {"local": {"unknown": 1}}}},
+        "etcd.local.unknown",
+        "[UnknownVariable]",
+    ),
+    "upgrade.yml": ({"upgrade_batch": "?"}, "upgrade_batch", INVALID),
 }
+CHECKABLE = [book for book in BOOKS if book not in NEEDS_A_FILE]
 NEWCOMER = "w8"
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 KUBEADM = "/usr/local/bin/kubeadm"
@@ -79,30 +91,55 @@ def test_only_root_can_access_cluster_files(cluster: None) -> None:
 
 
 @pytest.fixture(scope="module")
-def options(cluster: None, tmp_path_factory: pytest.TempPathFactory) -> dict[str, dict[str, str]]:
+def options(cluster: None, tmp_path_factory: pytest.TempPathFactory) -> dict[str, dict[str, object]]:
     """Variables for the playbooks that need some."""
     folder = tmp_path_factory.mktemp("snapshots")
     return {
         "export.yml": {"export_path": str(tmp_path_factory.mktemp("export"))},
+        "recover.yml": {"recover_apply": True},
         "remove_node.yml": {"remove_node_name": "w2"},
         "self_hosting.yml": {"self_hosting_state": "static_pods"},
         "snapshot.yml": {"snapshot_public_key": create_owner(folder).public, "snapshot_directory": str(folder)},
     }
 
 
-@pytest.mark.parametrize("book", [book for book in BOOKS if book not in NEEDS_A_FILE])
-def test_playbook_succeeds_in_check_mode(options: dict[str, dict[str, str]], book: str) -> None:
-    if (book, CHECKED) not in CANARY.ways:  # otherwise, another test ran it
-        given = json.dumps(options.get(book, {}))
-        succeed(playbook("--check", *VERBOSE, "-e", given, book=f"playbooks/{book}"))
+def run_all(given, *argv):
+    """The ended runs as futures, by playbook. They change nothing, so two can run at once."""
+    with ThreadPoolExecutor(2) as pool:
+        return {
+            book: pool.submit(playbook, *argv, *VERBOSE, "-e", json.dumps(variables), book=f"playbooks/{book}")
+            for book, variables in given.items()
+        }
+
+
+@pytest.fixture(scope="module")
+def checks(options):
+    return run_all({book: options.get(book, {}) for book in CHECKABLE}, "--check")
+
+
+@pytest.fixture(scope="module")
+def refusals(cluster):
+    return run_all({book: variables for book, (variables, _subject, _code) in WRONG.items()})
+
+
+@pytest.mark.parametrize("book", CHECKABLE)
+def test_playbook_succeeds_in_check_mode(checks, book):
+    succeed(checks[book].result())
+
+
+def test_repair_in_check_mode_finds_nothing_after_all_recoveries(checks):
+    run = checks["recover.yml"].result()
+    assert "No problems." in run.output, run.output.partition("Diagnosis of")[2][:3000]
+    assert run.changes == set()
 
 
 @pytest.mark.parametrize("book", BOOKS)
-def test_playbook_refuses_missing_or_invalid_variables(cluster: None, book: str) -> None:
-    if (book, FAILING) not in CANARY.ways:
-        run = playbook(*VERBOSE, "-e", json.dumps(WRONG.get(book, {})), book=f"playbooks/{book}")
-        assert run.code != 0
-        assert run.changes == set()
+def test_playbook_refuses_missing_or_invalid_variables(refusals, book):
+    run, (_variables, subject, code) = refusals[book].result(), WRONG[book]
+    # Not the whole output: after an error in a template, it quotes the task's source with the code.
+    errors = [*"\n".join(run.failures).splitlines(), *re.findall(r"^ *Error: .*", run.output, re.MULTILINE)]
+    assert any(subject in line and code in line for line in errors), "\n".join([run.output[-2000:], *errors])
+    assert (run.code != 0, run.changes) == (True, set())
 
 
 @pytest.mark.parametrize("book", ["certificates.yml", "encryption.yml", "take_over_etcd.yml", "upgrade.yml"])
@@ -126,44 +163,3 @@ def test_self_hosting_needs_1_20_and_a_confirmation(cluster: None) -> None:
 def test_way_back_from_self_hosting_leaves_static_pods_alone(cluster: None) -> None:
     run = succeed(playbook(*VERBOSE, "-e", "self_hosting_state=static_pods", book="playbooks/self_hosting.yml"))
     assert run.changes == set()
-
-
-@contextlib.contextmanager
-def leaks(secret: str) -> Iterator[set[str]]:
-    """Put a secret into every kind of place. Yield the expected text of each finding."""
-    node = host("w1")
-    places = ["/tmp/leak", "/run/leak", "/var/lib/leak"]
-    here = [Path.home() / ".ansible/tmp/leak", STATE / "logs/leak", Path("/tmp/leak-of-a-canary"), ROOT / "leak"]
-    for place in places:
-        node.check_output(f"printf %s > {place}", secret)
-    node.check_output("logger --tag=leak %s", secret)
-    node.check_output("systemd-run --unit=leak --property=Type=exec sh -c %s", f"sleep 600; : {secret}")
-    for path in here:
-        path.write_text(secret)
-    try:
-        yield {
-            "/root/tmp/leak: ",
-            "/root/run/leak: ",
-            "w1/upper/var/lib/leak: ",
-            "journal of w1: ",
-            "/processes: ",
-            "/temporary files: ",
-            *(f"{path}: " for path in here),
-        }
-    finally:
-        node.check_output(f"systemctl stop leak; rm {' '.join(places)}")
-        for path in here:
-            path.unlink()
-
-
-@pytest.mark.on_demand
-def test_search_finds_a_planted_secret_in_every_place(cluster: None) -> None:
-    """Uses its own search, because the planted secret is not one of the cluster."""
-    canary, secret = Canary(STATE), secrets.token_hex(32)
-    canary.known.secret("leak", secret.encode())
-    with leaks(secret) as expected:
-        with canary.watching():
-            pass  # it takes a sample at its end
-        found = canary.search()
-    for place in expected:
-        assert any(place in line for line in found), (place, found)

@@ -3,25 +3,46 @@
 
 from __future__ import annotations
 
+import pytest
 from release import has_coredns
-from small_cluster import MACHINES, NEWER, OLDER, WORKER
+from small_cluster import HARDENED, MACHINES, NEWER, OLDER, WORKER
 from support import findings, succeed
+
+hardened = pytest.mark.skipif(not HARDENED, reason="needs Kubernetes 1.32")
 
 
 def test_upgrades_a_small_cluster(small_upgrade):
-    before, after, unchanged, again, health, lookups, _chart = small_upgrade.result()
-    assert before == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
-    assert after == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
-    assert unchanged.changes == again.changes == set()
-    assert f"node {WORKER}: Ready, worker, kubelet v{NEWER}" in again.output
+    seen = small_upgrade.result()
+    assert seen.before.versions == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{OLDER}")
+    assert seen.after.versions == dict.fromkeys([*MACHINES, "kube-apiserver"], f"v{NEWER}")
+    assert seen.unchanged.changes == seen.again.changes == set()
+    assert f"node {WORKER}: Ready, worker, kubelet v{NEWER}" in seen.again.output
     if has_coredns():
-        assert findings(health) == set(), health.output
-        assert health.code == 0
-        assert max(lookups) < 5
+        assert findings(seen.health) == set(), seen.health.output
+        assert seen.health.code == 0
+        assert max(seen.lookups) < 5
+
+
+@hardened
+def test_upgrade_keeps_the_hardened_profile_and_the_proxies(small_upgrade):
+    seen = small_upgrade.result()
+    flags = {"--profiling=false", "--audit-log-maxage=30", "--kubelet-certificate-authority=/etc/kubernetes/pki/ca.crt"}
+    for cluster in (seen.before, seen.after):
+        assert flags <= {*cluster.flags}, cluster
+        assert cluster.keys == {"key1"}
+        assert cluster.proxies == dict.fromkeys(MACHINES, "active")
+        assert cluster.server_of_worker == "https://127.0.0.1:7445"
+
+
+@hardened
+def test_rotation_gives_all_secrets_a_new_key(small_upgrade):
+    seen = small_upgrade.result()
+    succeed(seen.rotation)
+    assert seen.rotated_keys == {"key2"}
 
 
 def test_chart_is_installed_repaired_after_a_kill_changed_and_removed(small_upgrade):
-    built, killed, changed, removed = small_upgrade.result()[-1].values()
+    built, killed, changed, removed = small_upgrade.result().chart.values()
     assert built[1:] == ("Deployment Greeting hello", ["deployed"])
     assert killed[0].code != 0
     assert "[ReleaseFailed]" in killed[0].output

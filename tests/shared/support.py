@@ -19,6 +19,7 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
+import exercised
 import testinfra
 import yaml
 from canary import Canary
@@ -151,9 +152,11 @@ def playbook(
         )
         recorded = record.read()
     log.write_text(done.stdout)
+    run = Run(done.returncode, done.stdout, [json.loads(line) for line in recorded.splitlines()])
+    exercised.record(run.tasks)
     if searched:
-        CANARY.keep(book, argv, done.returncode, done.stdout, recorded)
-    return Run(done.returncode, done.stdout, [json.loads(line) for line in recorded.splitlines()])
+        CANARY.keep(book, argv, run.code, run.output, recorded, changed=bool(run.changes))
+    return run
 
 
 def ansible_environment() -> dict[str, str]:
@@ -231,8 +234,8 @@ def two_nodes(folder, control_plane, worker, *, own=None, inventory=INVENTORY, *
             cluster_control_plane_endpoint=f"{settings.HOSTS[control_plane].address}:6443",
             cluster_virtual_ip="",
             cluster_kubeconfig_path=str(folder / "kubeconfig"),
-            **more,
         )
+        everything["vars"].update(more)
         groups = {"control_plane": control_plane, "workers": worker}
         everything["children"] = {group: {"hosts": {name: (own or {}).get(name)}} for group, name in groups.items()}
 

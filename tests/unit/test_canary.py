@@ -16,7 +16,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from canary import Canary, search
+from canary import REAL, Canary, search
 from canary.shapes import Known
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -318,3 +318,22 @@ def test_lists_cluster_files_that_other_users_can_access(canary: Canary, disk: P
     for name in ("pki/ca.key: found mode 0640", "admin.conf: found mode 0644", "manifests: found mode 0777"):
         assert f"cp1: upper/etc/kubernetes/{name}" in wrong
     assert wrong.count("\n") == 2
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
+def test_user_etcd_may_own_only_the_data_of_etcd(canary, disk):
+    (disk / "etcd").mkdir(exist_ok=True)
+    for path in ("etcd", "upper/etc/kubernetes/pki/ca.key"):
+        os.chown(disk / path, 990, 991)
+    assert len(canary.insecure_files()) == 2
+    (disk / "upper/etc/passwd").write_text("etcd:x:990:991::/nonexistent:/sbin/nologin\n")
+    (wrong,) = canary.insecure_files()
+    assert "ca.key: found owner 990:991" in wrong
+
+
+def test_only_a_successful_change_counts_as_a_real_run(canary):
+    canary.keep("idle.yml", (), 0)
+    canary.keep("checked.yml", ("--check",), 0, changed=True)
+    canary.keep("failed.yml", (), 2, changed=True)
+    canary.keep("changed.yml", (), 0, changed=True)
+    assert [book for book, way in canary.ways if way == REAL] == ["changed.yml"]

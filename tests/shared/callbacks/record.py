@@ -40,6 +40,7 @@ class CallbackModule(CallbackBase):
         line = {
             "host": host.get_name(),
             "task": task.get_name(),
+            "module": task.resolved_action or task.action,
             "on": str(task.delegate_to or host.get_name()),
             "outcome": outcome,
             "changed": bool(returned.get("changed")),

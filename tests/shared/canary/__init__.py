@@ -23,7 +23,7 @@ from .sampler import Sampler
 from .shapes import Known
 
 MARK = "KUBEADM_HA_CANARY"
-WAYS = CHECKED, REAL, FAILING = "in check mode", "for real", "failing"
+WAYS = CHECKED, REAL, UNCHANGED, FAILING = "in check mode", "with a change", "without a change", "failing"
 WITHOUT_HOSTS = ("artifacts.yml", "bundle.yml")
 """These playbooks never see a secret of the cluster. tests/offline searches their output for a password."""
 
@@ -88,9 +88,10 @@ class Canary:
         with self._sampler:
             yield
 
-    def keep(self, book: str, argv: tuple[str, ...], code: int, *shown: str) -> None:
+    def keep(self, book: str, argv: tuple[str, ...], code: int, *shown: str, changed: bool = False) -> None:
         """Keep the output of a run."""
-        self.ways.add((Path(book).name, FAILING if code else CHECKED if "--check" in argv else REAL))
+        way = CHECKED if "--check" in argv else REAL if changed else UNCHANGED
+        self.ways.add((Path(book).name, FAILING if code else way))
         (self._create_folder() / "runs" / f"{next(self._numbers)} {Path(book).stem}").write_text("\n".join(shown))
 
     def search(self, *own: Path) -> list[str]:

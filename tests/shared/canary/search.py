@@ -125,12 +125,21 @@ def insecure_files(state: Path) -> list[str]:
     wrong = []
     for folder in sorted((state / "hosts").glob("*")):
         for place in ("upper/etc/kubernetes", "upper/var/backups/kubeadm.ha", "etcd", "kubelet/pki"):
+            user = _etcd_user(folder) if place == "etcd" else None
             for path, found in _walk(folder / place):
                 shown = f"{folder.name}: {path.relative_to(folder)}"
-                wrong += _check_access(shown, path, found, data=place == "etcd" and not _is_protected(path, folder))
+                data = place == "etcd" and not _is_protected(path, folder)
+                wrong += _check_access(shown, path, found, data=data, user=user)
     for path, found in ((path, path.lstat()) for path in state.glob("*kubeconfig*")):
         wrong += _check_access(str(path), path, found)
     return wrong
+
+
+def _etcd_user(folder: Path) -> tuple[int, int] | None:
+    """The IDs of a host's user etcd. The hardened profile gives etcd's data to it."""
+    users = folder / "upper/etc/passwd"
+    found = re.search(r"^etcd:[^:]*:(\d+):(\d+):", users.read_text() if users.exists() else "", re.MULTILINE)
+    return (int(found[1]), int(found[2])) if found else None
 
 
 def _walk(folder: Path) -> Iterator[tuple[Path, os.stat_result]]:
@@ -146,12 +155,14 @@ def _is_protected(path: Path, top: Path) -> bool:
     return any(not folder.lstat().st_mode & 0o077 for folder in ways)
 
 
-def _check_access(shown: str, path: Path, found: os.stat_result, *, data: bool = False) -> Iterator[str]:
+def _check_access(
+    shown: str, path: Path, found: os.stat_result, *, data: bool = False, user: tuple[int, int] | None = None
+) -> Iterator[str]:
     mode = stat.S_IMODE(found.st_mode)
     if stat.S_ISLNK(found.st_mode):
         return
     # The lab runs as root. Unit tests may run as another user.
-    if (found.st_uid, found.st_gid) != (os.geteuid(), os.getegid()) and not stat.S_ISCHR(found.st_mode):
+    if (found.st_uid, found.st_gid) not in ((os.geteuid(), os.getegid()), user) and not stat.S_ISCHR(found.st_mode):
         yield f"{shown}: found owner {found.st_uid}:{found.st_gid}, expected root"
     if mode & 0o022:
         yield f"{shown}: found mode {mode:04o}, expected that only root can write to it"
