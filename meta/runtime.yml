@@ -73,6 +73,7 @@ action_groups:
     - node_settings
     - offline_bundle
     - open_snapshot
+    - operation
     - pki_export
     - pki_import
     - reboot_info

@@ -1,39 +1,8 @@
 ---
-- name: Refuse an inventory with other groups
-  ansible.builtin.import_playbook: phases/no_hosts.yml
-
-# Without any_errors_fatal, which would end the run before the plan names the hosts that do not answer.
-- name: List certificates
-  hosts: etcd:control_plane:workers:!cluster_dead
-  gather_facts: false
-  pre_tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
-  roles:
-    - role: kubeadm.ha.certificates
-
-- name: Check that the pods can restart
-  hosts: certificates_look_first
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Look at the host
-      kubeadm.ha.node_info:
-        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-        version: "{{ cluster_kubernetes_version }}"
-        node_name: "{{ cluster_node_name | default(omit, true) }}"
-        etcd_client_port: "{{ cluster_etcd_client_port | default(omit, true) }}"
-        health: true
-      register: __certificates_observation
-
-    - name: Refuse what would stop the run
-      kubeadm.ha.certificates_plan:
-        hosts: "{{ ansible_play_hosts_all }}"
-        look: __certificates_found
-        observation: __certificates_observation
-        rotate_ca: "{{ certificates_rotate_ca | default('', true) }}"
-      run_once: true
+- name: Plan
+  ansible.builtin.import_playbook: phases/open.yml
+  vars:
+    __operation: certificates
 
 - name: Renew certificates with kubeadm
   hosts: certificates_kubeadm
@@ -186,15 +155,22 @@
       ansible.builtin.include_role:
         name: kubeadm.ha.certificates
         tasks_from: kubeconfigs
+      vars:
+        __certificates_only_renew: true
       run_once: true
       when: certificates_renew | default(false) | bool or certificates_made.rotates
 
 # This is the last change of a stage, because the plan finds an interrupted last stage by the published CAs.
 - name: Publish the CAs
-  hosts: certificates_ca_control_planes
+  hosts: certificates_ca_control_planes:certificates_ca_workers
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: End a run that has lost a host
+      kubeadm.ha.operation:
+        step: gate
+      run_once: true
+
     - name: Publish them, and restart the pods of the system
       kubeadm.ha.cluster_ca_published:
       run_once: true
@@ -225,3 +201,6 @@
             certificates: "{{ certificates_made.certificates }}"
             warnings: "{{ certificates_made.warnings_found }}"
       run_once: true
+
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

@@ -1,42 +1,8 @@
 ---
-- name: Check the command line
-  hosts: "{{ (ansible_limit is defined) | ternary('all', 'localhost') }}"
-  connection: local
-  gather_facts: false
-  tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
+- name: Plan
+  ansible.builtin.import_playbook: phases/open.yml
+  vars:
+    __operation: export
 
-    - name: Check the folder
-      kubeadm.ha.export_inventory:
-        path: "{{ export_path | default('', true) }}"
-        scope: "{{ groups.all }}"
-      run_once: true
-
-- name: Export the cluster
-  hosts: all:!bastion # kubespray's jump host
-  gather_facts: false
-  tasks:
-    - name: Read every host
-      kubeadm.ha.export_info:
-      register: __export_observation
-      no_log: true # flags can have secrets, which the next task leaves out
-      ignore_unreachable: true # the report names these hosts, and those on which the module fails
-      failed_when: false
-
-    - name: Write the inventory
-      kubeadm.ha.export_inventory:
-        path: "{{ export_path }}"
-        scope: "{{ ansible_play_hosts_all }}"
-        observation: __export_observation
-      run_once: true
-      register: __export_made
-
-    - name: Return the report to AWX and other programs
-      ansible.builtin.set_stats:
-        data:
-          export_result:
-            paths: "{{ __export_made.paths }}"
-            notes: "{{ __export_made.notes }}"
-      run_once: true
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

@@ -1,29 +1,8 @@
 ---
-- name: Check the variables
-  hosts: localhost
-  connection: local
-  gather_facts: false
-  tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
-
-    - name: Refuse missing variables
-      ansible.builtin.fail:
-        msg: "{{ missing | join('\n') }}"
-      when: missing | length > 0
-      vars:
-        needed: [open_snapshot_host, open_snapshot_file, open_snapshot_private_key]
-        missing: >-
-          {{ needed | zip(query('kubeadm.ha.renamed', *needed)) | rejectattr(1) | map('first')
-          | map('regex_replace', '(.+)', 'cluster: \1: found none, expected a value [MissingVariable]. Set it with -e.') }}
-
-    - name: Refuse an unknown host
-      ansible.builtin.fail:
-        msg: "cluster: open_snapshot_host: found {{ pattern }}, expected a host of the inventory [MissingHosts]. Correct it."
-      when: pattern != 'localhost' and not query('ansible.builtin.inventory_hostnames', pattern)
-      vars:
-        pattern: "{{ [lookup('kubeadm.ha.renamed', 'open_snapshot_host')] | flatten | join(',') }}"
+- name: Plan
+  ansible.builtin.import_playbook: phases/open.yml
+  vars:
+    __operation: open_snapshot
 
 - name: Open a snapshot
   hosts: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_host') or [] }}"
@@ -31,3 +10,6 @@
   gather_facts: false
   roles:
     - role: kubeadm.ha.open_snapshot
+
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

@@ -1,23 +1,8 @@
 ---
-- name: Check the variables
-  hosts: localhost
-  connection: local
-  gather_facts: false
-  tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
-
-    - name: Refuse a missing private key
-      ansible.builtin.fail:
-        msg: >-
-          cluster: rehearse_restore_private_key: found none, expected the path of a private key [MissingVariable].
-          Set it with -e.
-      when: rehearse_restore_private_key | default('') is falsy
-
-    - name: Refuse a run without a control plane
-      ansible.builtin.import_tasks: tasks/need_hosts.yml
-      when: rehearse_restore_host | default('') is falsy
+- name: Plan
+  ansible.builtin.import_playbook: phases/open.yml
+  vars:
+    __operation: rehearse_restore
 
 - name: Find the latest snapshot
   hosts: control_plane:!cluster_dead
@@ -38,3 +23,6 @@
       rehearse_restore_directory: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) }}"
       vars:
         __rehearse_restore_latest: "{{ __snapshot_latest | default('') }}"
+
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

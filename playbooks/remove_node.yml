@@ -1,103 +1,20 @@
 ---
-- name: Refuse --limit
-  hosts: "{{ (ansible_limit is defined) | ternary('all', 'localhost') }}"
-  gather_facts: false
-  tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
-
-    - name: Fail if the run is limited, because the plan chooses the hosts
-      ansible.builtin.fail:
-        msg: >-
-          cluster: --limit: found {{ ansible_limit }}, expected no limit [HostLeftOut].
-          Set the host to remove with -e remove_node_name=NAME only.
-      when: ansible_limit is defined
-      run_once: true
-
-- name: Plan the removal
-  hosts: localhost
-  gather_facts: false
-  tasks:
-    - name: List the control planes whose API server may be used
-      kubeadm.ha.remove_node_plan:
-        name: "{{ remove_node_name | default('') }}"
-        least_voters: "{{ remove_node_least_voters | default(omit) }}"
-        drain_timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
-      register: remove_node_candidates
-
-    - name: Check control planes until one answers that stays
-      kubeadm.ha.node_info: &look
-        endpoint: "{{ item.endpoint }}"
-        local_proxy: "{{ item.local_proxy }}"
-        version: "{{ item.version }}"
-        external_etcd: "{{ item.external_etcd }}"
-        rolling: "{{ remove_node_found is not defined }}" # only the first host has to show the workloads
-        health: "{{ remove_node_found is not defined }}"
-        node_name: "{{ item.node_name | default(omit) }}"
-        address: "{{ item.address | default(omit) }}"
-        etcd_data_dir: "{{ item.etcd_data_dir | default(omit) }}"
-        etcd_client_port: "{{ item.etcd_client_port | default(omit) }}"
-      loop: "{{ remove_node_candidates.look_at }}"
-      loop_control:
-        label: "{{ item.host }}"
-        break_when:
-          - remove_node_control_planes.api.answers | default(false)
-          - remove_node_control_planes.node_name in remove_node_control_planes.api.nodes
-          - remove_node_control_planes.node_name != remove_node_name | lower
-      delegate_to: "{{ item.host }}"
-      register: remove_node_control_planes
-      ignore_unreachable: true # another control plane may answer
-      # The same is true if a check fails.
-      ignore_errors: true # noqa: ignore-errors
-
-    - name: Find the host or node with this name
-      kubeadm.ha.remove_node_plan:
-        name: "{{ remove_node_name }}"
-        least_voters: "{{ remove_node_least_voters | default(omit) }}"
-        looks: "{{ remove_node_control_planes.results }}"
-      register: remove_node_found
-
-    - name: Check the hosts that the removal affects
-      kubeadm.ha.node_info: *look
-      loop: "{{ remove_node_found.look_at }}"
-      loop_control:
-        label: "{{ item.host }}"
-      delegate_to: "{{ item.host }}"
-      register: remove_node_looks
-      ignore_unreachable: true # the plan reports hosts that do not answer
-      # It also reports failed checks.
-      ignore_errors: true # noqa: ignore-errors
-
-    - name: Plan the steps
-      kubeadm.ha.remove_node_plan:
-        name: "{{ remove_node_name }}"
-        least_voters: "{{ remove_node_least_voters | default(omit) }}"
-        drain_timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
-        looks: "{{ remove_node_control_planes.results + remove_node_looks.results }}"
-        decide: true
-      register: remove_node_planned
-
-    - name: Add each host to the groups of its steps
-      ansible.builtin.add_host:
-        name: "{{ item.name }}"
-        groups: "{{ item.groups }}"
-        remove_node_made: "{{ remove_node_planned }}"
-        remove_node_package_manager: "{{ item.package_manager }}"
-      loop: "{{ remove_node_planned.hosts }}"
-      loop_control:
-        label: "{{ item.name }}"
-      changed_when: false # only the inventory in memory changes
+- name: Plan
+  ansible.builtin.import_playbook: phases/open.yml
+  vars:
+    __operation: remove_node
 
 - name: Remove the control plane from the load balancers
   hosts: remove_node_load_balancers
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: kubeadm.ha.load_balancer
-      load_balancer_backends: "{{ remove_node_made.backends }}"
-      load_balancer_package_manager: "{{ remove_node_package_manager }}"
+  tasks:
+    - name: Change only the list of servers
+      ansible.builtin.import_role:
+        name: kubeadm.ha.load_balancer
+        tasks_from: _servers
+      vars:
+        __load_balancer_without: "{{ remove_node_made.backends_before.values() | difference(remove_node_made.backends.values()) }}"
 
 - name: Drain the node
   hosts: remove_node_drain
@@ -105,26 +22,15 @@
   tasks:
     - name: Drain the node, or restore the load balancers
       block:
-        - name: List the workloads of its pods
-          kubeadm.ha.cluster_health: &workloads
-            endpoint: "{{ remove_node_made.endpoint }}"
-            ready: false
-            drains: ["{{ remove_node_made.node }}"]
-          register: __remove_node_before
-
         - name: Evict its pods
-          kubeadm.ha.node_drain:
-            name: "{{ remove_node_made.node }}"
-            timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
-          register: remove_node_drained
-
-        - name: Wait until the workloads of the evicted pods are available again
-          kubeadm.ha.cluster_health:
-            <<: *workloads
-            workloads: "{{ __remove_node_before.workloads }}"
-            ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
-            timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(300) }}"
-          when: __remove_node_before.workloads is truthy
+          ansible.builtin.import_tasks: tasks/drain.yml
+          vars:
+            __drain:
+              owner: remove_node
+              api_host: "{{ inventory_hostname }}"
+              names: "{{ {inventory_hostname: remove_node_made.node} }}"
+              healthy: []
+              seconds: "{{ remove_node_drain_timeout_seconds | default(300) }}"
       rescue: &rescue
         - name: Keep the error for the end of the run
           ansible.builtin.set_fact:
@@ -141,19 +47,22 @@
           kubeadm.ha.node_drain:
             name: "{{ remove_node_made.node }}"
             state: schedulable
+            owner: remove_node
           when: remove_node_made.node | length > 0
           ignore_errors: true # noqa: ignore-errors - the load balancers are restored in any case
 
 - &restore
   name: Restore the load balancers if the host stays
   hosts: remove_node_restore
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - role: kubeadm.ha.load_balancer
-      load_balancer_backends: "{{ remove_node_made.backends_before }}"
-      load_balancer_package_manager: "{{ remove_node_package_manager }}"
+  tasks:
+    - name: Change only the list of servers
+      ansible.builtin.import_role:
+        name: kubeadm.ha.load_balancer
+        tasks_from: _servers
+      vars:
+        __load_balancer_without: []
 
 - &stop
   name: Stop if the host stays
@@ -223,9 +132,9 @@
   gather_facts: false
   vars:
     remove_node_pods:
-      evicted: "{{ remove_node_drained.evicted | default([]) }}"
-      unmanaged: "{{ remove_node_drained.unmanaged | default([]) }}"
-      left: "{{ remove_node_drained.left | default([]) }}"
+      evicted: "{{ __drain_done.evicted | default([]) }}"
+      unmanaged: "{{ __drain_done.unmanaged | default([]) }}"
+      left: "{{ __drain_done.left | default([]) }}"
     remove_node_reset_result: "{{ hostvars[remove_node_made.host].reset_made | default({}) }}"
   tasks:
     - name: Wait until the remaining nodes and members are healthy
@@ -244,6 +153,8 @@
       ansible.builtin.include_role:
         name: kubeadm.ha.certificates
         tasks_from: kubeconfigs
+      vars:
+        __certificates_only_renew: true
       when: remove_node_made.role == 'control plane' and lookup('kubeadm.ha.endpoint', external=true) == ''
 
     - name: Return the result to AWX and other programs
@@ -260,3 +171,6 @@
           + remove_node_pods.left | map('regex_replace', '$', ': the node failed before this pod had stopped.') | list
           + remove_node_reset_result.left | default([])
           + (remove_node_reset_result is unreachable) | ternary([remove_node_made.host ~ ': not reset, because it no longer answers.'], []) }}
+
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

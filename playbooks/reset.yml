@@ -1,28 +1,11 @@
 ---
-- name: Refuse an inventory with other groups
-  ansible.builtin.import_playbook: phases/no_hosts.yml
-
-# Without any_errors_fatal, which would end the run before the plan names the hosts that do not answer. The plan stops all
-# hosts, because its task has run_once.
-- name: Check if the hosts may be reset
-  hosts: control_plane:workers:etcd:load_balancers
-  gather_facts: false
-  tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
-
-    - name: Plan the reset
-      ansible.builtin.import_role:
-        name: kubeadm.ha.reset_plan
-        rolespec_validate: false # it would run on each host before the variables are checked
-      vars:
-        reset_plan_confirm: "{{ reset_confirm | default('') }}"
-        reset_plan_outside: "{{ groups.control_plane | default([]) + groups.etcd | default([]) }}"
-        reset_plan_load_balancers: "{{ groups.load_balancers | default([]) }}"
+- name: Plan
+  ansible.builtin.import_playbook: phases/open.yml
+  vars:
+    __operation: reset
 
 - name: Reset the hosts
-  hosts: control_plane:workers:etcd:load_balancers
+  hosts: control_plane:workers:etcd:load_balancers:!cluster_dead
   gather_facts: false
   roles:
     - role: kubeadm.ha.reset
@@ -31,7 +14,7 @@
       reset_node: "{{ inventory_hostname in [groups.control_plane, groups.workers, groups.etcd] | select('defined') | flatten }}"
 
 - name: Report the result
-  hosts: control_plane:workers:etcd:load_balancers
+  hosts: control_plane:workers:etcd:load_balancers:!cluster_dead
   gather_facts: false
   vars:
     reset_by_host: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'reset_made') | map(attribute='removed'))) }}"
@@ -51,3 +34,6 @@
       ansible.builtin.debug:
         msg: "{{ lookup('ansible.builtin.template', 'reset_summary.j2').splitlines() }}"
       run_once: true
+
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

@@ -1,46 +1,8 @@
 ---
-- name: Refuse an inventory with other groups
-  ansible.builtin.import_playbook: phases/no_hosts.yml
-
 - name: Plan
-  hosts: etcd:control_plane:workers
-  gather_facts: false
+  ansible.builtin.import_playbook: phases/open.yml
   vars:
-    cluster_plan_control_plane: "{{ groups.control_plane | default([]) }}"
-    cluster_plan_workers: "{{ groups.workers | default([]) }}"
-    cluster_plan_load_balancers: "{{ groups.load_balancers | default([]) }}"
-    cluster_plan_etcd: "{{ groups.etcd | default([]) }}"
-  tasks:
-    - name: Refuse tags
-      ansible.builtin.import_tasks: tasks/refuse_tags.yml
-      tags: always
-
-    - name: Look at every host
-      ansible.builtin.import_role:
-        name: kubeadm.ha.cluster_plan
-        tasks_from: look
-        rolespec_validate: false # it would run on each host before the variables are checked
-
-    - name: Plan the upgrade
-      ansible.builtin.import_role:
-        name: kubeadm.ha.upgrade
-      vars:
-        upgrade_control_plane: "{{ cluster_plan_control_plane }}"
-        upgrade_workers: "{{ cluster_plan_workers }}"
-        upgrade_load_balancers: "{{ cluster_plan_load_balancers }}"
-        upgrade_etcd: "{{ cluster_plan_etcd }}"
-        upgrade_observation: __cluster_plan_observation
-        upgrade_outside: "{{ __cluster_plan_outside.results }}"
-
-    - name: End a run in check mode
-      when: ansible_check_mode # then no other play has a host
-      block:
-        - &result
-          name: Return the plan and the duration to AWX and other programs
-          ansible.builtin.set_stats:
-            data:
-              upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
-          run_once: true
+    __operation: upgrade
 
 - name: Check the new container runtime on all hosts before the first change
   hosts: upgrade_runtime
@@ -214,84 +176,12 @@
   tasks: &kubelet
     - name: Upgrade the nodes, or say how to roll back
       block:
-        - name: Wait until all control planes are healthy
-          kubeadm.ha.cluster_health:
-            <<: *health
-            leaders: true # a new kubelet restarts the static pods of its host
-            drains: "{{ ansible_play_batch | select('in', upgrade_made.names) | map('extract', upgrade_made.names) | list }}"
-          delegate_to: "{{ upgrade_made.api_host }}"
-          run_once: true
-          register: __upgrade_before
-
-        - name: Let cluster DNS survive the drain
-          kubeadm.ha.cluster_dns:
-            nodes: "{{ upgrade_made.nodes }}"
-            after_drains: "{{ upgrade_made.kubelets is truthy }}"
-          delegate_to: "{{ upgrade_made.api_host }}"
-          run_once: true
-
-        - name: Upgrade the node, and uncordon it in any case
-          block:
-            - name: Drain the node
-              kubeadm.ha.node_drain:
-                name: "{{ upgrade_made.names[inventory_hostname] }}"
-                timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}"
-              delegate_to: "{{ upgrade_made.api_host }}"
-
-            - name: Install kubeadm
-              ansible.builtin.import_role:
-                name: kubeadm.ha.kubernetes_packages
-              vars:
-                kubernetes_packages_only_kubeadm: true
-                kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
-
-            - name: Upgrade the container runtime, and configure it for this version
-              ansible.builtin.import_role:
-                name: kubeadm.ha.container_runtime
-              vars: *runtime
-
-            - name: Wait until the node is Ready with the new container runtime
-              kubeadm.ha.node_ready:
-                endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-                runtime_version: "{{ upgrade_made.runtimes[inventory_hostname] }}"
-              # An old kubelet may not work with it. Then the wait for the new kubelet follows.
-              when: >-
-                inventory_hostname in upgrade_made.runtimes and upgrade_made.names[inventory_hostname] in upgrade_made.nodes
-                and upgrade_made.kubelets[inventory_hostname] is version('v1.23', '>=')
-
-            # If the host reboots after the installation, it starts the new kubelet. So its configuration comes first.
-            - name: Configure the new kubelet
-              kubeadm.ha.kubelet_upgrade:
-                version: "{{ cluster_kubernetes_version }}"
-                endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-                restart: false
-
-            - name: Install kubelet and kubectl
-              ansible.builtin.import_role:
-                name: kubeadm.ha.kubernetes_packages
-              vars:
-                kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
-
-            - name: Run the new kubelet
-              kubeadm.ha.kubelet_upgrade:
-                version: "{{ cluster_kubernetes_version }}"
-                endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-          always:
-            - name: Uncordon the node, unless it was cordoned before
-              kubeadm.ha.node_drain:
-                name: "{{ upgrade_made.names[inventory_hostname] }}"
-                state: schedulable
-              delegate_to: "{{ upgrade_made.api_host }}"
-
-        - name: Wait until the workloads of the evicted pods are available again
-          kubeadm.ha.cluster_health:
-            endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
-            workloads: "{{ __upgrade_before.workloads }}"
-            ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
-            timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(300) }}"
-          delegate_to: "{{ upgrade_made.api_host }}"
-          run_once: true
-          when: __upgrade_before.workloads is truthy
+        - name: Drain and upgrade the hosts
+          ansible.builtin.import_tasks: tasks/drain.yml
+          vars:
+            __drain_work: upgrade_node.yml
+            __drain: >-
+              {{ dict(upgrade_made, owner='upgrade', healthy=upgrade_made.control_planes, seconds=upgrade_drain_timeout_seconds | default(300)) }}
       rescue: *advice
 
 - name: Upgrade the workers in batches
@@ -337,6 +227,7 @@
           kubeadm.ha.node_drain:
             name: "{{ item }}"
             state: schedulable
+            owner: upgrade
           loop: "{{ upgrade_made.cordoned }}"
           delegate_to: "{{ upgrade_made.api_host }}"
 
@@ -360,6 +251,18 @@
         - name: Print a summary
           ansible.builtin.debug:
             msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
-
-        - *result
       rescue: *advice
+
+- name: Return the plan and the duration
+  hosts: etcd:control_plane:workers:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Return them to AWX and other programs
+      ansible.builtin.set_stats:
+        data:
+          upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
+      run_once: true
+      when: ansible_play_hosts == ansible_play_hosts_all
+
+- name: Return the result
+  ansible.builtin.import_playbook: phases/close.yml

@@ -145,4 +145,5 @@
       kubeadm.ha.node_drain:
         name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
         state: schedulable
+        owner: site
       delegate_to: "{{ cluster_plan_made.api_host }}"

@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     UNCHANGED,
@@ -32,6 +32,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import kubespray
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.steps import of_site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads, manifests
@@ -94,6 +95,8 @@ class ActionModule(PlanAction):
             made.warnings = [one for one in made.warnings if one.subject != "cluster DNS"]
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
+        if alone:
+            notes.add(steps=[*map(vars, of_site(made))], charts=[one["digest"] for one in made.charts])
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
         return {**site.result(wanted, seen, made), "network": network}
 
@@ -105,6 +108,7 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
         problems
         + manifests.read_all(inventory.manifests_of_role(), inventory_dir, inventory.cluster["cluster_bundle"])[1]
     )
+    notes.add(goal=inventory.digest(objects))
     return {
         "checked_at": time.time(),
         "endpoint": inventory.cluster["cluster_control_plane_endpoint"],

@@ -18,11 +18,20 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import wr
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups, checks, formats, report
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import UNKNOWN, Finding, State, each
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import (
+    FAIL,
+    UNKNOWN,
+    WARN,
+    Finding,
+    State,
+    each,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 
 
 class ActionModule(action.PlanAction):
@@ -59,6 +68,11 @@ class ActionModule(action.PlanAction):
         Display().display(formats.text(made))
         for problem in codes.unknown_waivers(options["waivers"]):
             Display().warning(str(problem))
+        wrong = [
+            one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in options["waivers"]
+        ]
+        command = advice.after("health", wrong, unfinished(state.looks))
+        notes.add(status="done", next=command and vars(command))
         paths = []
         if options["directory"] and not self._task.check_mode:
             paths = _write(options["directory"], formats.files(made, warnings_fail=options["fail_on"] == "warn"))

@@ -90,10 +90,13 @@ class ActionModule(ActionBase):
                 },
                 "user_bindings": {"type": "list", "elements": "dict", "default": []},
                 "renew_days": {"type": "int", "default": 30},
+                "only_renew": {"type": "bool", "default": False},
                 "oidc": {"type": "dict", "default": {}},
             },
         )
         options["endpoint"] = options["endpoint"] or _one_control_plane(options["nodes"], options["path"])
+        if options["only_renew"] and not os.path.exists(f"{options['path']}-oidc"):
+            options["oidc"] = {}
         result = self._with_certificates(result, options, task_vars)
         path, admin = f"{options['path']}-oidc", _read(options["path"])
         if options["oidc"] and (admin or self._task.check_mode):
@@ -128,6 +131,8 @@ class ActionModule(ActionBase):
         bind, unbind = users.decide(
             map(users.Bound.from_dict, options["user_bindings"]), users.wanted_bindings(options["users"])
         )
+        if options["only_renew"]:
+            bind, unbind, reasons = [], [], {owner: why for owner, why in reasons.items() if os.path.exists(owner.path)}
         result.update(
             path=options["path"],
             changed=bool(reasons or bind or unbind),

@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover, supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, recover, supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -27,11 +27,13 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     refuse,
     registered,
 )
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import diagnosis, encrypted, reading
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import report as restore_report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 
 DEAD = "cluster_dead"
@@ -108,6 +110,14 @@ class ActionModule(PlanAction):
         if not found.restores:
             made.refusals += supplies.of_site(inventory, wanted, seen, made.after or build.Plan(), repairs=True).errors
         Display().display(recover.text(wanted, made, apply=options["apply"], restore=lines))
+        planned = steps.of_repair(made)
+        if restore and not restore.refusals and (found.restores or not options["apply"]):
+            texts = [f"use {restore.source.title}", *restore_report.steps(restore)]
+            planned = (steps.Step(CLUSTER, text, rebuilds=True) for text in texts)
+        notes.add(steps=[*map(vars, planned)])
+        if made.refusals or not options["apply"]:
+            command = advice.of_diagnosis(made, unfinished({host: look for host, look in seen.items() if look}))
+            notes.add(next=command and vars(command))
         refuse(made.refusals if options["apply"] else ())
         result = answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)
         return result | _of_restore(found, inventory, wanted, seen, result)

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.template import Templar
@@ -51,7 +52,9 @@ class ActionModule(PlanAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = inventory_of(task_vars, self._templar)
         refuse(input_problems(inventory, first=False) + _problems(options))
-        request = request_of(inventory, task_vars["groups"]["all"], options)
+        request = request_of(
+            inventory, task_vars["groups"]["all"], options, task_vars["groups"].get("cluster_dead", ())
+        )
         if options["looks"] is None:
             hosts = remove_node.api_hosts(request)
             refuse([] if hosts else [remove_node.last_control_plane(request.name)])
@@ -76,18 +79,21 @@ def inventory_of(task_vars: Mapping[str, Any], templar: Templar) -> Inventory:
     return Inventory.of_groups(task_vars["groups"].get("control_plane", []), task_vars, templar)
 
 
-def request_of(inventory: Inventory, hosts: Iterable[str], options: Mapping[str, Any]) -> remove_node.Request:
+def request_of(
+    inventory: Inventory, hosts: Iterable[str], options: Mapping[str, Any], dead: Collection[str] = ()
+) -> remove_node.Request:
     """The user's request.
 
     Args:
         inventory: the inventory.
         hosts: all of its hosts.
         options: of this module.
+        dead: the group ``cluster_dead``.
     """
     cluster = inventory.cluster
     return remove_node.Request(
         name=options["name"],
-        hosts={host: _host(inventory, host) for host in hosts},
+        hosts={host: replace(_host(inventory, host), is_dead=host in dead) for host in hosts},
         endpoint=cluster["cluster_control_plane_endpoint"],
         external_etcd=cluster["cluster_etcd_topology"] == "external",
         foreign_etcd=external_etcd.described(cluster),

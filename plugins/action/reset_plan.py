@@ -14,7 +14,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reset
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import PlanAction, refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import PlanAction, note_errors, refuse
 
 
 class ActionModule(PlanAction):
@@ -43,6 +43,7 @@ class ActionModule(PlanAction):
         )
         Display().display(plan.text())
         if plan.refusals():
+            note_errors(plan.problems)
             raise AnsibleActionFail("\n  Error: ".join(["Nothing was changed.", *plan.refusals()]))
         hosts = {host: {"removed": list(look.removed), "left": list(look.left)} for host, look in plan.looks.items()}
         return {"cluster_id": plan.cluster, "hosts": hosts}

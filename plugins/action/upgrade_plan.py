@@ -13,6 +13,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import rolling, supplies, upgrade
@@ -22,8 +23,10 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     cluster_state,
     refuse,
 )
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import rollback
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
 
 
@@ -54,10 +57,12 @@ class ActionModule(PlanAction):
         supplied = supplies.of_upgrade(inventory, wanted, seen, made)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
-        looks, stamp = (
-            {host: look for host, look in seen.items() if look},
-            time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()),
-        )
+        looks = {host: look for host, look in seen.items() if look}
+        stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        # site.yml refuses to run in the middle of an upgrade. And a new runtime can need other settings.
+        can_wait = not made.runtimes and not wanted.needs.ignores(rules.WAITING) and not unfinished(looks)
+        waiting = variables.merge(rules.before_upgrade(seen, {*made.kubelets, *made.etcd}, str(made.current)), seen)
+        (made.refusals if can_wait else made.warnings).extend(waiting)
         back = rollback.of(wanted, looks, made, stamp, task_vars.get("ansible_inventory_sources", ()))
         lines = [upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]
         # In check mode, no snapshot is taken.

@@ -85,6 +85,10 @@ options:
     type: list
     elements: dict
     default: []
+  only_renew:
+    description: Whether to create no missing kubeconfig, and to leave the bindings of users as they are.
+    type: bool
+    default: false
   renew_days:
     description:
       - How many days before its end to renew a certificate. If its lifetime is less than three times as long, the

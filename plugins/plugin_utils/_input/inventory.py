@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 import re
 from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import replace
@@ -187,6 +189,23 @@ class Inventory:
         different = variables.differing({host: self.values(host, variables.SHARED) for host in everyone})
         return variables.merge(self._problems, self.scope) + [one for one in different if one.subject not in wrong]
 
+    def problems_of(self, name: str) -> list[Problem]:
+        """Those of one variable, for the hosts whose value was read."""
+        return variables.merge([one for one in self._problems if one.subject == name], self.scope)
+
+    def digest(self, *more: object) -> str:
+        """Of the groups, and of the settings that ``problems`` has read. It is not safe to show."""
+        texts: dict[int, bytes] = {}
+        found = hashlib.sha256(repr([*map(sorted, self.groups.values()), *more]).encode())
+        for (host, name), value in sorted(self._values.items()):
+            if value is not None and variables.is_setting(name):
+                if id(value) not in texts:  # most hosts share their values
+                    text = json.dumps(value, default=str, skipkeys=True)
+                    # Each job of a pipeline can have the inventory in another folder.
+                    texts[id(value)] = hashlib.sha256(text.replace(f'"{self.folder}/', '"').encode()).digest()
+                found.update(f"{host} {name} ".encode() + texts[id(value)])
+        return found.hexdigest()
+
     def _content(self, host: str, name: str) -> list[Problem]:
         """The problems in the value of a variable. Most hosts have the same value, which is checked once."""
         value = self.value(host, name)
@@ -209,7 +228,7 @@ class Inventory:
         """Whether the user sets it for a role. The defaults of a play's roles can use names that are defined later."""
         return name.startswith(variables.ROLES) and name not in self._of_play
 
-    def misspelt(self) -> list[Problem]:
+    def misspelt(self, *, unknown: bool = False) -> list[Problem]:
         """Names that look like those of the collection or of kubespray, unless its variables use them."""
         found: list[Problem] = []
         for host in self.scope:
@@ -220,6 +239,8 @@ class Inventory:
                 ours = (name for name in given if self._values.get((host, name)) is not None)
                 used = {word for name in ours for text in _texts(given[name]) for word in re.findall(r"\w+", text)}
                 found += [one for name, one in alike.items() if name not in used]
+            of_users = [name for name in given if unknown and isinstance(name, str) and variables.is_users(name)]
+            found += [variables.unknown(host, name) for name in of_users if name not in variables.VARIABLES]
             if given.get("cluster_network", "") is None and not re.search(
                 r"\.ya?ml$", str(given.get("inventory_file"))
             ):

@@ -85,6 +85,8 @@ _NODE_ADDRESS = Type(
 _NAME = Type("a name without spaces and quotes", lambda value: value.isprintable() and not {*value} & {*" '\""})
 _NAMES = Type("a list of names", lambda value: all(isinstance(one, str) for one in value))
 _MILLISECONDS = Type("a whole number of milliseconds above 0", lambda value: value > 0)
+_SECONDS = Type("a whole number of seconds from 0", lambda value: value >= 0)
+_DIGEST = Type("the digest of a plan, such as 0123456789-abcdef0123", like(re.compile(r"[0-9a-f]{10}-[0-9a-f]{10}")))
 _ROUTER_ID = Type("a number from 1 to 255", lambda value: 0 < value < 256)
 _ARCHITECTURES = ("amd64", "arm", "arm64", "ppc64le", "s390x")
 _EXPECTED = {bool: "true or false", int: "a whole number", str: "text", list: "a list", dict: "a mapping"}
@@ -117,6 +119,7 @@ class Variable:
 
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
 VARIABLES: dict[str, Variable] = {
+    "cluster_approved_plan": Variable(str, form=_DIGEST, shared=True),
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_audit_log": Variable(bool, shared=True),
     "cluster_backup": Variable(dict, secret=True, groups=_CONTROL_PLANE),
@@ -184,6 +187,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_kubelet_certificates": Variable(bool, shared=True),
     "cluster_kubelet_configuration": Variable(dict, groups=("control_plane", "etcd")),
     "cluster_kubernetes_version": Variable(str, shared=True),
+    "cluster_lease_wait_seconds": Variable(int, 1800, form=_SECONDS, shared=True),
     "cluster_limit_anonymous_access": Variable(bool, shared=True),
     "cluster_load_balancer": Variable(str, None, ("local",), shared=True),
     "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
@@ -243,6 +247,10 @@ LATER_ROLES = (
 """The same for roles that run after them, and for those of other playbooks."""
 # An empty text is a value of these variables, as of those whose default is empty.
 _CAN_BE_EMPTY = ("container_runtime_repository", "container_runtime_repository_key", "virtual_ip_password")
+_OF_ONE_RUN = (
+    *("cluster_approved_plan", "cluster_lease_wait_seconds", "cluster_kubeconfig_path"),
+    *("recover_apply", "recover_confirm"),
+)
 # Variables with this prefix that users do not set: those of the roles cluster_plan and cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
 
@@ -250,6 +258,11 @@ _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "clus
 def is_users(name: str) -> bool:
     """Whether it is a name for users' variables, also if no such variable exists."""
     return _usual(name).startswith("cluster_") and not name.startswith(_OTHERS)
+
+
+def is_setting(name: str) -> bool:
+    """Whether the approval of a plan covers this variable."""
+    return name not in _OF_ONE_RUN and (name in VARIABLES or name in _role_options() or name == "ansible_host")
 
 
 def _usual(name: str) -> str:

@@ -14,7 +14,12 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    report,
+    without_secrets,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
@@ -37,6 +42,7 @@ from .._input import (
 from .._input.inventory import GROUPS, Inventory
 from .._input.wanted import Wanted
 from .._state.observation import Observation
+from . import notes
 
 UNCHANGED = "Nothing was changed."
 
@@ -88,7 +94,14 @@ def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
         AnsibleActionFail: there are some.
     """
     if problems:
+        note_errors(problems)
         raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
+
+
+def note_errors(problems: Collection[Problem]) -> None:
+    """For ``operation_result``."""
+    found = map(vars, sorted({*problems}))
+    notes.add(errors=[{name: without_secrets(str(text)) for name, text in one.items()} for one in found])
 
 
 def refuse_self_hosted(results: Iterable[Mapping[str, Any] | None]) -> None:

@@ -45,11 +45,13 @@ class Host:
         groups: its groups, of ``control_plane``, ``workers``, ``load_balancers`` and ``etcd``.
         node_name: its ``cluster_node_name``.
         addresses: its IP addresses in the inventory.
+        is_dead: it is in the group ``cluster_dead``, so that the run does not contact it.
     """
 
     groups: frozenset[str] = frozenset()
     node_name: str = ""
     addresses: frozenset[str] = frozenset()
+    is_dead: bool = False
 
 
 @dataclass(frozen=True)
@@ -174,7 +176,7 @@ def api_hosts(request: Request) -> list[str]:
     return [
         host
         for host in request.group("control_plane")
-        if name not in (host.lower(), request.hosts[host].node_name.lower())
+        if name not in (host.lower(), request.hosts[host].node_name.lower()) and not request.hosts[host].is_dead
     ]
 
 
@@ -361,6 +363,7 @@ def look_at(request: Request, looks: Mapping[str, Observation | None], api_host:
         healthy = {one.name for one in members_of(source, external_etcd=True) if one.healthy}
         named = {host: _names(host, request.hosts[host], None, {}, ()) for host in request.group("etcd")}
         hosts |= {host for host, own in named.items() if own & healthy}
+    hosts = {host for host in hosts if not request.hosts[host].is_dead}
     return sorted(hosts - {host for host, look in looks.items() if look} - {api_host})
 
 
@@ -584,7 +587,7 @@ def _plan_etcd_endpoints(removal: Removal, request: Request, source: Observation
     if target.role != ETCD_HOST:
         return
     for host in request.group("control_plane"):
-        if _is_ready(request, host, source):
+        if _is_ready(request, host, source) and not request.hosts[host].is_dead:
             removal.followers.append(host)
         else:
             action = "The next run of site.yml with this host updates its etcd endpoints."

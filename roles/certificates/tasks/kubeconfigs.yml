@@ -15,5 +15,6 @@
     users: "{{ certificates_users }}"
     oidc: "{{ cluster_oidc | default({}, true) }}"
     user_bindings: "{{ __certificates_health.user_bindings }}"
+    only_renew: "{{ __certificates_only_renew | default(false) }}" # changes of cluster_users wait for site.yml
     renew_days: "{{ certificates_days }}"
   when: certificates_kubeconfig is exists

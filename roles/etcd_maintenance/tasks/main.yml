@@ -1,40 +1,6 @@
 ---
-- name: Look at etcd from the first control plane that reaches it
-  kubeadm.ha.etcd_maintenance:
-    force: "{{ etcd_maintenance_force }}"
-  check_mode: true
-  changed_when: false # the task only reads the state
-  loop: "{{ ansible_play_hosts_all }}"
-  loop_control:
-    break_when: __etcd_maintenance_look.plan is defined
-  delegate_to: "{{ item }}"
-  run_once: true
-  register: __etcd_maintenance_look
-  ignore_unreachable: true # one control plane is enough
-  ignore_errors: true # noqa: ignore-errors
+- name: Plan
+  ansible.builtin.import_tasks: _plan.yml
 
-- name: Print the plan
-  ansible.builtin.debug:
-    msg: "{{ __etcd_maintenance_found.plan }}"
-  when: __etcd_maintenance_found is truthy
-  run_once: true
-
-- name: Refuse with all reasons
-  ansible.builtin.fail:
-    msg: "{{ (['Nothing was changed.'] + __etcd_maintenance_failures) | join('\n  Error: ') }}"
-  when: __etcd_maintenance_found is falsy or __etcd_maintenance_found is failed
-  run_once: true
-
-- name: Defragment one member after the other, the leader last
-  kubeadm.ha.etcd_maintenance:
-    force: "{{ etcd_maintenance_force }}"
-    timeout_seconds: "{{ etcd_maintenance_timeout_seconds }}"
-  delegate_to: "{{ __etcd_maintenance_found.item }}"
-  run_once: true
-  register: etcd_maintenance_made
-
-- name: Print a summary
-  ansible.builtin.debug:
-    msg: "Defragmented: {{ etcd_maintenance_made.defragmented | join(', ') or 'no member' }}."
-  when: not ansible_check_mode
-  run_once: true
+- name: Defragment
+  ansible.builtin.import_tasks: _apply.yml

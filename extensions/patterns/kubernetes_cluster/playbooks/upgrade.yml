@@ -1,3 +1,8 @@
 ---
 - name: Upgrade Kubernetes
   ansible.builtin.import_playbook: kubeadm.ha.upgrade
+  vars:
+    # In a workflow, AWX passes the result of the job before the approval.
+    __operation_approved: >-
+      {{ operation_result.digest if operation_result is defined
+      and [operation_result.operation, operation_result.status] == ['upgrade', 'planned'] else '' }}

@@ -1,0 +1,10 @@
+---
+- name: End the run
+  hosts: localhost:control_plane:workers:load_balancers:etcd:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Release the lease, and return the result to AWX and other programs
+      kubeadm.ha.operation:
+        step: close
+      delegate_to: localhost
+      run_once: true

@@ -1,0 +1,52 @@
+---
+- name: Prepare the nodes and the etcd hosts
+  hosts: control_plane:workers:etcd:&plan_prepare:!cluster_dead:!cluster_kept
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
+  gather_facts: false
+  any_errors_fatal: true # no host joins until all of them are prepared
+  roles:
+    - role: kubeadm.ha.preflight
+      preflight_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      preflight_more_packages: >-
+        {{ cluster_plan_made.hosts[inventory_hostname].packages + cluster_plan_made.hosts[inventory_hostname].kernel_packages
+        + ([] if container_runtime_repository or cluster_plan_made.hosts[inventory_hostname].has_runtime
+        or cluster_plan_made.hosts[inventory_hostname].upstream_runtime else container_runtime_packages) }}
+      preflight_hosts: "{{ cluster_plan_made.addresses }}"
+      preflight_hosts_complete: "{{ cluster_plan_made.is_complete }}"
+    - role: kubeadm.ha.container_runtime
+      container_runtime_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      container_runtime_version: "{{ cluster_plan_made.hosts[inventory_hostname].runtime_version }}"
+      container_runtime_upstream: "{{ cluster_plan_made.hosts[inventory_hostname].upstream_runtime }}"
+      container_runtime_install_packages: "{{ container_runtime_repository | length > 0 }}" # preflight installs the distribution's packages
+    - role: kubeadm.ha.kubernetes_packages
+      kubernetes_packages_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+
+- name: Run a proxy on each node
+  hosts: plan_local_proxy:!cluster_dead
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.local_proxy
+      local_proxy_state: present
+      local_proxy_servers: "{{ cluster_plan_made.local_proxy.servers }}"
+      local_proxy_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+      local_proxy_packages: [] # preflight has installed them
+
+- name: Import the images of the bundle
+  hosts: plan_images:!cluster_dead
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Copy those that the host lacks, and pin them
+      kubeadm.ha.bundle_images:
+        files: "{{ cluster_plan_made.hosts[inventory_hostname].images }}"
+        socket: "{{ cluster_cri_socket | default(omit, true) }}"
+
+- name: Prepare the network of the nodes
+  hosts: control_plane:workers:&plan_prepare:!cluster_dead:!cluster_kept
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - role: kubeadm.ha.cni
+      cni_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"

@@ -1,0 +1,13 @@
+---
+- name: Look at every host
+  ansible.builtin.import_tasks: ../tasks/look.yml
+  vars:
+    __cluster_plan_rolling: false
+
+- name: Decide what each host needs
+  ansible.builtin.import_role:
+    name: kubeadm.ha.cluster_plan
+    tasks_from: _decide
+
+- name: Return the plan
+  ansible.builtin.import_tasks: ../tasks/plan_result.yml

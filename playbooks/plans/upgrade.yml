@@ -1,0 +1,14 @@
+---
+- name: Look at every host
+  ansible.builtin.import_tasks: ../tasks/look.yml
+
+- name: Plan the upgrade
+  ansible.builtin.import_role:
+    name: kubeadm.ha.upgrade
+  vars:
+    upgrade_control_plane: "{{ cluster_plan_control_plane }}"
+    upgrade_workers: "{{ cluster_plan_workers }}"
+    upgrade_load_balancers: "{{ cluster_plan_load_balancers }}"
+    upgrade_etcd: "{{ cluster_plan_etcd }}"
+    upgrade_observation: __cluster_plan_observation
+    upgrade_outside: "{{ __cluster_plan_outside.results }}"

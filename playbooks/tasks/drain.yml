@@ -1,0 +1,65 @@
+---
+# The drain of all operations, for one batch of hosts. __drain has the plan's values, and:
+#   owner      the operation
+#   seconds    the limit for the drain, and for the return of the workloads
+#   healthy    the nodes that have to be Ready first
+# The tasks in the file __drain_work run while the nodes are empty. Without it, the nodes stay cordoned.
+- name: End a run that has lost a host or its lease
+  kubeadm.ha.operation:
+    step: gate
+  run_once: true
+
+- name: Wait until the cluster can spare these hosts
+  kubeadm.ha.cluster_health:
+    endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+    nodes: "{{ __drain.healthy }}"
+    members: "{{ __drain.members | default(omit) }}"
+    external_etcd: "{{ __drain.external_etcd | default(omit) }}"
+    ready: "{{ __drain_work is defined }}"
+    leaders: "{{ __drain_work is defined }}" # the last host may have had them
+    drains: "{{ ansible_play_batch | select('in', __drain.names) | map('extract', __drain.names) | list }}"
+    timeout_seconds: 300
+  delegate_to: "{{ __drain.api_host }}"
+  run_once: true
+  register: __drain_before
+
+- name: Let cluster DNS survive the drain
+  kubeadm.ha.cluster_dns:
+    nodes: "{{ __drain.nodes }}"
+    after_drains: true
+  delegate_to: "{{ __drain.api_host }}"
+  run_once: true
+  when: __drain_work is defined
+
+- name: Work on the empty node, and uncordon it in any case
+  block:
+    - name: Drain the node
+      kubeadm.ha.node_drain:
+        name: "{{ __drain.names[inventory_hostname] }}"
+        owner: "{{ __drain.owner }}"
+        timeout_seconds: "{{ __drain.seconds }}"
+      delegate_to: "{{ __drain.api_host }}"
+      register: __drain_done
+      when: inventory_hostname in __drain.names
+
+    - name: Work on the host
+      ansible.builtin.include_tasks: "{{ __drain_work }}"
+      when: __drain_work is defined
+  always:
+    - name: Uncordon the node, unless it was cordoned before
+      kubeadm.ha.node_drain:
+        name: "{{ __drain.names[inventory_hostname] }}"
+        owner: "{{ __drain.owner }}"
+        state: schedulable
+      delegate_to: "{{ __drain.api_host }}"
+      when: __drain_work is defined and inventory_hostname in __drain.names
+
+- name: Wait until the workloads of the evicted pods are available again
+  kubeadm.ha.cluster_health:
+    endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+    workloads: "{{ __drain_before.workloads }}"
+    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+    timeout_seconds: "{{ __drain.seconds }}"
+  delegate_to: "{{ __drain.api_host }}"
+  run_once: true
+  when: __drain_before.workloads is truthy

@@ -1,0 +1,251 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The frame of all playbooks; the decisions are in ``plugin_utils/_operations/frame``."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+import time
+from collections.abc import Mapping
+from dataclasses import asdict
+from functools import cached_property
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.utils.display import Display
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.variables import DEFAULTS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
+    PlanAction,
+    gather,
+    observation,
+    refuse,
+    registered,
+)
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import (
+    advice,
+    approval,
+    lease,
+    records,
+    rules,
+    steps,
+)
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import Unfinished, unfinished
+
+STEPS = ("open", "lease", "check", "approve", "report", "gate", "close")
+WAIT = "cluster_lease_wait_seconds"
+_OFF = ("none", "", "false", "no", "off", "0", "show")
+
+
+class ActionModule(PlanAction):
+    """See plugins/modules/operation.py for options and return values."""
+
+    OPTIONS = {"step": {"type": "str", "required": True, "choices": [*STEPS]}, "name": {"type": "str"}}
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        self.vars, self.noted = task_vars, notes.read()
+        self.name: str = options["name"] or self.noted["operation"]
+        self.record = records.OPERATIONS[self.name]
+        return getattr(self, f"_{options['step']}")() or {}
+
+    def _open(self) -> None:
+        if self.noted:  # a playbook of the user can go on after a failure
+            lease.order(self.noted["lease"], ends=True)
+        user = self._value("awx_user_name") or os.environ.get("USER") or f"user {os.getuid()}"
+        place = f"in job {job}" if (job := self._value("awx_job_id")) else f"on {socket.gethostname()}"
+        own = lease.of_this_run(self.name, f"{user} {place}")
+        notes.write(operation=self.name, lease=own, began=time.time(), status="refused")
+        limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
+        refuse([*records.check(self.record, self.vars["groups"], limit, self.vars["ansible_run_tags"])])
+        if self.name not in ("site", "plan", "recover", "export"):  # the plan of site.yml prints them itself
+            for line in report(self._inventory.misspelt(unknown=True)):
+                Display().display(line)
+
+    def _lease(self) -> dict[str, Any]:
+        if not self._changes or self._task.check_mode:
+            return {"enough": True}
+        given, own = self._setting(WAIT), self.noted["lease"]
+        deadline, told = self.noted["began"] + (DEFAULTS[WAIT] if given is None else given), set[Problem]()
+
+        def waits(other: Mapping[str, Any], is_alive: bool) -> bool:
+            # A run that has already looked at the cluster waits only to see whether the other one lives.
+            is_over = time.time() > deadline or "__operation_has_looked" in self.vars
+            if (is_alive and is_over) or (self.name == "recover" and not self._has_quorum):
+                return False
+            if (problem := lease.problem(other, "This run waits for it.")) not in told:
+                told.add(problem)
+                Display().display(str(problem))
+            return True
+
+        state, found = lease.take(self._shell, own, waits)
+        if state == lease.OTHER and (self.name != "recover" or self._has_quorum):
+            refuse([lease.problem(found, "Wait until it has ended, or stop it. Then run the same command again.")])
+        if state == lease.OTHER:
+            Display().warning(str(lease.problem(found, "Stop it. A repair without a quorum does not wait.")))
+        elif found.get("digest") == self._approved:
+            notes.add(stored=found)
+        if state:
+            lease.keep(self._shell, own)
+        # All runs ask the control planes in the same order, so that they meet on the first one that answers.
+        return {
+            "enough": bool(state)
+            and {*self.vars["ansible_play_hosts_all"]} <= {*self.vars["groups"].get("workers", ())}
+        }
+
+    def _shell(self, command: str) -> str | None:
+        try:
+            return str(self._low_level_execute_command(command)["stdout"])
+        except AnsibleError:  # the plan reports hosts that do not answer
+            return None
+
+    def _check(self) -> None:
+        if self._changes:
+            endpoint = local_proxy.endpoint(self._inventory.values(self._host, local_proxy.VARIABLES)) or ""
+            refuse([*rules.check(self.record, self._seen, self._work, endpoint)])
+
+    def _approve(self) -> None:
+        self._check()
+        if not self.record.result:
+            return notes.add(status="started")
+        found = [approval.Step(**one) for one in self.noted.get("steps", ())]
+        if self.name in steps.OF_RESULT:
+            found += steps.OF_RESULT[self.name](self.vars[self.record.result])
+        if self.name in steps.OF_EACH_HOST:
+            each = registered(
+                {"scope": self.vars["ansible_play_hosts_all"], "observation": self.record.result}, self.vars
+            )
+            found += [approval.Step(host, one) for host in each for one in steps.OF_EACH_HOST[self.name](each[host])]
+        found = [*dict.fromkeys(found)]
+        cluster = self.vars[self.record.result].get("cluster_id") or self._cluster_id
+        goal = [self.record.result, self.noted.get("goal"), sorted(self.vars["ansible_play_hosts_all"])]
+        digest = approval.digest(goal, [cluster, self.noted.get("charts")], found)
+        notes.add(digest=digest, cluster_id=cluster, steps=[*map(asdict, found)])
+        others = [one for one in self._work if one.playbook != self.name]
+        lines = [
+            f"Unfinished: {one.name}. To continue it, run {advice.Command(one.playbook, one.variables)}"
+            for one in others
+        ]
+        Display().display("\n".join([*lines, f"Digest of this plan: {digest}"]))
+        applies = self._changes and not self._task.check_mode
+        if self._approved and self._changes:
+            refuse(approval.check(self._approved, digest, found, self.noted.get("stored", {})))
+            stored = self.noted.get("stored") or approval.record(self._approved, found)
+            lease.order(self.noted["lease"], approval=json.dumps(stored))
+        return notes.add(
+            status="started" if applies else "planned",
+            approved=bool(self._approved),
+            unfinished=[one.name for one in self._work],
+        )
+
+    def _report(self) -> dict[str, Any]:
+        noted, command = self.noted, None
+        if "next" in noted:
+            command = noted["next"] and advice.Command(**noted["next"])
+        elif noted["status"] == "refused":
+            command = advice.after(
+                self.name, [Problem(**one) for one in noted.get("errors", ())] or [*rules.signs(self._seen)], self._work
+            )
+        if command:
+            Display().display(f"Next, run {command}")
+        if "unfinished" not in noted:
+            notes.add(
+                unfinished=[one.name for one in self._work], cluster_id=noted.get("cluster_id") or self._cluster_id
+            )
+        notes.add(next=command and asdict(command))
+        return _result()
+
+    def _gate(self) -> None:
+        # Ansible goes on after a host has become unreachable, also with any_errors_fatal.
+        heading, again = "The run has stopped.", "run the same command again."
+        if lost := sorted({*self.vars["ansible_play_hosts_all"]} - {*self.vars["ansible_play_hosts"]}):
+            found, action = f"an unfinished step on {listed(lost)}", f"See the error above, and {again}"
+            refuse([Problem(CLUSTER, f"{self.name}.yml", found, "none", action, "UnfinishedRun")], heading)
+        if self.name != "recover" and lease.is_lost(self.noted["lease"]):
+            refuse([lease.problem({}, f"This run has lost the lease. When the other one has ended, {again}")], heading)
+
+    def _close(self) -> dict[str, Any]:
+        self._gate()
+        is_used = self.noted.get("approved") or self.name == "reset"
+        lease.order(self.noted["lease"], ends=True, approval="" if is_used else "keep")
+        notes.add(status="planned" if self.noted["status"] == "planned" or self._task.check_mode else "done")
+        return _result()
+
+    def _value(self, name: str) -> Any:
+        return self._templar.template(self.vars.get(name))
+
+    def _setting(self, name: str) -> Any:
+        """A variable of the frame, from the first host that has it."""
+        found = [self._inventory.value(host, name) for host in self._inventory.scope]
+        refuse(self._inventory.problems_of(name))
+        return next((value for value in found if value is not None), None)
+
+    @cached_property
+    def _inventory(self) -> Inventory:
+        groups = self.vars["groups"]
+        planes = sorted({*groups.get("control_plane", ())} - {*groups.get(records.DEAD, ())})
+        return Inventory.of_run(planes or [self.vars["inventory_hostname"]], self.vars, self._templar)
+
+    @property
+    def _host(self) -> str:
+        return self._inventory.scope[0]
+
+    @property
+    def _approved(self) -> str:
+        return str(self._setting(approval.VARIABLE) or self._value("__operation_approved") or "")
+
+    @property
+    def _changes(self) -> bool:
+        names = self.record.changes
+        return names == records.ALWAYS or any(str(self._value(name)).lower() not in _OFF for name in names)
+
+    @cached_property
+    def _seen(self) -> rules.Seen:
+        """The hosts with a control plane or an etcd member, as far as this operation has asked them."""
+        if self.name == "remove_node":
+            each = self.vars.get("remove_node_control_planes", {}).get("results", ())
+            return {one["item"]["host"]: observation(one) for one in each}
+        members = self._inventory.groups["control_plane"] | self._inventory.groups["etcd"]
+        name = "__cluster_plan_observation" if "goal" in self.noted else "__operation_observation"
+        outside = self.vars.get("__cluster_plan_outside", {}).get("results", ()) if "goal" in self.noted else ()
+        scope = members.intersection(self.vars["ansible_play_hosts_all"]) if name in self.vars else ()
+        return gather({"scope": scope, "observation": name, "outside_scope": outside}, self.vars)
+
+    @cached_property
+    def _looks(self) -> sides.Looks:
+        return {host: look for host, look in sorted(self._seen.items()) if look}
+
+    @cached_property
+    def _work(self) -> list[Unfinished]:
+        return unfinished(self._looks)
+
+    @property
+    def _has_quorum(self) -> bool:
+        return bool(sides.with_quorum(self._looks)) or any(look.api_answers for look in self._looks.values())
+
+    @property
+    def _cluster_id(self) -> str:
+        return pki.cluster_id(next((look.ca for look in self._looks.values() if look.ca), None))
+
+
+def _result() -> dict[str, Any]:
+    """The statistic, as set_stats returns it."""
+    noted = notes.read()
+    command = noted.get("next") or (noted["status"] == "started" and {"playbook": noted["operation"], "repeat": True})
+    following = advice.Command(**command) if command else None
+    result = {
+        **{name: noted.get(name, "") for name in ("operation", "status", "cluster_id", "digest")},
+        **{name: noted.get(name, []) for name in ("errors", "unfinished")},
+        "steps": [{"subject": one["subject"], "action": one["action"]} for one in noted.get("steps", ())],
+        "next": following and {**asdict(following), "command": str(following)},
+        "seconds": round(time.time() - noted["began"]),
+    }
+    return {"ansible_stats": {"data": {"operation_result": result}, "per_host": False, "aggregate": False}}

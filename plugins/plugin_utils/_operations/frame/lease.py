@@ -1,0 +1,147 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The lease of a run: a file on the control planes, so that it also works without a cluster and without a quorum.
+
+Ansible has no task that runs after each failure. So a process on the controller renews the file of each host, and
+deletes it when the run has ended. No clocks are compared: a lease has expired if another run sees no renewal.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shlex
+import signal
+import time
+import uuid
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any, Optional
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+
+from .. import notes
+
+FOLDER = "/var/lib"
+RENEWAL_SECONDS, LIFETIME_SECONDS, REBOOT_SECONDS = 5, 30, 120
+
+# A module would cost ten times as much, each five seconds. Arguments: folder, run, expired lease, new lease, approval.
+_SWAP = """umask 077; cd "$1" && exec 9<. && flock -w 10 9 || exit
+found=$(cat kubeadm.ha.lease 2>/dev/null)
+case "$found" in ""|*"$2"*|"$3") ;; *) printf 'other %s\\n' "$found"; exit;; esac
+put() { if [ "$2" ]; then printf %s "$2" >"$1"; else rm -f "$1"; fi; }
+put kubeadm.ha.lease "$4" && { [ "$5" = keep ] || put kubeadm.ha.approval "$5"; } || exit
+echo "held $(cat kubeadm.ha.approval 2>/dev/null)"
+"""
+HELD, OTHER = "held", "other"
+Shell = Callable[[str], Optional[str]]
+"""Runs a command on a control plane. Returns its output, or None without a connection."""
+
+
+def of_this_run(operation: str, owner: str) -> dict[str, Any]:
+    """Call it in a task, whose parent is the run."""
+    facts = {"operation": operation, "owner": owner, "start": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
+    return facts | {"id": uuid.uuid4().hex, "machine": _machine(), "process": os.getppid()}
+
+
+def _machine() -> str:
+    """The same text wherever a process ID has the same meaning; empty if that is unknown."""
+    try:
+        return Path("/proc/sys/kernel/random/boot_id").read_text().strip() + os.readlink("/proc/self/ns/pid")
+    except OSError:
+        return ""
+
+
+def _runs(process: int) -> bool:
+    try:
+        os.kill(process, 0)
+    except OSError as error:
+        return not isinstance(error, ProcessLookupError)
+    return True
+
+
+def _parsed(text: str) -> dict[str, Any]:
+    with contextlib.suppress(ValueError, TypeError):  # a power failure can leave half a file
+        return dict(json.loads(text))
+    return {}
+
+
+def _swap(
+    shell: Shell, own: Mapping[str, Any], expired: str = "", approval: str = "keep", *, ends: bool = False
+) -> tuple[str, str]:
+    """``HELD`` and the stored approval, or ``OTHER`` and the other run's lease. Both are empty without an answer."""
+    new = "" if ends else json.dumps({**own, "renewal": time.time()})
+    output = shell(shlex.join(["sh", "-c", _SWAP, "sh", FOLDER, own["id"], expired, new, approval])) or ""
+    answers = (line.rstrip().partition(" ")[::2] for line in output.splitlines())
+    return next((answer for answer in answers if answer[0] in (HELD, OTHER)), ("", ""))
+
+
+def take(
+    shell: Shell, own: Mapping[str, Any], waits: Callable[[Mapping[str, Any], bool], bool]
+) -> tuple[str, dict[str, Any]]:
+    """Like ``_swap``. ``waits`` gets the lease of another run, and whether that run has proven to be alive."""
+    seen, expired, is_alive, changed, answered = "", "", False, 0.0, 0.0
+    while True:
+        (state, text), now = _swap(shell, own, expired), time.monotonic()
+        if state == HELD or (not state and (not seen or now > answered + REBOOT_SECONDS)):
+            return state, _parsed(text)
+        if text != seen:  # also without an answer, because the other run may be rebooting this host
+            is_alive, changed = is_alive or bool(seen and text), now
+        seen, answered = (text, now) if state else (seen, answered)
+        other = _parsed(seen)
+        has_ended = own["machine"] and other.get("machine") == own["machine"] and not _runs(other["process"])
+        if expired != seen and (has_ended or now > changed + LIFETIME_SECONDS):
+            expired = seen
+        elif waits(other, is_alive):
+            time.sleep(2)
+        else:
+            return OTHER, other
+
+
+def keep(shell: Shell, own: Mapping[str, Any]) -> None:
+    """Renew the lease of one host in a process that outlives this task."""
+    name = f"lease-{own['id']}-{uuid.uuid4().hex}"
+    notes.write(name, order={}, state=HELD)
+    if os.fork():
+        return
+    try:
+        os.setsid()
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, signal.SIG_DFL)
+        # Whoever reads the output of the run would wait for this process.
+        null = os.open(os.devnull, os.O_RDWR)
+        for descriptor in map(int, os.listdir("/dev/fd")):
+            os.dup2(null, descriptor)
+        done, due = dict[str, Any](), time.monotonic() + RENEWAL_SECONDS
+        while not done.get("ends"):
+            time.sleep(0.1)
+            asked = notes.read(f"order-{own['id']}") if _runs(own["process"]) and notes.read(name) else {"ends": True}
+            if asked != done or time.monotonic() > due:
+                state, done, due = _swap(shell, own, **asked)[0], asked, time.monotonic() + RENEWAL_SECONDS
+                with contextlib.suppress(OSError):  # Ansible has deleted the folder
+                    notes.write(name, order=done, state=state)
+    finally:
+        os._exit(0)
+
+
+def _keepers(own: Mapping[str, Any]) -> list[dict[str, Any]]:
+    return [notes.read(path.name) for path in notes.folder().glob(f"lease-{own['id']}-*")]
+
+
+def order(own: Mapping[str, Any], **asked: Any) -> None:
+    """Let these processes store an ``approval``, or tell them that the run ``ends``."""
+    notes.write(f"order-{own['id']}", **asked)
+    wait.until(lambda: all(one["order"] == asked for one in _keepers(own)), RENEWAL_SECONDS, 0.02)
+
+
+def is_lost(own: Mapping[str, Any]) -> bool:
+    """Whether another run has taken the lease, for example while the controller had no network."""
+    return {one["state"] for one in _keepers(own)} - {""} == {OTHER}
+
+
+def problem(other: Mapping[str, Any], action: str) -> Problem:
+    found = "{operation}.yml, which {owner} started at {start}".format(**other) if "start" in other else "another run"
+    return Problem(CLUSTER, "lease", found, "no other run that changes the cluster", action, "OperationRunning")

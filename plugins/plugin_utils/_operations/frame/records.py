@@ -1,0 +1,122 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One record for each playbook: what the frame requires of a run. docs/operations/runs.md shows them as a table."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
+
+from ..._input import cluster_input
+from ..._input.inventory import GROUPS
+from ..._state.unfinished import RESTORE
+
+DEAD = "cluster_dead"
+PLANES, WITH_KUBELET = ("control_plane",), ("etcd", "control_plane", "workers")
+ANY, ALL_HOSTS, REFUSED = "allowed", "needs all its hosts", "refused"
+NEVER, ALWAYS = (), ("always",)
+
+
+@dataclass(frozen=True)
+class Operation:
+    """The rules of a playbook.
+
+    Attributes:
+        groups: the run needs a host of them; none if the playbook needs no cluster.
+        planned_on: the hosts of its plan, unless they are those of the groups.
+        changes: the variables with which it changes the cluster, and so takes the lease.
+        result: the variable in which it registers its plan.
+        limit: its rule for ``--limit``.
+        needs_answers: all its hosts have to answer. Other plans decide which ones they can do without.
+        refuses_dead: none of its hosts may be dead.
+        needs_control_plane: otherwise, it also works with an inventory of other hosts.
+        uses_endpoint: it reaches the cluster at the inventory's endpoint, and does not create that endpoint.
+        blocked_by: unfinished work that stops it. Its plan can name more, for single steps.
+    """
+
+    groups: tuple[str, ...] = GROUPS
+    planned_on: str = ""
+    changes: tuple[str, ...] = NEVER
+    result: str = ""
+    limit: str = ANY
+    needs_answers: bool = False
+    refuses_dead: bool = False
+    needs_control_plane: bool = True
+    uses_endpoint: bool = False
+    blocked_by: tuple[str, ...] = (RESTORE,)
+
+    @property
+    def hosts(self) -> str:
+        return self.planned_on or ":".join([*self.groups, f"!{DEAD}"])
+
+
+OPERATIONS = {
+    "site": Operation(changes=ALWAYS, result="cluster_plan_made"),
+    "plan": Operation(result="cluster_plan_made"),
+    "upgrade": Operation(WITH_KUBELET, changes=ALWAYS, result="upgrade_made", uses_endpoint=True),
+    "reboot": Operation(WITH_KUBELET, changes=ALWAYS, result="reboot_made", uses_endpoint=True),
+    "remove_node": Operation(PLANES, "localhost", ALWAYS, "remove_node_planned", REFUSED, uses_endpoint=True),
+    "recover": Operation(changes=("recover_apply",), result="recover_made", limit=ALL_HOSTS, blocked_by=()),
+    "certificates": Operation(
+        WITH_KUBELET,
+        changes=("certificates_renew", "certificates_rotate_ca"),
+        result="certificates_made",
+        needs_control_plane=False,
+        uses_endpoint=True,
+    ),
+    "encryption": Operation(PLANES, changes=("encryption_action",), result="__encryption_made"),
+    "etcd_maintenance": Operation(PLANES, changes=ALWAYS, result="__etcd_maintenance_look"),
+    "take_over_etcd": Operation(
+        PLANES, changes=ALWAYS, result="__take_over_etcd", limit=ALL_HOSTS, needs_answers=True, refuses_dead=True
+    ),
+    "self_hosting": Operation(
+        PLANES, changes=ALWAYS, result="__self_hosting_look", limit=ALL_HOSTS, needs_answers=True
+    ),
+    "reset": Operation(changes=ALWAYS, result="reset_plan_made", needs_control_plane=False, blocked_by=()),
+    "health": Operation(),
+    "snapshot": Operation(PLANES),
+    "rehearse_restore": Operation((), "localhost"),
+    "open_snapshot": Operation((), "localhost"),
+    "export": Operation((), "all:!bastion"),  # kubespray's jump host
+    # They contact no host. A dead one needs its files when it is back.
+    "artifacts": Operation(planned_on=":".join(GROUPS)),
+    "bundle": Operation(planned_on=":".join(GROUPS)),
+}
+
+
+def check(
+    operation: Operation, groups: Mapping[str, Collection[str]], limit: Collection[str] | None, tags: Collection[str]
+) -> Iterator[Problem]:
+    """Why a run cannot begin. ``limit`` has the hosts that ``--limit`` selects."""
+    if not {"all", "untagged"} & {*tags}:
+        action = "Remove them. Each step needs the steps before it. To choose hosts, use --limit."
+        yield Problem(CLUSTER, "--tags", ", ".join(tags), "no tags", action, "TasksLeftOut")
+    if not operation.groups:
+        if not groups["all"] and operation.planned_on != "localhost":
+            action = "Name the hosts of the cluster with -i."
+            yield Problem(CLUSTER, "inventory", "no host", "at least one", action, "MissingHosts")
+        return
+    dead, own = {*groups.get(DEAD, ())}, {host for name in operation.groups for host in groups.get(name, ())}
+    alive = own - dead
+    if not alive or (operation.needs_control_plane and not {*groups.get("control_plane", ())} - dead):
+        yield from cluster_input.no_control_plane(groups)
+    if operation.refuses_dead and own & dead:
+        action = "All members have to work while one moves. Repair the host, and take it out of this group."
+        yield Problem(CLUSTER, f"group {DEAD}", listed(sorted(own & dead)), "no control plane", action, "HostLeftOut")
+    if limit is None:
+        return
+    if operation.limit == REFUSED:
+        action = "Set the host to remove with -e remove_node_name=NAME only."
+        yield Problem(CLUSTER, "--limit", listed(sorted(limit)), "no limit", action, "HostLeftOut")
+    elif not alive & {*limit}:
+        found = "no host of the cluster" if operation.groups == GROUPS else f"no host of {', '.join(operation.groups)}"
+        action = f"Correct it, or the group {DEAD}." if dead else "Correct it."
+        yield Problem(CLUSTER, "--limit", found, "at least one", action, "MissingHosts")
+    elif operation.limit == ALL_HOSTS and (missing := sorted(alive - {*limit})):
+        expected = "all control planes" if operation.groups == PLANES else "all hosts"
+        yield Problem(
+            CLUSTER, "--limit", f"{listed(missing)} left out", expected, "Run without --limit.", "HostLeftOut"
+        )

@@ -1,0 +1,37 @@
+---
+- name: Decide what each host needs
+  kubeadm.ha.cluster_plan:
+    control_plane: "{{ cluster_plan_control_plane }}"
+    workers: "{{ cluster_plan_workers }}"
+    load_balancers: "{{ cluster_plan_load_balancers }}"
+    etcd: "{{ cluster_plan_etcd }}"
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: __cluster_plan_observation
+    looked_since: "{{ cluster_plan_check.checked_at }}"
+    network_objects: "{{ cluster_plan_check.network_objects }}"
+    outside_scope: "{{ __cluster_plan_outside.results }}"
+    variables: "{{ cluster_plan_variables or omit }}"
+    labels: "{{ cluster_plan_labels or omit }}"
+    taints: "{{ cluster_plan_taints or omit }}"
+    schedulable: "{{ cluster_plan_schedulable or omit }}"
+    external_etcd: "{{ cluster_plan_external_etcd | bool or omit }}"
+    skip_phases: "{{ cluster_plan_skip_phases or omit }}"
+  run_once: true
+  register: cluster_plan_made
+
+# group_by would start a process for each host, also for those without a group.
+- name: Put each host into the groups that its step belongs to
+  ansible.builtin.add_host:
+    name: "{{ item.0 }}"
+    groups: "{{ item.1 }}"
+  loop: >-
+    {{ cluster_plan_made.hosts | zip(cluster_plan_made.hosts.values() | map(attribute='groups'))
+    | selectattr(1) | rejectattr(0, 'contains', ':') | map('list') }}
+  changed_when: false # changes only the in-memory inventory, not the host
+
+- name: Do the same for names in which add_host could see a port
+  ansible.builtin.group_by:
+    key: "{{ item }}"
+  loop: "{{ cluster_plan_made.hosts[inventory_hostname].groups if ':' in inventory_hostname else [] }}"
+  run_once: "{{ ':' not in ansible_play_hosts_all | join }}"
+  changed_when: false

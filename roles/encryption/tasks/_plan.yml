@@ -1,0 +1,14 @@
+---
+- name: Look at the keys of each control plane, and at etcd
+  kubeadm.ha.encryption_keys:
+  register: __encryption_look
+  ignore_unreachable: true # the plan names all hosts that do not answer
+  any_errors_fatal: false # it would end the run for such a host, without a message
+
+- name: Plan the stages
+  kubeadm.ha.encryption_plan:
+    action: "{{ __encryption_action | default(encryption_action) | default('show', true) }}" # the first is from site.yml
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: __encryption_look
+  run_once: true
+  register: __encryption_made
