@@ -78,7 +78,8 @@ class ActionModule(PlanAction):
         if alone:
             wanted = kubespray.confirming(wanted, seen, str(self._templar.template(task_vars.get("take_over_confirm"))))
         else:
-            wanted = replace(wanted, details=replace(wanted.details, recovers=True))
+            only_repairs = not self._templar.template(task_vars.get("recover_confirm"))
+            wanted = replace(wanted, details=replace(wanted.details, recovers=True, only_repairs=only_repairs))
         # The command of a restore is repeated until the cluster has all that the inventory has.
         restores = not alone and bool(self._templar.template(task_vars.get("recover_confirm")))
         restores = restores and any(look and look.etcd.restore for look in seen.values())

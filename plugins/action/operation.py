@@ -29,6 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     observation,
     refuse,
     registered,
+    wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import (
     advice,
@@ -109,8 +110,7 @@ class ActionModule(PlanAction):
 
     def _check(self) -> None:
         if self._changes:
-            endpoint = local_proxy.endpoint(self._inventory.values(self._host, local_proxy.VARIABLES)) or ""
-            refuse([*rules.check(self.record, self._seen, self._work, endpoint)])
+            refuse([*rules.check(self.record, self._seen, self._work, self._endpoint)])
 
     def _approve(self) -> None:
         self._check()
@@ -154,6 +154,9 @@ class ActionModule(PlanAction):
             command = advice.after(
                 self.name, [Problem(**one) for one in noted.get("errors", ())] or [*rules.signs(self._seen)], self._work
             )
+            if command and "goal" in noted:  # then the inventory is valid
+                wanted = wanted_of({"scope": (), "network_objects": ()}, self._inventory)
+                command = advice.completed(command, wanted, self._looks)
         if command:
             Display().display(f"Next, run {command}")
         if "unfinished" not in noted:
@@ -195,8 +198,8 @@ class ActionModule(PlanAction):
         return Inventory.of_run(planes or [self.vars["inventory_hostname"]], self.vars, self._templar)
 
     @property
-    def _host(self) -> str:
-        return self._inventory.scope[0]
+    def _endpoint(self) -> str:
+        return local_proxy.endpoint(self._inventory.values(self._inventory.scope[0], local_proxy.VARIABLES)) or ""
 
     @property
     def _approved(self) -> str:
@@ -225,7 +228,7 @@ class ActionModule(PlanAction):
 
     @cached_property
     def _work(self) -> list[Unfinished]:
-        return unfinished(self._looks)
+        return unfinished(self._looks, self._endpoint)
 
     @property
     def _has_quorum(self) -> bool:

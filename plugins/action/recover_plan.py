@@ -73,7 +73,8 @@ class ActionModule(PlanAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
         wanted, seen = cluster_state(inventory, options, task_vars, _left_out(options))
-        wanted = dataclasses.replace(wanted, details=inventory.details(task_vars["groups"]))
+        details = dataclasses.replace(inventory.details(task_vars["groups"]), only_repairs=not options["confirm"])
+        wanted = dataclasses.replace(wanted, details=details)
         looks = registered(options, task_vars)
         ask = recover.Ask(
             forget=frozenset(map(str.strip, options["forget"])),
@@ -116,7 +117,9 @@ class ActionModule(PlanAction):
             planned = (steps.Step(CLUSTER, text, rebuilds=True) for text in texts)
         notes.add(steps=[*map(vars, planned)])
         if made.refusals or not options["apply"]:
-            command = advice.of_diagnosis(made, unfinished({host: look for host, look in seen.items() if look}))
+            command = advice.of_diagnosis(
+                made, unfinished({host: look for host, look in seen.items() if look}, wanted.endpoint)
+            )
             notes.add(next=command and vars(command))
         refuse(made.refusals if options["apply"] else ())
         result = answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)

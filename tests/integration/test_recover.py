@@ -68,8 +68,9 @@ def copy(tmp_path: Path) -> Copy:
         shutil.copy(Path(__file__).with_name("fake_recovery.py"), actions / f"{name}.py")
     (made.collection / "roles/cluster_plan/tasks/look.yml").write_text(LOOK)
     (made.collection / "roles/open_snapshot/tasks/library.yml").write_text("[]")
-    for phase in yaml.safe_load((ROOT / "playbooks/site.yml").read_text()):
-        path = made.collection / "playbooks" / phase["ansible.builtin.import_playbook"]
+    of_site = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())[1:-1]
+    for phase in ("phases/recover_plan.yml", *(one["ansible.builtin.import_playbook"] for one in of_site)):
+        path = made.collection / "playbooks" / phase
         path.write_text("- {hosts: '!all', gather_facts: false}")
     return made
 

@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import exercised
 import testinfra
@@ -90,6 +91,12 @@ class Run:
     def subjects(self) -> set[tuple[str, str]]:
         """Changed subjects, from the diffs: the host, and the file, setting, object or command."""
         return {(line["on"], subject) for line in self.tasks if line["changed"] for subject in line["subjects"]}
+
+    @property
+    def result(self):
+        """The last ``operation_result``, or empty."""
+        statistics = (line["result"].get("ansible_stats", {}).get("data", {}) for line in reversed(self.tasks))
+        return next((one["operation_result"] for one in statistics if "operation_result" in one), {})
 
     @property
     def failures(self) -> list[str]:
@@ -181,7 +188,17 @@ def listing(name: str) -> dict[str, str]:
 def executions(names: Collection[str], run: Callable[[], object]) -> dict[str, int]:
     """How many modules a run of a playbook executes on each of these hosts."""
     before = {name: _sessions(name) for name in names}
-    run()
+    with tempfile.TemporaryDirectory() as folder:
+        # The sessions for the lease run no module.
+        ssh, leases = Path(folder, "ssh"), Path(folder, "leases")
+        leases.touch()
+        ssh.write_text(
+            f'#!/bin/bash\n[[ $* != *kubeadm.ha.lease* ]] || echo "${{@: -2:1}}" >>{leases}\nexec ssh "$@"\n'
+        )
+        ssh.chmod(0o700)
+        with mock.patch.dict(os.environ, ANSIBLE_SSH_EXECUTABLE=str(ssh)):
+            run()
+        before = {name: count + leases.read_text().split().count(name) for name, count in before.items()}
     # One session reads the journal. In another one, Ansible looks for Python; version 2.18 needs two for this.
     others = 3 if importlib.metadata.version("ansible-core").startswith("2.18.") else 2
     return {name: _sessions(name) - count - others for name, count in before.items()}

@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(folder.name for folder in (ROOT / "roles").iterdir() if folder.is_dir())
-PHASES = sorted(ROOT.glob("playbooks/phases/*.yml"))
+PHASES = sorted(path for folder in ("phases", "plans", "tasks") for path in ROOT.glob(f"playbooks/{folder}/*.yml"))
 PLAYBOOKS = [ROOT / "site.yml", *sorted((ROOT / "playbooks").glob("*.yml")), *PHASES]
 VARIABLES = ROOT / "docs" / "variables.md"
 
@@ -187,6 +187,7 @@ def readers(names: Iterable[str]) -> dict[str, set[str]]:
     places = {role: {name for path in working_files(role) for name in names_read(path)} for role in ROLES}
     for playbook in PLAYBOOKS[1:]:
         whole = "recover.yml" if playbook.name.startswith("recover") else "site.yml"
+        whole = playbook.name if playbook.parent.name == "plans" else whole
         places.setdefault(whole if playbook in PHASES else playbook.name, set()).update(names_read(playbook))
     return {name: {place for place, read in places.items() if name in read} for name in names}
 
@@ -329,12 +330,10 @@ def test_playbook_uses_modules_and_no_commands(playbook: Path) -> None:
 
 
 @by_operation
-def test_playbook_begins_with_a_check_of_tags(playbook: Path) -> None:
-    """With tags, Ansible would run no task, without a message."""
-    first = next(one for one in load(playbook) if one.get("ansible.builtin.import_playbook") != "phases/no_hosts.yml")
-    if "ansible.builtin.import_playbook" not in first:
-        check = (first.get("pre_tasks") or first.get("tasks") or [{}])[0]
-        assert (check.get("ansible.builtin.import_tasks"), check.get("tags")) == ("tasks/refuse_tags.yml", "always")
+def test_playbook_has_the_opening_and_the_closing(playbook: Path) -> None:
+    plays = load(ROOT / "playbooks" / playbook.name)
+    assert [plays[end]["ansible.builtin.import_playbook"] for end in (0, -1)] == ["phases/open.yml", "phases/close.yml"]
+    assert plays[0]["vars"] == {"__operation": playbook.stem}
 
 
 @by_operation
@@ -355,7 +354,9 @@ def test_playbooks_use_existing_options_and_all_required_ones() -> None:
 @by_playbook
 def test_playbook_uses_existing_entry_points(playbook: Path) -> None:
     assert [
-        (role, name) for role, name in other_entry_points_in(load(playbook)) if name not in entry_points(role)
+        (role, name)
+        for role, name in other_entry_points_in(load(playbook))
+        if name not in {*entry_points(role), *(path.stem for path in role_file(role, "tasks").glob("_*.yml"))}
     ] == []
 
 

@@ -74,6 +74,7 @@ class Inventory:
         self._hostvars = task_vars["hostvars"]
         self._of_play = _of_play(task_vars)
         self._with_dead = task_vars.get("groups") or {}
+        self.has_dead = bool(self._with_dead.get("cluster_dead"))
         self.folder: str = task_vars.get("inventory_dir") or ""
         self._options = options
         self._templar = templar

@@ -64,6 +64,7 @@ class Details:
         backup: the inventory has ``cluster_backup``.
         has_dead: the group ``cluster_dead`` has hosts. The other groups lack them.
         recovers: the plan is for recover.yml, which also works between two versions.
+        only_repairs: it restores nothing, so that changed settings and labels wait for site.yml.
         first: the control plane on which a restore begins.
         warnings: those that follow from the inventory alone.
     """
@@ -85,6 +86,7 @@ class Details:
     backup: bool = False
     has_dead: bool = False
     recovers: bool = False
+    only_repairs: bool = False
     first: str = ""
     warnings: tuple[Problem, ...] = ()
 

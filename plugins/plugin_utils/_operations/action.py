@@ -40,7 +40,7 @@ from .._input import (
     virtual_ip,
 )
 from .._input.inventory import GROUPS, Inventory
-from .._input.wanted import Wanted
+from .._input.wanted import Details, Wanted
 from .._state.observation import Observation
 from . import notes
 
@@ -188,6 +188,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         virtual_ip=virtual_ip.of(cluster),
         profile=inventory.profile,
         charts=inventory.charts,
+        details=Details(has_dead=inventory.has_dead),
     )
 
 

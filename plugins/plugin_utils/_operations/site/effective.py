@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
@@ -18,7 +18,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
 
-from ..._input.parts import ANONYMOUS, API_SERVER, ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES, File, Part
+from ..._input.parts import (
+    ANONYMOUS,
+    API_SERVER,
+    ENCRYPTION,
+    KUBELET_CA,
+    KUBELET_CERTIFICATES,
+    VARIABLES,
+    File,
+    Part,
+    Profile,
+)
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
 from ..._subjects.control_plane import settings
@@ -102,6 +112,15 @@ class Effective:
         """The parts that an earlier run has turned on, and that the inventory no longer has."""
         found = {part for look in self.seen.values() if look for part in look.security.parts}
         return found & VARIABLES.keys() - self.wanted.profile.on.keys()
+
+    @property
+    def present_profile(self) -> Profile:
+        """The parts that the hosts have, whatever the inventory turns on or off."""
+        profile, ring = self.wanted.profile, self.source.security.keyring
+        found = {part for look in self.planes.values() for part in look.security.parts} & VARIABLES.keys()
+        on = {part: profile.on.get(part, VARIABLES[part][2]) for part in found}
+        provider = ring.writer.partition(":")[0] if ring.in_use and ring.writer != encryption.IDENTITY else ""
+        return replace(profile, on=on | ({ENCRYPTION: provider} if provider else {}))
 
     @cached_property
     def parts(self) -> dict[str, Part]:

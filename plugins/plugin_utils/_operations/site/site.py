@@ -6,10 +6,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, grouped, listed, report, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    grouped,
+    listed,
+    report,
+    some,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
@@ -26,7 +34,7 @@ from ..._subjects.network import endpoint_move
 from .. import rolling
 from ..export import kubespray
 from . import build, checks, profile_steps
-from .effective import entry
+from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
 
@@ -53,7 +61,10 @@ def make(
         expiring: its warnings.
         takes_over: the run can move kubelets from the files of kubespray. Otherwise it refuses them.
     """
-    plan = build.Plan()
+    plan, keeps_settings = build.Plan(), _keeps_settings(wanted, seen)
+    if keeps_settings:
+        wanted = replace(wanted, profile=Effective(wanted, seen).present_profile)
+        plan.warnings.append(_waiting("settings"))
     run = checks.Run(wanted, seen, plan, looked_for_seconds, expiring, takes_over)
     _check(run, checks.CONFLICTS)
     if not plan.refusals:
@@ -68,8 +79,12 @@ def make(
         plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
     plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
-    plan.settings = _changed_settings(run)
+    plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
     plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
+    if wanted.details.only_repairs:
+        needed = {host for host in plan.labels if host in wanted.control_plane or not plan.steps[host].prepared}
+        plan.warnings += [_waiting("labels and taints")] if plan.labels.keys() - needed else []
+        plan.labels = {host: plan.labels[host] for host in needed}
     _check(run, checks.OF_EVERY_RUN)
     plan.refusals = certificates.explained(_with_failures(plan.refusals, failed), expired)
     plan.warnings = variables.merge(plan.warnings, wanted.scope)
@@ -83,6 +98,21 @@ def make(
             more = (name for name, hosts in made.groups.items() if host in hosts)
             plan.groups[host] = [*groups(wanted, plan, host, seen[host]), *more]
     return plan
+
+
+def _keeps_settings(wanted: Wanted, seen: Mapping[str, Observation | None]) -> bool:
+    """Whether this is a repair, and the inventory has other settings than the cluster's ConfigMaps."""
+    now = Effective(wanted, seen)
+    if not wanted.details.only_repairs or wanted.details.confirmed_endpoint or not now.recorded:
+        return False
+    return bool(
+        settings.decide(now.applied, wanted.version, now.source.settings, {}, {}, [], removed=now.removed).differences
+    )
+
+
+def _waiting(subject: str) -> Problem:
+    action = "The repair keeps the present ones. Run site.yml afterwards."
+    return Problem(CLUSTER, subject, "a change that site.yml has not applied", "none", action, "UnappliedChange")
 
 
 def _check(run: checks.Run, each: Iterable[checks.Check]) -> None:

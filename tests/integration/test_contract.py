@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What all playbooks have in common. No host answers, and the attempts to reach one are recorded."""
+
+import json
+from dataclasses import dataclass
+
+import pytest
+from support import ROOT, playbook
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
+
+BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
+OFFLINE = ("artifacts", "bundle")
+NO_LIMIT = ("recover", "remove_node", "self_hosting", "take_over_etcd")
+CLUSTER = "[control_plane]\ncp1\ncp2\ncp3\n[workers]\nw1\n"
+OPTIONS = {
+    "certificates": {"certificates_renew": True},
+    "encryption": {"encryption_action": "rotate"},
+    "export": {"export_path": "{{ inventory_dir }}/exported"},
+    "open_snapshot": {f"open_snapshot_{name}": "cp2" for name in ("host", "file", "private_key")},
+    "recover": {"recover_apply": True},
+    "rehearse_restore": {"rehearse_restore_private_key": "key.txt"},
+    "remove_node": {"remove_node_name": "w1"},
+    "reset": {"reset_confirm": "0123456789ab"},
+    "snapshot": {"snapshot_public_key": "age1"},
+}
+by_book = pytest.mark.parametrize("book", BOOKS)
+
+
+@dataclass
+class Outcome:
+    code: int
+    output: str
+    result: dict
+    attempts: str
+
+    @property
+    def codes(self):
+        return {error["code"] for error in self.result["errors"]}
+
+
+def run(folder, book, groups, *argv):
+    ssh, attempts = folder / "ssh", folder / "attempts"
+    attempts.touch()
+    ssh.write_text(f'#!/bin/sh\necho "$@" >>{attempts}\nexit 255\n')
+    ssh.chmod(0o700)
+    (folder / "hosts.ini").write_text(
+        f"{groups}[all:vars]\nansible_ssh_executable={ssh}\n"
+        "cluster_kubernetes_version=1.34.3\ncluster_control_plane_endpoint=192.0.2.10:6443\n"
+        # Downloads must not leave this machine.
+        "cluster_release_url=http://127.0.0.1:1\n"
+    )
+    given = ("-e", json.dumps(OPTIONS.get(book, {})), *argv)
+    done = playbook(
+        *given, inventory=folder / "hosts.ini", book=f"playbooks/{book}.yml", log=folder / "log", searched=False
+    )
+    assert done.changes == set()
+    assert done.result["operation"] == book, done.output
+    return Outcome(done.code, done.output, done.result, attempts.read_text())
+
+
+def test_each_playbook_has_a_record():
+    assert sorted(OPERATIONS) == BOOKS
+
+
+@by_book
+def test_no_hosts_is_an_error(tmp_path, book):
+    """Ansible skips a play without hosts silently. A scheduled operation must not report that as a success."""
+    done = run(tmp_path, book, "" if book == "export" else "[masters]\ncp1\n")
+    assert (done.code != 0, done.result["status"], done.result["next"], done.attempts) == (True, "refused", None, "")
+    assert "[MissingHosts]" in done.output
+    assert "The inventory has masters." in done.output or book in ("export", "open_snapshot")
+
+
+@by_book
+def test_dead_host_is_not_contacted_and_unreachable_ones_end_the_run(tmp_path, book):
+    done = run(tmp_path, book, CLUSTER + "[cluster_dead]\ncp1\n")
+    assert " cp1 " not in done.attempts
+    assert [error for error in done.result["errors"] if error["host"] == "cp1"] == []
+    if book == "take_over_etcd":
+        assert done.codes == {"HostLeftOut"}
+        done = run(tmp_path, book, CLUSTER)
+    assert (" cp2 " in done.attempts) == (book not in OFFLINE), done.output
+    assert done.code != 0 or book in OFFLINE
+    if OPERATIONS[book].changes:
+        assert done.result["status"] == "refused"
+        assert book == "recover" or done.result["next"]["playbook"] == "recover"
+
+
+@by_book
+def test_check_mode_takes_no_lease_and_a_limit_is_kept_or_refused(tmp_path, book):
+    done = run(tmp_path, book, CLUSTER, "--check", "--limit", "cp2")
+    assert "kubeadm.ha.lease" not in done.attempts
+    assert " w1 " not in done.attempts
+    assert (done.codes == {"HostLeftOut"}) == (book in NO_LIMIT), done.output
+
+
+@by_book
+def test_misspelt_variable_is_named(tmp_path, book):
+    done = run(tmp_path, book, CLUSTER, "-e", "cluster_aproved_plan=0123456789-0123456789")
+    assert "Did you mean cluster_approved_plan?" in done.output or book == "export"  # it reads foreign inventories
