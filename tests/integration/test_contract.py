@@ -15,7 +15,7 @@ NO_LIMIT = ("recover", "remove_node", "self_hosting", "take_over_etcd")
 CLUSTER = "[control_plane]\ncp1\ncp2\ncp3\n[workers]\nw1\n"
 OPTIONS = {
     "certificates": {"certificates_renew": True},
-    "encryption": {"encryption_action": "rotate"},
+    "encryption": {"encryption_action": "rotate", "cluster_encryption": "secretbox"},
     "export": {"export_path": "{{ inventory_dir }}/exported"},
     "open_snapshot": {f"open_snapshot_{name}": "cp2" for name in ("host", "file", "private_key")},
     "recover": {"recover_apply": True},
