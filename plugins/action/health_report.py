@@ -72,7 +72,6 @@ class ActionModule(action.PlanAction):
             one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in options["waivers"]
         ]
         command = advice.after("health", wrong, unfinished(state.looks, state.wanted.endpoint))
-        command = advice.completed(command, state.wanted, state.looks)
         notes.add(status="done", next=command and vars(command))
         paths = []
         if options["directory"] and not self._task.check_mode:

@@ -29,7 +29,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     observation,
     refuse,
     registered,
-    wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import (
     advice,
@@ -154,9 +153,6 @@ class ActionModule(PlanAction):
             command = advice.after(
                 self.name, [Problem(**one) for one in noted.get("errors", ())] or [*rules.signs(self._seen)], self._work
             )
-            if command and "goal" in noted:  # then the inventory is valid
-                wanted = wanted_of({"scope": (), "network_objects": ()}, self._inventory)
-                command = advice.completed(command, wanted, self._looks)
         if command:
             Display().display(f"Next, run {command}")
         if "unfinished" not in noted:

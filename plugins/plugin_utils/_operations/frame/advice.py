@@ -10,14 +10,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
 from ..._input.advice import extra_variable
-from ..._input.wanted import Wanted
-from ..._state.sides import Looks
 from ..._state.unfinished import RESTORE, Unfinished
 from .. import recover
 from ..site import build
@@ -76,13 +74,6 @@ def after(operation: str, problems: Collection[Problem], work: Sequence[Unfinish
     if any(map(_BROKEN.fullmatch, codes)) or any(one.name == RESTORE for one in work):
         return next((one for one in named if one.playbook == "recover" and one.variables), Command("recover"))
     return next(iter(named + others if codes == {"Confirmation"} else others + named), None)
-
-
-def completed(command: Command | None, wanted: Wanted, looks: Looks) -> Command | None:
-    """With the variables without which recover.yml would send the user back."""
-    if not command or command.playbook != "recover":
-        return command
-    return replace(command, variables={**recover.needed_variables(wanted, looks), **command.variables})
 
 
 def of_diagnosis(made: recover.Recovery, work: Sequence[Unfinished]) -> Command | None:

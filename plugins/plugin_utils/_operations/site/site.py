@@ -158,7 +158,7 @@ def _node_labels(wanted: Wanted, plan: build.Plan) -> dict[str, dict[str, Any]]:
 
 
 def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None) -> list[str]:
-    """The groups of a host that has a step. site.yml describes them."""
+    """The groups of a host that has a step. CONTRIBUTING.md describes them."""
     step = plan.steps[host]
     is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
