@@ -5,16 +5,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
 from .._common.problems import CLUSTER, Problem
 from .._etcd import membership
 from .._etcd.client import Member, quorum
 
+_REPAIR = "recover.yml"
 
-def not_ready(host: str, name: str, found: str = "not Ready", code: str = "NodeNotReady") -> Problem:
-    action = f"See `kubectl describe node {name}`, and the kubelet's journal. If its host is dead, run recover.yml."
+
+def not_ready(
+    host: str, name: str, found: str = "not Ready", code: str = "NodeNotReady", repair: str = _REPAIR
+) -> Problem:
+    action = f"See `kubectl describe node {name}`, and the kubelet's journal. If its host is dead, run {repair}."
     return Problem(host, "node", found, "Ready", action, code)
 
 
@@ -28,17 +32,17 @@ def healthy_voters(members: Iterable[Member]) -> list[str]:
     return sorted(one.name for one in members if one.healthy and not one.learner)
 
 
-def of_members(members: Collection[Member], names: Iterable[str]) -> list[Problem]:
+def of_members(
+    members: Collection[Member], names: Iterable[str], repair_of: Callable[[str], str] = lambda _name: _REPAIR
+) -> list[Problem]:
     """The members with these names have to be healthy voters."""
     states = {one.name: "a learner" if one.healthy else f"not healthy ({one.error or 'no answer'})" for one in members}
-    expected = "a healthy voter"
-    action = "See etcd's log on that host. If it has just restarted, wait a minute. recover.yml shows how to repair it."
-    return [
-        Problem(
-            name or CLUSTER, "etcd member", states.get(name, "not healthy"), expected, action, "EtcdMemberUnhealthy"
-        )
-        for name in sorted({*names} - {*healthy_voters(members)})
-    ]
+    problems = []
+    for name in sorted({*names} - {*healthy_voters(members)}):
+        host, found = name or CLUSTER, states.get(name, "not healthy")
+        action = f"See etcd's log. If it has just restarted, wait a minute. Otherwise, run {repair_of(host)}."
+        problems.append(Problem(host, "etcd member", found, "a healthy voter", action, "EtcdMemberUnhealthy"))
+    return problems
 
 
 def spare_voters(members: Collection[Member]) -> int:

@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import
 from .._input.wanted import Wanted
 from .._state import conflicts
 from .._state.observation import Observation
-from .._state.unfinished import Unfinished, unfinished
+from .._state.unfinished import UPGRADE, Unfinished, unfinished
 
 FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
 """The worst one first."""
@@ -111,6 +111,28 @@ class State:
     def _hosts_by_node(self) -> dict[str, str]:
         names = {self.wanted.node_name(host): host for host in self.seen}
         return names | {look.node_name: host for host, look in self.looks.items()}
+
+    @property
+    def version_option(self) -> str:
+        """What lets hosts join while an upgrade waits in the inventory, or is unfinished."""
+        recorded = self.control_planes and self.api.versions.get("recorded")
+        return f" -e cluster_kubernetes_version={recorded}" if recorded and recorded != str(self.wanted.version) else ""
+
+    def repair_of(self, name: str) -> str:
+        """The advice for a node or a member that does not work. recover.yml removes unlisted ones only by name."""
+        hosts = self.wanted.control_plane | self.wanted.workers | self.wanted.etcd
+        is_listed = name in (CLUSTER, *self._hosts_by_node, *map(self.wanted.node_name, hosts - self.seen.keys()))
+        return f"recover.yml{self.version_option}{'' if is_listed else f' -e recover_forget={name}'}"
+
+    def join_of(self, host: str) -> str:
+        """The advice for a host that has to become a node. site.yml refuses two versions, and former nodes."""
+        look = self.looks[host]
+        is_new = UPGRADE not in self.unfinished and not look.etcd.data and look.node_name not in self.api.nodes
+        return f"{'site.yml' if is_new else 'recover.yml -e recover_apply=true'}{self.version_option}"
+
+    def is_empty(self, host: str) -> bool:
+        """Whether it lacks the cluster's files, as after a reset or a new installation."""
+        return bool(self.api.ca) and not self.looks[host].ca
 
     def host_of(self, node: str) -> str:
         """The inventory name for the name of a node or an etcd member."""

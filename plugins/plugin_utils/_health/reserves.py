@@ -36,7 +36,7 @@ def etcd(state: State) -> Iterator[Finding]:
     members = maintenance.despite_alarm(state.members)
     yield from each(FAIL, conflicts.split_etcd(state.looks, state.wanted.control_plane))
     learners = {one.name for one in members if one.healthy and one.learner}
-    for one in verdicts.of_members(members, (member.name for member in members)):
+    for one in verdicts.of_members(members, (member.name for member in members), state.repair_of):
         problem = replace(one, host=state.host_of(one.host))
         yield Finding(WARN, replace(problem, code="EtcdLearner")) if one.host in learners else Finding(FAIL, problem)
     voters, spare = membership.voters(members), verdicts.spare_voters(members)

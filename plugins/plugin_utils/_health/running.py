@@ -95,7 +95,9 @@ def nodes(state: State) -> Iterator[Finding]:
         host, action = state.host_of(name), f"See `kubectl describe node {name}`, and the kubelet's journal."
         for kind, message in conditions.items():
             if kind == "Ready":
-                yield Finding(FAIL, verdicts.not_ready(host, name, f"not Ready ({message})"))
+                yield Finding(
+                    FAIL, verdicts.not_ready(host, name, f"not Ready ({message})", repair=state.repair_of(name))
+                )
             else:
                 yield Finding(FAIL, Problem(host, "node", f"{kind} ({message})", "no problem", action, "NodeCondition"))
     for name in state.cluster.cordoned:
@@ -106,7 +108,7 @@ def nodes(state: State) -> Iterator[Finding]:
     for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
         look = state.looks[host]
         if look.node_name not in state.api.nodes:
-            action = "Restart its kubelet, and run site.yml." if look.has_run else "site.yml joins it."
+            action = f"{'Restart its kubelet, and run' if look.has_run else 'To join it, run'} {state.join_of(host)}."
             yield Finding(FAIL if look.has_run else WARN, Problem(host, "node", "none", "one", action, "NotANode"))
 
 

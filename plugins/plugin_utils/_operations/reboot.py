@@ -70,15 +70,16 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         if why or ask.force:
             made.hosts[host] = "; ".join(why) or "forced"
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
-    starting = {look.node_name for host, look in looks.items() if not ask.reasons.get(host)} & {*made.cordoned}
+    rebooted = (host for host in made.names if not ask.reasons.get(host) and not state.is_empty(host))
+    starting = {made.names[host] for host in rebooted} & {*made.cordoned}
     made.nodes = sorted({*made.nodes, *starting})
     made.members = sorted({*made.members, *(member.name for member in members if member.name in starting)})
     for host in made.hosts:
         name = looks[host].node_name
-        if host in nodes and name not in cluster.nodes:
-            made.refusals.append(rolling.no_node(host, name))
+        if host in nodes and (problems := rolling.without_node(state, host)):
+            made.refusals += problems
         elif host in wanted.workers and name not in made.nodes:
-            made.warnings.append(rolling.not_ready(name, "NodeNotReady"))
+            made.warnings.append(rolling.not_ready(name))
     if made.hosts.keys() & (wanted.etcd if wanted.external_etcd else wanted.control_plane):
         made.warnings += _lost_quorum(made)
     drained = {looks[host].node_name for host in made.hosts}
@@ -87,8 +88,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     found = map(Finding, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     rolling.look_first(made, state, found, drained & cluster.nodes.keys())
     if made.hosts.keys() - wanted.workers:
-        made.refusals += rolling.unhealthy_members([one for one in members if one.name not in starting])
-        made.refusals += rolling.missing_control_planes(made, cluster)
+        made.refusals += rolling.unhealthy_members(state, starting)
+        made.refusals += rolling.missing_control_planes(made, state)
     return made
 
 

@@ -68,6 +68,8 @@ RENEW = "renew kubelet certificate"
 UPLOAD = "create ConfigMap"
 BUILD = "run site.yml"
 
+_LEFT_OUT = "The run leaves it out. For other playbooks, add it to the group cluster_dead."
+
 FROM_DATA = "data"
 FROM_SNAPSHOT = "snapshot"
 
@@ -378,24 +380,6 @@ def diagnose(
     return made
 
 
-def needed_variables(wanted: Wanted, looks: sides.Looks) -> dict[str, Any]:
-    """What a repair needs besides the inventory: the cluster's own version, and the servers of ``cluster_dead``."""
-    state = State(wanted, looks)
-    if not state.control_planes:
-        return {}
-    down = {name for name, node in state.api.nodes.items() if node["control_plane"] and not node["ready"]}
-    down |= {one.name for one in state.members if one.name and not one.healthy}
-    down -= {
-        looks[host].node_name if host in looks else wanted.node_name(host)
-        for host in wanted.control_plane | wanted.etcd
-    }
-    recorded = state.api.versions.get("recorded")
-    return {
-        **({"recover_forget": sorted(down)} if down and wanted.details.has_dead else {}),
-        **({"cluster_kubernetes_version": recorded} if recorded and recorded != str(wanted.version) else {}),
-    }
-
-
 def _resume_restore(diagnosis: _Diagnosis) -> bool:
     """Continue after an interrupted restore: etcd runs, but the manifests of API servers are still moved away."""
     made, wanted = diagnosis.made, diagnosis.wanted
@@ -469,7 +453,7 @@ def _check_silent(diagnosis: _Diagnosis, host: str) -> None:
         diagnosis.report(UNREACHABLE, host, evidence, remedy, repaired=False)
         return
     if host in wanted.workers and name not in diagnosis.ask.forget:
-        remedy = "The run leaves it out."
+        remedy = _LEFT_OUT
         if node:
             remedy += f" To delete its node, add -e recover_forget={name}, or run remove_node.yml."
         diagnosis.report(DEAD, host, evidence, remedy, repaired=False)
@@ -478,7 +462,7 @@ def _check_silent(diagnosis: _Diagnosis, host: str) -> None:
     if node is not None:
         diagnosis.nodes_out.add(name)
     removed = [*(["member"] if member else []), *(["node"] if node is not None else [])]
-    remedy = "The run leaves it out."
+    remedy = _LEFT_OUT
     if removed:
         remedy = f"If you can switch it on, do that. Otherwise, the repair removes its {' and '.join(removed)}."
     diagnosis.report(DEAD, host, evidence, remedy, repaired=bool(removed))
@@ -735,9 +719,9 @@ def _plan_build(
     made.after = site.make(wanted, seen, looked_for_seconds, expired=expired, expiring=expiring)
     # That plan has no dead hosts, so it would advise to remove their nodes. The diagnosis names unlisted nodes itself.
     made.after.warnings = [one for one in made.after.warnings if (one.subject, one.code) != ("nodes", "NotInInventory")]
-    if version := needed_variables(wanted, State(wanted, seen).looks).get("cluster_kubernetes_version"):
+    if version := State(wanted, seen).version_option:
         # site.yml would advise upgrade.yml, which needs this repair first.
-        action = f"Repair the cluster with -e cluster_kubernetes_version={version}, then run upgrade.yml."
+        action = f"Repair the cluster with{version}, then run upgrade.yml."
         made.after.refusals = [
             replace(one, action=action) if "upgrade.yml" in one.action else one for one in made.after.refusals
         ]

@@ -11,7 +11,6 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -100,15 +99,16 @@ def begin(made: Rolling, state: State) -> Observation | None:
 def _not_back(name: str) -> Problem:
     """A node that an interrupted run has drained, and that is not Ready."""
     action = "The run waits for it. If it stays down, repair it, or leave its host out with --limit."
-    return replace(not_ready(name, "NodeNotReady"), found="not Ready since an interrupted run", action=action)
+    return replace(not_ready(name), found="not Ready since an interrupted run", action=action)
 
 
-def missing_control_planes(made: Rolling, cluster: Observation, awaited: Collection[str] = ()) -> list[Problem]:
+def missing_control_planes(made: Rolling, state: State, awaited: Collection[str] = ()) -> list[Problem]:
     """The control planes without which no other one may restart, unless the run waits for them."""
-    missing = {name for name, node in cluster.nodes.items() if node["control_plane"]} - {*made.nodes, *awaited}
-    problems = {name: not_ready(name, "ControlPlaneNodesReady") for name in sorted(missing)}
-    action = "Start its host, or remove it: recover.yml -e recover_apply=true -e recover_forget={}."
-    return [replace(one, action=action.format(name)) if name in made.dead else one for name, one in problems.items()]
+    missing = {name for name, node in state.api.nodes.items() if node["control_plane"]} - {*made.nodes, *awaited}
+    code = "ControlPlaneNodesReady"
+    return [
+        verdicts.not_ready(f"node {name}", name, code=code, repair=state.repair_of(name)) for name in sorted(missing)
+    ]
 
 
 def closing_lines(made: Rolling) -> list[str]:
@@ -147,11 +147,10 @@ def check_batch(batch: str, variable: str) -> list[Problem]:
     return [Problem(CLUSTER, variable, repr(batch), expected, "Correct it.", "InvalidVariable")]
 
 
-def unhealthy_members(members: Collection[Member]) -> list[Problem]:
+def unhealthy_members(state: State, awaited: Collection[str] = ()) -> list[Problem]:
     """Members of etcd that cannot vote while another one restarts. For alarms, see ``conflicts.etcd_alarms``."""
-    return verdicts.of_members(
-        members, (one.name for one in members if one.learner or not conflicts.ALARM.search(one.error))
-    )
+    names = {one.name for one in state.members if one.learner or not conflicts.ALARM.search(one.error)}
+    return verdicts.of_members(state.members, names - {*awaited}, state.repair_of)
 
 
 def blocked_drains(cluster: Observation, nodes: Collection[str], needs: Needs) -> tuple[list[Problem], list[Problem]]:
@@ -164,12 +163,15 @@ def look_first(made: Rolling, state: State, found: Iterable[Finding], drained: C
     made.add([*found, *health.before_drains(state, drained)], state.wanted.needs)
 
 
-def no_node(host: str, name: str) -> Problem:
-    """A host whose node is not in the cluster."""
-    action = "Run site.yml with the cluster's present version first, or leave the host out with --limit."
-    return Problem(host, f"node {name}", "none", "a node of the cluster", action, "NotANode")
+def without_node(state: State, host: str) -> list[Problem]:
+    """The problem of a host whose node is not in the cluster, or is that of a former installation."""
+    name = state.looks[host].node_name
+    if name in state.api.nodes and (state.api.nodes[name]["ready"] or not state.is_empty(host)):
+        return []
+    action = f"Run {state.join_of(host)} first, or leave the host out with --limit."
+    return [Problem(host, f"node {name}", "none", "a node of the cluster", action, "NotANode")]
 
 
-def not_ready(name: str, code: str) -> Problem:
+def not_ready(name: str) -> Problem:
     """A node that is not Ready."""
-    return verdicts.not_ready(f"node {name}", name, code=code)
+    return verdicts.not_ready(f"node {name}", name)

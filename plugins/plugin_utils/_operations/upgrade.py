@@ -110,23 +110,22 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     everyone, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
-    looks = {host: everyone[host] for host in made.names}
     _plan_runtimes(made, wanted, everyone)
     _plan_etcd_hosts(made, wanted, everyone, members)
     _plan_control_planes(made, wanted, cluster, ask)
-    _plan_kubelets(made, wanted, looks, cluster)
+    _plan_kubelets(made, state, cluster)
     made.refusals += _foreign(made, wanted)
     if made.path or made.kubelets or made.etcd:
-        _check_cluster(made, wanted, everyone, cluster)
+        _check_cluster(made, state)
         _check_hosts(made, wanted, everyone)
         _check_runtimes(made, wanted, everyone, cluster)
-        made.refusals += conflicts.unfinished_ca(looks) + conflicts.etcd_alarms(members)
+        made.refusals += conflicts.unfinished_ca(everyone) + conflicts.etcd_alarms(members)
         drained = {made.names[host] for host in made.kubelets}
         made.add(map(machine_checks.Finding, working.strict_budgets(cluster, drained)), wanted.needs)
         made.refusals += removed_settings.check(cluster.settings, wanted.version)
     _look_first(made, state)
     if made.affects_etcd(wanted):
-        made.refusals += _check_etcd(made, wanted, looks, members)
+        made.refusals += _check_etcd(made, state)
     if made.path or made.etcd.keys() & _old_etcd_hosts(wanted, everyone):
         _plan_old_members(made, wanted, everyone, members, ask.etcd_image)
     return made
@@ -223,8 +222,9 @@ def _plan_control_planes(made: Upgrade, wanted: Wanted, cluster: Observation, as
         made.rounds.append(sorted(hosts[name] for name in names if name in hosts))
 
 
-def _plan_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
+def _plan_kubelets(made: Upgrade, state: State, cluster: Observation) -> None:
     """Find the kubelets that are upgraded, and nodes that the target version leaves behind."""
+    wanted = state.wanted
     for name, node in sorted(cluster.nodes.items()):
         version = versions.find(node["kubelet"])
         if version is None:
@@ -234,17 +234,18 @@ def _plan_kubelets(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
             found.append(_downgrade(f"node {name}", "kubelet", version, wanted.version))
         elif rule := versions.kubelet_rule(version, wanted.version):
             found.append(_left_behind(name, version, wanted.version, rule))
-    for host in sorted(wanted.scope & looks.keys()):
-        node = cluster.nodes.get(looks[host].node_name)
-        if node is None:
-            made.refusals.append(rolling.no_node(host, looks[host].node_name))
+    for host in sorted(wanted.scope & made.names.keys()):
+        node = cluster.nodes.get(made.names[host])
+        if (problems := rolling.without_node(state, host)) or node is None:
+            made.refusals += problems
         # After an interruption, a node may report the new version before its last steps.
         elif node["kubelet"] != f"v{wanted.version}" or node.get("drained") or host in made.runtimes:
             made.kubelets[host] = node["kubelet"] or "unknown"
 
 
-def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], cluster: Observation) -> None:
+def _check_cluster(made: Upgrade, state: State) -> None:
     """Check that the run includes all hosts that it needs, and that their nodes are Ready."""
+    wanted, looks = state.wanted, state.looks
     lagging = {
         "ControlPlaneLeftOut": ("control planes", {host for hosts in made.rounds for host in hosts}),
         "EtcdHostLeftOut": ("etcd hosts", _old_etcd_hosts(wanted, looks) if made.path else set()),
@@ -262,13 +263,13 @@ def _check_cluster(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
         if hosts - wanted.scope
     ]
     if made.path or made.runtimes.keys() & wanted.control_plane:
-        made.refusals += rolling.missing_control_planes(made, cluster)
+        made.refusals += rolling.missing_control_planes(made, state)
     elif made.kubelets.keys() & wanted.control_plane:  # a new kubelet restarts the static pods of its host
-        made.refusals += rolling.missing_control_planes(made, cluster, awaited=made.control_planes)
+        made.refusals += rolling.missing_control_planes(made, state, awaited=made.control_planes)
     ready = {*made.nodes}
     for host in made.kubelets:
         if host in wanted.workers and looks[host].node_name not in ready:
-            made.warnings.append(rolling.not_ready(looks[host].node_name, "NodeNotReady"))
+            made.warnings.append(rolling.not_ready(looks[host].node_name))
 
 
 def _look_first(made: Upgrade, state: State) -> None:
@@ -290,10 +291,9 @@ def _look_first(made: Upgrade, state: State) -> None:
     rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 
 
-def _check_etcd(
-    made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation], members: Collection[Member]
-) -> list[Problem]:
+def _check_etcd(made: Upgrade, state: State) -> list[Problem]:
     """Unhealthy members, and versions of an etcd outside of the inventory that the target does not support."""
+    wanted, looks = state.wanted, state.looks
     if wanted.foreign_etcd:
         views = {host: look.external_etcd for host, look in looks.items() if look.external_etcd}
         refusals, warnings = external_etcd.judge(
@@ -301,7 +301,7 @@ def _check_etcd(
         )
         made.warnings += warnings
         return refusals
-    return rolling.unhealthy_members(members)
+    return rolling.unhealthy_members(state)
 
 
 def _plan_old_members(

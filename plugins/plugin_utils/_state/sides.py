@@ -85,11 +85,18 @@ def confirmation(cluster_id: str, look: Observation) -> str:
     return f"{cluster_id}-{hexadecimal(look.etcd.cluster_id)}"
 
 
+def continuation(record: Record) -> dict[str, str]:
+    """The variables that continue an interrupted restore, without the key of an encrypted snapshot."""
+    found = {"recover_confirm": min(record["clusters"], default=""), "recover_snapshot": record["source"]}
+    return {"recover_apply": "true", **{name: value for name, value in found.items() if value}}
+
+
 def problems(looks: Looks) -> list[Problem]:
     """Why only recover.yml may change this cluster."""
     if record := unfinished(looks):
         found = f"an interrupted one from {record['source'] or 'the data of a member'}"
-        action = "Run the same command of recover.yml again. It continues the restore."
+        options = " ".join(f"-e {name}={value}" for name, value in continuation(record).items())
+        action = f"Run the same command of recover.yml again. It continues the restore. Its options included {options}."
         return [Problem(CLUSTER, "restore", found, "a finished one", action, "UnfinishedRestore")]
     if hosts := stale(looks):
         action = "Run recover.yml with -e recover_apply=true. The host then joins the restored cluster."

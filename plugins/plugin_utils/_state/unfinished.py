@@ -54,7 +54,7 @@ def unfinished(looks: Looks, endpoint: str = "") -> list[Unfinished]:
         *_upgrade(looks, cluster),
         *_endpoint(looks, cluster, endpoint),
         *_key_rotation(looks),
-        *_drain(cluster),
+        *_drain(looks, cluster),
     ]
 
 
@@ -64,10 +64,9 @@ def _work(name: str, subject: str, found: str, code: str, playbook: str, **varia
 
 
 def _restore(looks: Looks) -> Iterator[Unfinished]:
-    """An interrupted restore needs the snapshot's key again, which no host knows. The diagnosis asks for it."""
     if problems := sides.problems(looks):
-        rejoins = sides.stale(looks) and not sides.unfinished(looks)
-        yield Unfinished(RESTORE, tuple(problems), "recover", {"recover_apply": True} if rejoins else {})
+        record, variables = sides.unfinished(looks), {"recover_apply": "true"} if sides.stale(looks) else {}
+        yield Unfinished(RESTORE, tuple(problems), "recover", sides.continuation(record) if record else variables)
 
 
 def _self_hosted(looks: Looks) -> Iterator[Unfinished]:
@@ -83,6 +82,15 @@ def _ca_rotation(looks: Looks) -> Iterator[Unfinished]:
         former = {ca for look in signers for ca in (look.ca, *look.kubelet.get("other_cas", ()))} - new
         variables = {"certificates_rotate_ca": pki.cluster_id(former.pop())} if len(former) == 1 else {}
         yield Unfinished(CA_ROTATION, tuple(problems), "certificates", variables)
+        return
+    # The last stage ends on the workers.
+    planes = [look for look in looks.values() if look.control_plane]
+    trusted = {ca for look in planes for ca in (look.ca, *look.kubelet.get("other_cas", ()))}
+    for host, look in sorted(looks.items()):
+        if look.ca in trusted and len(former := {*look.kubelet.get("other_cas", ())} - trusted) == 1:
+            shown = ("replacement of the CA", f"the former CA on {host}", "UnfinishedCA")
+            yield _work(CA_ROTATION, *shown, "certificates", certificates_rotate_ca=pki.cluster_id(former.pop()))
+            return
 
 
 def _takeover(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:
@@ -138,9 +146,11 @@ def _key_rotation(looks: Looks) -> Iterator[Unfinished]:
         yield _work(*shown, "site") if lacks_flag else _work(*shown, "encryption", encryption_action="rewrite")
 
 
-def _drain(cluster: Observation) -> Iterator[Unfinished]:
+def _drain(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:
     if names := cordoned(cluster):
-        yield Unfinished(DRAIN, tuple(map(left_cordoned, names)), "reboot")
+        # A removal has got as far as the reset.
+        is_reset = cluster.ca and any(look.node_name in names and not look.ca for look in looks.values())
+        yield Unfinished(DRAIN, tuple(map(left_cordoned, names)), "recover" if is_reset else "reboot")
 
 
 def cordoned(cluster: Observation) -> list[str]:
