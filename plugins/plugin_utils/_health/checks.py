@@ -10,7 +10,6 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._state import unfinished
-from .._subjects.hosts import machine_checks
 from . import charts, drift, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
@@ -79,7 +78,7 @@ def problems(state: State, checks: Iterable[Check], hosts: Collection[str]) -> l
     return [problem for problem in found if problem.host == CLUSTER or problem.host in hosts]
 
 
-def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.Finding]:
+def before_drains(state: State, nodes: Collection[str]) -> list[Finding]:
     """Why pods cannot leave these nodes, or cannot start again."""
     try:
         found = [*working.new_pods.function(state), *working.waiting_budgets(state, nodes)] if nodes else []
@@ -88,10 +87,10 @@ def before_drains(state: State, nodes: Collection[str]) -> list[machine_checks.F
         return []
     # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
     resumes = unfinished.cordoned(state.api)
-    return [machine_checks.Finding(one.problem, fatal=one.status == FAIL and not resumes) for one in found]
+    return [Finding(WARN, one.problem) for one in found] if resumes else found
 
 
-def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) -> list[machine_checks.Finding]:
+def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) -> list[Finding]:
     """Why the static pods of these hosts cannot restart one after the other.
 
     Args:
@@ -106,4 +105,4 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
     if system_pods:
         needed = [working.new_pods, drift.mounted_config_maps, restarts.permissions]
         ours += [one for one in run(state, needed) if one.status == FAIL]
-    return [machine_checks.Finding(one.problem, fatal=one.status == FAIL) for one in ours]
+    return ours

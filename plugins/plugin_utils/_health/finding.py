@@ -1,11 +1,11 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The input and the result of a check."""
+"""A check, and its input."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass
 from functools import cached_property
 
@@ -19,33 +19,29 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import
 
 from .._input.wanted import Wanted
 from .._state import conflicts
+from .._state.findings import FAIL, PASS, STATUSES, UNKNOWN, WARN, Finding, each
 from .._state.observation import Observation
 from .._state.unfinished import UPGRADE, Unfinished, unfinished
 
-FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
-"""The worst one first."""
-
-
-@dataclass(frozen=True)
-class Finding:
-    """A status, with the code, subject, found, expected and action of its problem."""
-
-    status: str
-    problem: Problem
-
-    @property
-    def order(self) -> tuple[int, bool, Problem]:
-        """The worst first, and among these the whole cluster before its hosts."""
-        return STATUSES.index(self.status), self.problem.host != CLUSTER, self.problem
+__all__ = [
+    "Check",
+    "FAIL",
+    "Finding",
+    "NotObserved",
+    "PASS",
+    "STATUSES",
+    "State",
+    "UNKNOWN",
+    "WARN",
+    "as_record",
+    "check",
+    "each",
+]
 
 
 def as_record(finding: Finding, waived: str = "") -> dict[str, str]:
     """A finding in the form of health.json, with the user's reason if it is waived."""
     return {"status": finding.status, **asdict(finding.problem), "waived": waived}
-
-
-def each(status: str, problems: Iterable[Problem]) -> Iterator[Finding]:
-    return (Finding(status, problem) for problem in problems)
 
 
 class NotObserved(Exception):

@@ -125,9 +125,8 @@ def requests(state: State) -> Iterator[Finding]:
 @check("DiskSpace", "disks, clocks and reboots", "enough space, the same time, and no reboot due")
 def machines(state: State) -> Iterator[Finding]:
     known = {host: look.machine for host, look in state.looks.items() if look.machine}
-    disks = [one for host, machine in known.items() for one in machine_checks.check_disks(host, machine)]
-    for one in [*disks, *machine_checks.check_clocks(known, state.seconds)]:
-        yield Finding(FAIL if one.fatal else WARN, one.problem)
+    yield from (one for host, machine in known.items() for one in machine_checks.check_disks(host, machine))
+    yield from machine_checks.check_clocks(known, state.seconds)
     for host, found in state.hosts.items():
         if found.reboot:
             yield Finding(WARN, Problem(host, "reboot", some(found.reboot), "none due", "Run reboot.yml.", "RebootDue"))

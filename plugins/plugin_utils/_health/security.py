@@ -110,7 +110,9 @@ def encryption(state: State) -> Iterator[Finding]:
         action = action if provider == rotation.NONE else _RUN
         shown, expected = " and ".join(sorted(found)), f"{provider}, as in the inventory"
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, expected, action, "EncryptionIncomplete"))
-    elif KEY_ROTATION in state.unfinished or any(ring.damaged for ring in rings.values()):
+    elif KEY_ROTATION in state.unfinished:
+        yield from each(WARN, state.unfinished[KEY_ROTATION].problems)
+    elif any(ring.damaged for ring in rings.values()):
         return
     elif in_use and not rotation.is_finished(provider, rings):
         shown, action = "an unfinished change of keys", "Run encryption.yml with encryption_action=rewrite."

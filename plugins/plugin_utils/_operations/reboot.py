@@ -16,8 +16,8 @@ from .._health import drift, restarts, working
 from .._health.finding import State
 from .._input.wanted import Wanted
 from .._state import conflicts
+from .._state.findings import FAIL, each
 from .._state.observation import Observation
-from .._subjects.hosts.machine_checks import Finding
 from . import rolling
 
 
@@ -83,9 +83,9 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if made.hosts.keys() & (wanted.etcd if wanted.external_etcd else wanted.control_plane):
         made.warnings += _lost_quorum(made)
     drained = {looks[host].node_name for host in made.hosts}
-    made.add(map(Finding, working.strict_budgets(cluster, drained)), wanted.needs)
+    made.add(each(FAIL, working.strict_budgets(cluster, drained)), wanted.needs)
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
-    found = map(Finding, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
+    found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     rolling.look_first(made, state, found, drained & cluster.nodes.keys())
     if made.hosts.keys() - wanted.workers:
         made.refusals += rolling.unhealthy_members(state, starting)

@@ -26,9 +26,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from .._health import checks as health
 from .._health import formats, reserves, restarts, running
-from .._health.finding import FAIL, PASS, UNKNOWN, Finding, State, as_record
+from .._health.finding import State, as_record
 from .._input.wanted import Wanted
 from .._state import conflicts, sides
+from .._state.findings import FAIL, PASS, UNKNOWN, Finding
 from .._state.observation import EtcdLook, Observation
 from .._subjects.control_plane import etcd_hosts, settings
 from .._subjects.hosts import host_changes

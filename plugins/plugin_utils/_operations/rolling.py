@@ -20,9 +20,10 @@ from .._health.finding import State
 from .._input.machine_needs import Needs
 from .._input.wanted import Wanted
 from .._state import conflicts, sides
+from .._state.findings import FAIL, Finding, each
 from .._state.observation import Observation
 from .._state.unfinished import cordoned
-from .._subjects.hosts.machine_checks import Finding, sort_out
+from .._subjects.hosts.machine_checks import sort_out
 
 _REPLACE = " Replace a dead one with recover.yml."
 
@@ -155,7 +156,7 @@ def unhealthy_members(state: State, awaited: Collection[str] = ()) -> list[Probl
 
 def blocked_drains(cluster: Observation, nodes: Collection[str], needs: Needs) -> tuple[list[Problem], list[Problem]]:
     """PodDisruptionBudgets with which these nodes cannot be drained, as errors and warnings."""
-    return sort_out(map(Finding, working.strict_budgets(cluster, nodes)), {CLUSTER}, needs)
+    return sort_out(each(FAIL, working.strict_budgets(cluster, nodes)), {CLUSTER}, needs)
 
 
 def look_first(made: Rolling, state: State, found: Iterable[Finding], drained: Collection[str]) -> None:

@@ -16,12 +16,12 @@ from .._input import pod_network, presets, variables
 from .._input.inventory import Inventory
 from .._input.release import ABSENT, Release
 from .._input.wanted import Wanted
+from .._state.findings import FAIL, Finding
 from .._state.observation import Observation
 from .._subjects import chart_steps as steps
 from .._subjects.bundle import artifacts, helm, needs, verification
 from .._subjects.bundle.store import Store
 from .._subjects.hosts import machine_checks
-from .._subjects.hosts.machine_checks import Finding
 from . import upgrade
 from .site import build
 
@@ -140,12 +140,12 @@ def _rendered(inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step
             objects = program.objects(release, str(wanted.version))
         except Refusal as refusal:
             # A chart can depend on objects of the cluster, which Helm does not see here.
-            yield from (Finding(one, ignorable=one.code == helm.INVALID) for one in refusal.problems)
+            yield from (Finding(FAIL, one, ignorable=one.code == helm.INVALID) for one in refusal.problems)
             continue
         if release.is_network:
             bin_dir = inventory.cluster["cluster_cni_bin_dir"]
             found = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, bin_dir)[1]
-            yield from (Finding(one, ignorable=False) for one in found if one.code == "ManifestConflict")
+            yield from (Finding(FAIL, one, ignorable=False) for one in found if one.code == "ManifestConflict")
 
 
 def of_upgrade(
@@ -172,7 +172,8 @@ def of_upgrade(
         expected = "all nodes in the run, because each needs the new image of kube-proxy"
         action = "Run without --limit. upgrade_batch sets how many workers are upgraded at once."
         made.add(
-            [Finding(Problem(CLUSTER, "--limit", f"{some(others)} left out", expected, action, "HostLeftOut"))], wanted
+            [Finding(FAIL, Problem(CLUSTER, "--limit", f"{some(others)} left out", expected, action, "HostLeftOut"))],
+            wanted,
         )
     return made
 

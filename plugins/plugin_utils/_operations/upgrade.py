@@ -34,6 +34,7 @@ from .._health.finding import State
 from .._input import installation, runtimes
 from .._input.wanted import Wanted
 from .._state import conflicts
+from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
 from .._subjects.bundle import downloads, software
 from .._subjects.control_plane import etcd_hosts, removed_settings, settings
@@ -121,7 +122,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         _check_runtimes(made, wanted, everyone, cluster)
         made.refusals += conflicts.unfinished_ca(everyone) + conflicts.etcd_alarms(members)
         drained = {made.names[host] for host in made.kubelets}
-        made.add(map(machine_checks.Finding, working.strict_budgets(cluster, drained)), wanted.needs)
+        made.add(each(FAIL, working.strict_budgets(cluster, drained)), wanted.needs)
         made.refusals += removed_settings.check(cluster.settings, wanted.version)
     _look_first(made, state)
     if made.affects_etcd(wanted):
@@ -278,16 +279,14 @@ def _look_first(made: Upgrade, state: State) -> None:
     misleading = health.problems(state, [drift.config_maps, drift.role_labels], state.looks)
     if any(problem.subject.endswith(settings.KUBEADM_CONFIG) for problem in misleading):
         made.refusals = [problem for problem in made.refusals if problem.code != "UnknownVersion"]
-    findings = [machine_checks.Finding(problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
+    findings = [Finding(FAIL, problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
     restarted = {*rewritten, *made.kubelets, *made.etcd}
     for problem in health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], restarted):
-        findings.append(machine_checks.Finding(problem, fatal=problem.code != "ChangedHost"))
+        findings.append(Finding(FAIL if problem.code != "ChangedHost" else WARN, problem))
     for problem in health.problems(state, [drift.changed_by_hand], rewritten):
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])
-        findings.append(machine_checks.Finding(problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))
-    findings += map(
-        machine_checks.Finding, health.problems(state, [drift.kubelets_by_hand], {*rewritten, *made.kubelets})
-    )
+        findings.append(Finding(FAIL, problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))
+    findings += each(FAIL, health.problems(state, [drift.kubelets_by_hand], {*rewritten, *made.kubelets}))
     rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 
 
@@ -324,7 +323,7 @@ def _plan_old_members(
             if wanted.version.minor < minor or not release[:2] <= running < release:
                 continue
             needed = ".".join(map(str, release))
-            finding = machine_checks.Finding(_old_etcd(member, needed))
+            finding = Finding(FAIL, _old_etcd(member, needed))
             errors, warnings = machine_checks.sort_out([finding], {member.name}, wanted.needs)
             made.warnings += warnings
             if not errors or member.name not in hosts:
@@ -369,7 +368,7 @@ def _check_hosts(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]
         lasting = [finding for finding in findings if finding.problem.code in _MACHINE_CHECKS]
         if host in with_new_pods or host in made.etcd:
             # A kubelet that needs space deletes the images of a stopped pod, which then may not start again.
-            lasting = [replace(one, fatal=one.fatal or one.problem.code == "DiskSpace") for one in lasting]
+            lasting = [replace(one, status=FAIL) if one.problem.code == "DiskSpace" else one for one in lasting]
         made.add(lasting, wanted.needs)
         if host in made.kubelets:
             made.refusals += removed_settings.check_kubelet(host, look.kubelet, wanted.version)

@@ -38,13 +38,13 @@ from ..._input.installation import EXISTING, Installation
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
+from ..._state.unfinished import cordoned
 from ..._subjects.control_plane import etcd_hosts
 from ..._subjects.control_plane.settings import Decision as ChangedSettings
 from ..._subjects.hosts import open_firewalls
 from ..._subjects.network import endpoint as endpoint_checks
 from ..._subjects.network import node_proxies, virtual_ip_placement
 from ..._subjects.network.endpoint_move import Move
-from .. import rolling
 
 BALANCE = "balance"
 
@@ -203,7 +203,7 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
     plan.virtual_ip_hosts = virtual_ip_placement.place(wanted, seen).hosts
     if plan.api_host:
         names = {nodes[host].node_name for host in joining(plan)}
-        plan.cordoned = [name for name in rolling.cordoned(nodes[plan.api_host]) if name in names]
+        plan.cordoned = [name for name in cordoned(nodes[plan.api_host]) if name in names]
         plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns)
     _pass_over_prepared(plan, seen)
     for host in with_other_version(plan, wanted, seen):  # only upgrade.yml changes their binaries

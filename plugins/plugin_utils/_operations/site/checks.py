@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
@@ -29,12 +30,13 @@ from ..._health.finding import State
 from ..._input import installation, pod_network, runtimes, subnets, variables
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, sides
+from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
+from ..._state.unfinished import cordoned, left_cordoned
 from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import certificates, etcd_hosts, settings
 from ..._subjects.hosts import host_changes, host_software, machine_checks, open_firewalls
 from ..._subjects.network import endpoint, endpoint_move, node_proxies, virtual_ip_placement
-from .. import rolling
 from ..export import kubespray
 from . import build, profile_steps
 from .effective import Effective
@@ -202,17 +204,15 @@ def _health_of_members(run: Run) -> Found:
         return [], []
     voters = sorted((each for each in run.source.members if not each.learner), key=lambda each: (each.name, each.id))
     alarms = conflicts.etcd_alarms(voters)
+    action = "See the log of etcd on its host. Until it is healthy, no control plane can join."
+    seen = [
+        replace(one, name=one.name or one.id, error=f"{one.error or 'no answer'}, seen from {run.plan.api_host}")
+        for one in voters
+        if not conflicts.ALARM.search(one.error)
+    ]
     unhealthy = [
-        Problem(
-            host=CLUSTER,
-            subject=f"etcd member {each.name or each.id}",
-            found=f"not healthy ({each.error or 'no answer'}, seen from {run.plan.api_host})",
-            expected="a healthy member",
-            action="See the log of etcd on its host. Until it is healthy, no control plane can join.",
-            code="EtcdMemberUnhealthy",
-        )
-        for each in voters
-        if not each.healthy and not conflicts.ALARM.search(each.error)
+        replace(one, host=CLUSTER, subject=f"etcd member {one.host}", action=action)
+        for one in verdicts.of_members(seen, (member.name for member in seen))
     ]
     return (alarms, unhealthy) if build.joining(run.plan) else ([], alarms + unhealthy)
 
@@ -329,7 +329,7 @@ def _machines(run: Run) -> Found:
     wanted, steps = run.wanted, run.plan.steps
     new = {host for host, look in run.with_kubelet.items() if host in steps and build.is_new(steps[host], look)}
     looks = {host: look for host, look in run.with_kubelet.items() if look.machine}
-    findings: list[machine_checks.Finding] = []
+    findings: list[Finding] = []
     for host in sorted(looks.keys() & steps.keys()):
         candidate = machine_checks.Candidate(
             host=host,
@@ -351,7 +351,7 @@ def _machines(run: Run) -> Found:
 def _firewalls_of_balancers(run: Run) -> Found:
     wanted = run.wanted
     looks = {host: look for host in sorted(wanted.load_balancers & wanted.scope) if (look := run.seen.get(host))}
-    findings: list[machine_checks.Finding] = []
+    findings: list[Finding] = []
     for host, look in looks.items():
         # The rules for IPv6 are not checked.
         peers = [peer for peer in open_firewalls.vrrp_peers(wanted, run.seen, host) if ":" not in peer]
@@ -429,19 +429,7 @@ def _runtimes(run: Run) -> Found:
 
 def _cordoned(run: Run) -> Found:
     """Nodes that a run has cordoned. It may still work on them."""
-    advice = "If no other run is working on this node, uncordon it and remove the run's mark"
-    return [], [
-        Problem(
-            host=f"node {name}",
-            subject="scheduling",
-            found="cordoned by a run",
-            expected="schedulable",
-            action=f"{advice}: `kubectl uncordon {name}; kubectl annotate node {name} {constants.DRAINED}-`.",
-            code="CordonedNode",
-        )
-        for name in rolling.cordoned(run.source)
-        if name not in run.plan.cordoned
-    ]
+    return [], [left_cordoned(name) for name in cordoned(run.source) if name not in run.plan.cordoned]
 
 
 def _taken_over(run: Run) -> Found:
@@ -555,7 +543,7 @@ def _changed_settings(run: Run) -> Found:
     changing = {host: run.nodes[host] for host in (*made.control_planes, *made.members)}
     refused = {(problem.host, problem.subject) for problem in made.refusals}
     undone = [
-        machine_checks.Finding(settings.by_hand(host, one, "This run would undo it."))
+        Finding(FAIL, settings.by_hand(host, one, "This run would undo it."))
         for host, found in made.undone.items()
         for one in found
         if (host, one.setting) not in refused
@@ -603,7 +591,7 @@ def _drift(run: Run) -> Found:
         breaks_restarts = problem.code == "StrayManifest" or problem.subject in pki.paths(pki.ALL)
         return breaks_restarts and bool(run.plan.settings.parts(problem.host))
 
-    findings = [machine_checks.Finding(problem, fatal=is_fatal(problem)) for problem in found]
+    findings = [Finding(FAIL if is_fatal(problem) else WARN, problem) for problem in found]
     return machine_checks.sort_out(findings, {problem.host for problem in found}, run.wanted.needs)
 
 

@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
 
 from ..._input.parts import BENCHMARK, ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
+from ..._state.findings import FAIL, each
 from ..._subjects.control_plane import rotation, settings
 from ..._subjects.hosts import machine_checks
 from . import build
@@ -160,7 +161,7 @@ def check(effective: Effective, plan: build.Plan) -> tuple[list[Problem], list[P
     """The errors and the warnings."""
     if not plan.api_host:
         return [], []
-    missing = [*map(machine_checks.Finding, _missing_files(effective, plan))]
+    missing = [*each(FAIL, _missing_files(effective, plan))]
     errors, warnings = machine_checks.sort_out(missing, {one.problem.host for one in missing}, effective.wanted.needs)
     return [*errors, *_contradictions(effective, plan)], [*warnings, *_warnings(effective)]
 

@@ -13,8 +13,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtime
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
 from ..._input.inventory import Inventory
+from ..._state.findings import FAIL, Finding
 from ..._state.observation import Observation
-from ..hosts.machine_checks import Finding
 from . import software
 from .artifacts import Platform
 
@@ -73,4 +73,4 @@ def unavailable(seen: Mapping[str, Observation | None]) -> Iterator[Finding]:
             else:
                 found, code = "no such package", "MissingPackage"
                 action = "Run `apt-get update` on this host. If this does not help, add a repository that has it."
-            yield Finding(Problem(host, "downloads", found, some(names), action, code))
+            yield Finding(FAIL, Problem(host, "downloads", found, some(names), action, code))

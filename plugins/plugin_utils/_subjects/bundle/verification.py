@@ -14,9 +14,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtime
 
 from ..._input import installation
 from ..._input.inventory import Inventory
+from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 from ..hosts import host_software, machine_checks
-from ..hosts.machine_checks import Finding
 from . import software, tools
 from .artifacts import IMAGE, PACKAGE, Artifact, Platform, Reference
 from .needs import Needs
@@ -91,13 +91,13 @@ def check(
         supply.findings += _too_full(host, look, size * _GROWTH // 1_000_000)
     used = {part for one in needs.all() if one.path in store.files for part in store.with_parts(one.path)}
     for path, fault in store.faults(store.files).items():
-        supply.findings.append(Finding(fault, fatal=path in used, ignorable=False))
-    supply.findings += [Finding(problem, ignorable=False) for problem in dict.fromkeys(errors)]
+        supply.findings.append(Finding(FAIL if path in used else WARN, fault, ignorable=False))
+    supply.findings += [Finding(FAIL, problem, ignorable=False) for problem in dict.fromkeys(errors)]
     mirrored = tools.Access.of(inventory.cluster).mirrors
     if pulled := sorted(one for one in needs.always_pulled if Reference.parse(one).registry not in mirrored):
         found, expected = f"imagePullPolicy Always for {some(pulled)}", "IfNotPresent, because nodes have no registry"
         action = "Change it in the values of the chart, or in the manifest. Always is the default for the tag latest."
-        supply.findings.append(Finding(Problem(CLUSTER, "images", found, expected, action, "ImagePullPolicy")))
+        supply.findings.append(Finding(FAIL, Problem(CLUSTER, "images", found, expected, action, "ImagePullPolicy")))
     return supply
 
 
@@ -124,7 +124,7 @@ def _too_full(host: str, look: Observation, megabytes: int) -> list[Finding]:
         return []
     found = f"{disk['free_mb']} MB free for {_IMAGES_FOLDER}"
     expected = f"about {megabytes} MB for images, and the {reserve} MB below which the kubelet evicts pods"
-    return [Finding(Problem(host, "disk", found, expected, "Free space, or use a larger disk.", "DiskSpace"))]
+    return [Finding(FAIL, Problem(host, "disk", found, expected, "Free space, or use a larger disk.", "DiskSpace"))]
 
 
 def lines(store: Store, supply: Supply) -> list[str]:

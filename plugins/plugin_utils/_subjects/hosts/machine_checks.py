@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 
 from ..._input.etcd_settings import METRICS_PORT, EtcdSettings
 from ..._input.machine_needs import IGNORE_VARIABLE, OWN_ADDRESS, Needs
+from ..._state.findings import FAIL, WARN, Finding
 from . import firewalls
 
 CONTROL_PLANE_CPUS = 2
@@ -83,21 +84,6 @@ class Candidate:
     etcd: EtcdSettings | None = None
 
 
-@dataclass(frozen=True)
-class Finding:
-    """A problem of a host.
-
-    Attributes:
-        problem: users ignore it by its code.
-        fatal: an error, which keeps a host from becoming a node. Otherwise a warning.
-        ignorable: users can ignore it.
-    """
-
-    problem: Problem
-    fatal: bool = True
-    ignorable: bool = True
-
-
 def check_new_node(candidate: Candidate, version: Version, needs: Needs) -> list[Finding]:
     """Every problem of a host that becomes a node or an etcd host."""
     checks = (
@@ -132,7 +118,7 @@ def sort_out(findings: Iterable[Finding], new: Collection[str], needs: Needs) ->
     errors, warnings = [], []
     for finding in findings:
         problem = finding.problem
-        fatal = finding.fatal and problem.host in new
+        fatal = finding.status == FAIL and problem.host in new
         ignored = finding.ignorable and needs.ignores(problem.code)
         if fatal and not ignored:
             hint = f" To ignore this check, add {problem.code} to {IGNORE_VARIABLE}." if finding.ignorable else ""
@@ -164,7 +150,7 @@ def _node_name(candidate: Candidate) -> Iterator[Finding]:
             action="Rename the host, or set its cluster_node_name.",
             code="Hostname",
         )
-        yield Finding(problem, ignorable=False)
+        yield Finding(FAIL, problem, ignorable=False)
 
 
 def _system(candidate: Candidate) -> Iterator[Finding]:
@@ -183,7 +169,7 @@ def _system(candidate: Candidate) -> Iterator[Finding]:
         action="This newer release may work, but is not tested." if is_newer else "Install a supported system.",
         code="OperatingSystem",
     )
-    yield Finding(problem, fatal=not is_newer)
+    yield Finding(WARN if is_newer else FAIL, problem)
 
 
 def _numbers(version: str) -> list[int]:
@@ -196,10 +182,10 @@ def _size(candidate: Candidate) -> Iterator[Finding]:
     cpus, memory = candidate.machine.get("cpus"), candidate.machine.get("memory_mb")
     if cpus is not None and cpus < CONTROL_PLANE_CPUS:
         expected = f"at least {CONTROL_PLANE_CPUS} for a control plane"
-        yield Finding(Problem(candidate.host, "CPUs", str(cpus), expected, "Add CPUs.", "NumCPU"))
+        yield Finding(FAIL, Problem(candidate.host, "CPUs", str(cpus), expected, "Add CPUs.", "NumCPU"))
     if memory is not None and memory < CONTROL_PLANE_MEMORY_MB:
         expected = f"at least {CONTROL_PLANE_MEMORY_MB} MB for a control plane"
-        yield Finding(Problem(candidate.host, "memory", f"{memory} MB", expected, "Add memory.", "Mem"))
+        yield Finding(FAIL, Problem(candidate.host, "memory", f"{memory} MB", expected, "Add memory.", "Mem"))
 
 
 def _ports(candidate: Candidate, needs: Needs) -> Iterator[Finding]:
@@ -219,7 +205,7 @@ def _ports(candidate: Candidate, needs: Needs) -> Iterator[Finding]:
             action="Stop this program (ss -tlnp shows it), or let it use another port.",
             code=f"Port-{port}",
         )
-        yield Finding(problem)
+        yield Finding(FAIL, problem)
     first, last = needs.node_ports
     others = [
         f"{port} ({owners[str(port)]})" if str(port) in owners else str(port)
@@ -235,7 +221,7 @@ def _ports(candidate: Candidate, needs: Needs) -> Iterator[Finding]:
             action="Let these programs use other ports. A Service with the same port would not work.",
             code="NodePorts",
         )
-        yield Finding(problem, fatal=False)
+        yield Finding(WARN, problem)
 
 
 def _folders(candidate: Candidate, version: Version, needs: Needs) -> Iterator[Finding]:
@@ -251,7 +237,7 @@ def _folders(candidate: Candidate, version: Version, needs: Needs) -> Iterator[F
         if names:
             found = ", ".join(names[:3]) + (", …" if len(names) > 3 else "")
             code = f"DirAvailable-{folder.replace('/', '-')}"
-            yield Finding(Problem(candidate.host, folder, found, "an empty folder, or none", action, code))
+            yield Finding(FAIL, Problem(candidate.host, folder, found, "an empty folder, or none", action, code))
 
 
 def _address(candidate: Candidate) -> Iterator[Finding]:
@@ -274,13 +260,13 @@ def _address(candidate: Candidate) -> Iterator[Finding]:
             action="Set its cluster_node_address.",
             code=OWN_ADDRESS,
         )
-        yield Finding(problem)
+        yield Finding(FAIL, problem)
     # etcd refuses a peer whose source address is not in its certificate.
     source = candidate.machine.get("temporary_source")
     if source and (source == address or candidate.control_plane or candidate.etcd):
         found, expected = f"the temporary address {source}", "one that does not change"
         action = "Turn off the privacy extensions of its interface (the sysctl use_tempaddr), and reboot."
-        yield Finding(Problem(candidate.host, "source of connections", found, expected, action, OWN_ADDRESS))
+        yield Finding(FAIL, Problem(candidate.host, "source of connections", found, expected, action, OWN_ADDRESS))
 
 
 def _default_route(candidate: Candidate) -> Iterator[Finding]:
@@ -294,7 +280,7 @@ def _default_route(candidate: Candidate) -> Iterator[Finding]:
         action="Add one. A route to cluster_service_subnet is enough if you ignore this check.",
         code="DefaultRoute",
     )
-    yield Finding(problem)
+    yield Finding(FAIL, problem)
 
 
 def _kernel(candidate: Candidate, version: Version) -> Iterator[Finding]:
@@ -313,7 +299,7 @@ def _kernel(candidate: Candidate, version: Version) -> Iterator[Finding]:
         fatal = version.minor < 34
         expected = f"{versions}, as kubeadm 1.{version.minor} {'requires' if fatal else 'recommends'}"
         problem = Problem(candidate.host, "kernel", release, expected, "Install another kernel.", "SystemVerification")
-        yield Finding(problem, fatal=fatal)
+        yield Finding(FAIL if fatal else WARN, problem)
 
 
 def _control_groups(candidate: Candidate, version: Version, needs: Needs) -> Iterator[Finding]:
@@ -338,7 +324,7 @@ def _control_groups(candidate: Candidate, version: Version, needs: Needs) -> Ite
             action=action,
             code="SystemVerification",
         )
-        yield Finding(problem, fatal=refused, ignorable=needs.takes_cgroup_v1 or not refused)
+        yield Finding(FAIL if refused else WARN, problem, ignorable=needs.takes_cgroup_v1 or not refused)
     required = _CONTROLLERS[groups["version"]]
     missing = [name for name in required if name not in groups["controllers"]]
     if missing:
@@ -350,7 +336,7 @@ def _control_groups(candidate: Candidate, version: Version, needs: Needs) -> Ite
             action="Enable them on the kernel's command line, often with cgroup_enable=memory, and reboot.",
             code="SystemVerification",
         )
-        yield Finding(problem)
+        yield Finding(FAIL, problem)
 
 
 def check_disks(host: str, machine: Machine) -> Iterator[Finding]:
@@ -363,13 +349,13 @@ def check_disks(host: str, machine: Machine) -> Iterator[Finding]:
         found = f"{free} MB free of {size} MB for {', '.join(folders)}"
         if free < DISK_FREE_MB:
             expected, action = f"at least {DISK_FREE_MB} MB free", "Free space, or use a larger disk."
-            yield Finding(Problem(host, "disk", found, expected, action, "DiskSpace"))
+            yield Finding(FAIL, Problem(host, "disk", found, expected, action, "DiskSpace"))
         elif free < size * DISK_FREE_SHARE:
             expected, action = (
                 f"at least {DISK_FREE_SHARE:.0%} free",
                 "Free space: below this, the kubelet evicts pods and deletes images that no pod uses.",
             )
-            yield Finding(Problem(host, "disk", found, expected, action, "DiskSpace"), fatal=False)
+            yield Finding(WARN, Problem(host, "disk", found, expected, action, "DiskSpace"))
 
 
 def _clock_service(candidate: Candidate) -> Iterator[Finding]:
@@ -385,7 +371,7 @@ def _clock_service(candidate: Candidate) -> Iterator[Finding]:
         action="Install one. Certificates and etcd need synchronized clocks.",
         code="TimeSync",
     )
-    yield Finding(problem, fatal=False)
+    yield Finding(WARN, problem)
 
 
 def duties(candidate: Candidate, needs: Needs) -> firewalls.Duties:
@@ -410,7 +396,7 @@ def check_firewall(candidate: Candidate, needs: Needs, *, is_new: bool = True) -
     fatal = is_new and firewalls.stops_build(own, candidate.machine, candidate.address)
     expected = firewalls.checked(own, is_new=is_new)
     for problem in firewalls.check(candidate.host, candidate.machine, expected, clients, needs.pods):
-        yield Finding(problem, fatal=fatal)
+        yield Finding(FAIL if fatal else WARN, problem)
 
 
 def check_load_balancer(
@@ -428,7 +414,7 @@ def check_load_balancer(
     own = firewalls.Duties(balancer_port=port, vrrp=bool(peers))
     clients = "users, nodes and other load balancers" if peers else "users and nodes"
     problems = firewalls.check(host, machine, firewalls.checked(own), clients, peers=peers)
-    return [Finding(problem, fatal=firewalls.stops_build(own, machine, address)) for problem in problems]
+    return [Finding(FAIL if firewalls.stops_build(own, machine, address) else WARN, problem) for problem in problems]
 
 
 def _listed(ports: Iterable[int]) -> str:
@@ -450,7 +436,7 @@ def _resolver(candidate: Candidate, needs: Needs) -> Iterator[Finding]:
             "forwards queries to itself.",
             code="Resolver",
         )
-        yield Finding(problem, fatal=False)
+        yield Finding(WARN, problem)
 
 
 def _is_loopback(address: str) -> bool:
@@ -464,7 +450,7 @@ def check_distinct(machines: Mapping[str, Machine]) -> list[Finding]:
     """Machine IDs, product UUIDs and MAC addresses that several hosts share, as copies of a disk image do."""
     renew = "Create a new one (rm /etc/machine-id; systemd-machine-id-setup), and reboot."
     return [
-        Finding(Problem(host, subject, f"{value}, also on {others}", "a unique one", action, code))
+        Finding(FAIL, Problem(host, subject, f"{value}, also on {others}", "a unique one", action, code))
         for key, code, subject, action in (
             ("machine_id", "MachineID", "machine ID", renew),
             ("product_uuid", "ProductUUID", "product UUID", "Change it in the hypervisor."),
@@ -496,5 +482,5 @@ def check_clocks(machines: Mapping[str, Machine], looked_for_seconds: float) -> 
                 action="Set the clock, and synchronize it with chrony or systemd-timesyncd.",
                 code="ClockSkew",
             )
-            findings.append(Finding(problem, ignorable=False))
+            findings.append(Finding(FAIL, problem, ignorable=False))
     return findings

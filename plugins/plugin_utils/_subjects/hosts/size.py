@@ -9,6 +9,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from ..._input import machine_needs
 from ..._input.inventory import Inventory
+from ..._state.findings import FAIL, Finding
 from . import machine_checks
 
 MOST_HOSTS = 1000
@@ -24,4 +25,4 @@ def check(inventory: Inventory) -> list[Problem]:
     found, expected = f"{count:,} hosts", f"at most {MOST_HOSTS:,}"
     problem = Problem(CLUSTER, "inventory", found, expected, "Larger clusters are untested.", "TooManyHosts")
     needs = machine_needs.Needs(ignored=frozenset(str(code).lower() for code in ignored))
-    return machine_checks.sort_out([machine_checks.Finding(problem)], [CLUSTER], needs)[0]
+    return machine_checks.sort_out([Finding(FAIL, problem)], [CLUSTER], needs)[0]

@@ -189,16 +189,20 @@ def test_mount_that_kubeadm_would_drop_is_found(pod, path, recorded, patched, by
 
 def test_drains_are_refused_unless_the_run_continues_an_interrupted_one():
     broken = {"webhooks": [HOOK], "budgets": [BUDGET]}
-    assert [one.fatal for one in checks.before_drains(state(broken), {"w1"})] == [True, True]
+    assert [one.status == "fail" for one in checks.before_drains(state(broken), {"w1"})] == [True, True]
     assert [one.problem.code for one in checks.before_drains(state(broken), {"cp1"})] == ["AdmissionWebhook"]
     assert checks.before_drains(state(broken), set()) == []
     drained = {"nodes": {**NODES, "cp1": {**NODES["cp1"], "drained": True}}}
-    assert [one.fatal for one in checks.before_drains(state(broken, drained), {"w1"})] == [False, False]
+    assert [one.status == "fail" for one in checks.before_drains(state(broken, drained), {"w1"})] == [False, False]
 
 
 def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members():
     def refused(given, hosts, *, system_pods=False):
-        return [one.problem.code for one in checks.before_restarts(given, hosts, system_pods=system_pods) if one.fatal]
+        return [
+            one.problem.code
+            for one in checks.before_restarts(given, hosts, system_pods=system_pods)
+            if one.status == "fail"
+        ]
 
     crashing = state(cp2={"health": replace(HOST, programs={"kube-scheduler": Program("no process", "", [])})})
     assert refused(state(), PLANES, system_pods=True) == refused(crashing, ["cp1"]) == []

@@ -54,7 +54,7 @@ def check(folder, needed, *, changing=("w1",), free_mb=9000, **offline):
 
 
 def codes(supply):
-    return [(one.problem.code, one.fatal) for one in supply.findings]
+    return [(one.problem.code, one.status == "fail") for one in supply.findings]
 
 
 def test_format_1_has_these_paths_and_this_index(folder, kubelet):

@@ -72,7 +72,7 @@ def test_minimum_machine_is_accepted_for_each_version(version: Version, control_
 def test_missing_facts_cause_no_error(missing: set[str], version: Version) -> None:
     machine = {key: value for key, value in FIT.items() if key not in missing}
     found = machine_checks.check_new_node(dataclasses.replace(candidate(), machine=machine), version, Needs())
-    assert [finding for finding in found if finding.fatal] == []
+    assert [finding for finding in found if finding.status == "fail"] == []
 
 
 def test_all_problems_are_reported_at_once() -> None:
@@ -209,7 +209,9 @@ def test_kernel_has_the_limits_of_kubeadm(kernel: str, version: int, fit: bool) 
     ],
 )
 def test_newer_systems_and_unusual_kernels_are_only_warnings(machine: dict, codes: list[str]) -> None:
-    assert [(one.problem.code, one.fatal) for one in check(version=36, **machine)] == [(code, False) for code in codes]
+    assert [(one.problem.code, one.status == "fail") for one in check(version=36, **machine)] == [
+        (code, False) for code in codes
+    ]
 
 
 def test_traffic_of_calico_is_named() -> None:
@@ -302,13 +304,13 @@ def test_what_a_firewall_blocks_is_an_error_with_the_commands(services: list[str
     (finding,) = check(services=["chrony", *services], blocked=blocked, interface="eth1", needs=needs)
     assert (finding.problem.subject, finding.problem.found) == (subject, "2379/tcp, 10250/tcp, pod traffic blocked")
     assert f"`{commands}`" in finding.problem.action
-    assert finding.fatal is True
+    assert finding.status == "fail"
 
 
 def test_docker_that_drops_the_packets_of_pods_is_a_warning_with_the_commands() -> None:
     needs = Needs.of({"cluster_pod_subnet": "10.244.0.0/16"}, external_etcd=False)
     (finding,) = check(runtimes=["containerd", "dockerd"], blocked=["pod traffic"], needs=needs)
-    assert (finding.problem.subject, finding.fatal) == ("Docker", False)
+    assert (finding.problem.subject, finding.status == "fail") == ("Docker", False)
     assert "`iptables -I DOCKER-USER -s 10.244.0.0/16 -j ACCEPT && iptables" in finding.problem.action
 
 
