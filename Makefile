@@ -170,6 +170,10 @@ faults: $(VENV)/installed ## test faults of networks, disks, clocks and credenti
 test-chaos: $(VENV)/installed ## interrupt runs at every point; continues after a stop; CHAOS_ONLY=pattern selects points
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/chaos/run.py
 
+.PHONY: soak
+soak: $(VENV)/installed age ## live through random operations and faults: SEED=1 STEPS=10; see tests/soak/README.md
+	tests/soak/soak
+
 .PHONY: test
 test: age ## run the tests of CI
 	$(MAKE) --no-print-directory --jobs=2 $(VENV)/installed lab-build
@@ -180,7 +184,7 @@ test-all: $(VENV)/installed age ## run all tests of all suites; takes hours
 	tests/run all
 
 .PHONY: bench
-bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle or hosts; KUBESPRAY=DIR compares with it
+bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle, hosts or unchanged; KUBESPRAY=DIR compares with it
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/bench/bench.py $(BENCH)
 
 .PHONY: docs

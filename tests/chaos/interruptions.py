@@ -36,7 +36,10 @@ BOUNDARIES = STATE / "logs" / "chaos-boundaries.jsonl"
 
 
 class Controller:
-    """A run of a playbook that can be killed. For ``halt`` and ``tested``, see the callback ``boundaries``."""
+    """A run of a playbook that can be killed. For ``halt`` and ``tested``, see the callback ``boundaries``.
+
+    Runs side by side need their own ``group`` and ``log``. ``env`` has more environment variables.
+    """
 
     def __init__(
         self,
@@ -45,10 +48,15 @@ class Controller:
         arguments: Sequence[str],
         halt: list[Any] | None = None,
         tested: list[Any] | None = None,
+        *,
+        group: str = GROUP,
+        log: Path = LOG,
+        env: dict[str, str] | None = None,
     ) -> None:
-        self._group = ControlGroup(GROUP)
+        self._boundaries = BOUNDARIES if log == LOG else log.with_suffix(".boundaries")
+        self._group = ControlGroup(group)
         self._group.kill()
-        for path in (LOG, BOUNDARIES):
+        for path in (log, self._boundaries):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text("")
         environment = {
@@ -56,12 +64,13 @@ class Controller:
             "ANSIBLE_FORCE_COLOR": "0",
             "ANSIBLE_CALLBACK_PLUGINS": str(ROOT / "tests/shared/callbacks"),
             "ANSIBLE_CALLBACKS_ENABLED": "boundaries",
-            "KUBEADM_HA_BOUNDARIES": str(BOUNDARIES),
+            "KUBEADM_HA_BOUNDARIES": str(self._boundaries),
             "KUBEADM_HA_HALT": json.dumps(halt),
             "KUBEADM_HA_TESTED": json.dumps(tested),
+            **(env or {}),
         }
         command = ["ansible-playbook", book, "-i", inventory, *arguments]
-        self._process = spawn(command, self._group, LOG, environment, ROOT)
+        self._process = spawn(command, self._group, log, environment, ROOT)
 
     def wait(self, condition: Callable[[], bool], seconds: float, pause: float = 0.005) -> bool:
         """Return whether the condition became true before the run ended and before the time limit."""
@@ -90,12 +99,12 @@ class Controller:
     @property
     def boundaries(self) -> list[dict[str, Any]]:
         """The lines that the callback ``boundaries`` has written so far."""
-        return [json.loads(line) for line in BOUNDARIES.read_text().splitlines()]
+        return [json.loads(line) for line in self._boundaries.read_text().splitlines()]
 
     @property
     def halted(self) -> tuple[Any, ...] | None:
         """Where the callback has halted the run."""
-        return tuple(self.boundaries[-1]["halted"]) if '"halted"' in BOUNDARIES.read_text() else None
+        return tuple(self.boundaries[-1]["halted"]) if '"halted"' in self._boundaries.read_text() else None
 
 
 def record(book: str, inventory: Path, arguments: Sequence[str]) -> list[dict[str, Any]]:

@@ -86,7 +86,9 @@ class Writer:
         started: the number of writes, with those that failed.
     """
 
-    def __init__(self, label: str, per_second: int = WRITES_PER_SECOND, kind: str = "configmaps") -> None:
+    def __init__(
+        self, label: str, per_second: float = WRITES_PER_SECOND, kind: str = "configmaps", client: Any = None
+    ) -> None:
         """Ten writes a second need a quarter of a processor. Long tests that do not measure the gap use fewer."""
         self._per_second = per_second
         self.written: dict[str, str] = {}
@@ -95,7 +97,7 @@ class Writer:
         self._path = CONFIG_MAPS.replace("configmaps", kind)
         self.started = 0
         self._label = f"{label}-{time.time_ns()}"
-        self._api = api(timeout=10)
+        self._api = client or api(timeout=10)
         self._acknowledged: list[float] = []
         self._over = threading.Event()
         self._clock = threading.Thread(target=self._run)

@@ -1,0 +1,226 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cluster of one seed: its hosts, its inventory, its API, and what the test remembers of it."""
+
+import functools
+import json
+import time
+from dataclasses import asdict, dataclass, field, replace
+
+import charts
+import interruptions
+import seeds
+import signs
+from kubelab.settings import HOSTS, Host
+from owner import Owner
+from release import RELEASE
+from sites import Site
+from support import INVENTORY, STATE, lab, variables
+from traffic import IMAGE
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
+
+PKI = "/etc/kubernetes/pki"
+POD_SUBNETS = {4: "10.244.0.0/16", 6: "fd00:244::/56"}
+SERVICE_SUBNETS = {4: "10.96.0.0/12", 6: "fd00:96::/108"}
+
+
+@dataclass(frozen=True)
+class Lane:
+    """The hosts of one soak. ``servers`` become control planes and etcd hosts."""
+
+    servers: tuple
+    workers: tuple
+    balancer: str
+    virtual: Host
+
+
+LANES = {
+    1: Lane(("cp1", "cp2", "cp3", "w4", "w5"), ("w1", "w2"), "lb1", Host("virtual", "10.210.0.17")),
+    2: Lane(("etcd1", "etcd2", "w6", "w7", "w8"), ("w3", "w9"), "lb2", Host("virtual", "10.210.0.18")),
+}
+
+
+@dataclass
+class Memory:
+    """All that a later process needs to continue."""
+
+    lane: int
+    groups: dict
+    endpoint: str
+    version: str = RELEASE.version
+    settings: dict = field(default_factory=lambda: {"max_pods": 100, "event_ttl": 60, "port": 6443})
+    encrypted: bool = False
+    former_ca: str = ""
+    removed: list = field(default_factory=list)
+    written: dict = field(default_factory=dict)
+    """The acknowledged writes that the cluster must have."""
+    snapshots: dict = field(default_factory=dict)
+    """By path, the writes that a snapshot must have."""
+    restored: bool = False
+    """Whether there was a restore after the newest snapshot."""
+
+
+class Cluster:
+    def __init__(self, seed, lane):
+        self.shape, self.folder = seeds.shape(seed), STATE.resolve() / "soak" / str(seed)
+        self.owner, self.api, self.off = Owner(self.folder), _Client(self), set()
+        hosts = LANES[lane]
+        self.most_planes = {"single": 1, "external": 2, "stacked": 3}[self.shape.topology]
+        groups = {"control_plane": [*hosts.servers[: self.most_planes]], "workers": [hosts.workers[0]]}
+        if self.shape.topology == "external":
+            groups["etcd"] = [*hosts.servers[self.most_planes :]]
+        if self.shape.endpoint in ("balancer", "virtual_ip"):
+            groups["load_balancers"] = [hosts.balancer]
+        self.memory = Memory(lane, groups, self.shape.endpoint, encrypted=self.shape.hardened)
+
+    def save(self):
+        (self.folder / "memory.json").write_text(
+            json.dumps(asdict(replace(self.memory, written={**self.memory.written})))
+        )
+
+    def load(self):
+        self.memory = Memory(**json.loads((self.folder / "memory.json").read_text()))
+
+    def note(self, text, *, shown=False):
+        line = f"{time.strftime('%H:%M:%S')} {text}"
+        with (self.folder / "soak.log").open("a") as log:
+            print(line, file=log)
+        if shown:
+            print(line, flush=True)
+
+    @property
+    def lane(self):
+        return LANES[self.memory.lane]
+
+    @property
+    def planes(self):
+        return self.memory.groups["control_plane"]
+
+    @property
+    def workers(self):
+        return self.memory.groups["workers"]
+
+    @property
+    def nodes(self):
+        return [*self.workers, *self.planes]
+
+    @property
+    def hosts(self):
+        return [name for names in self.memory.groups.values() for name in names]
+
+    @property
+    def spare_planes(self):
+        """The control planes of which the cluster can lose one."""
+        enough = len(self.planes) == self.most_planes > 1
+        return self.planes[self.shape.endpoint == "direct" :] if enough else []
+
+    @property
+    def _used(self):
+        return self.folder.parent / f"lane-{self.memory.lane}.hosts"
+
+    def clear_lane(self):
+        """Power off the hosts of the lane's former cluster."""
+        if self._used.exists():
+            interruptions.switch_off(*{*self._used.read_text().split()})
+            self._used.unlink()
+
+    def install(self, *names):
+        """Boot empty machines."""
+        with self._used.open("a") as used:
+            print(*names, file=used)
+        interruptions.reinstall(*names)
+        if 6 in self.shape.families:
+            lab("imitate", "ipv6", *names)
+        if self.shape.bundle and (nodes := [name for name in names if HOSTS[name].runs_containers]):
+            lab("imitate", "no-images", *nodes)
+
+    def read(self, name, path):
+        """A file of a host, which may be off. Empty if it is missing."""
+        found = signs.path_on_disk(name, path)
+        return found.read_text() if found.is_file() else ""
+
+    @property
+    def id(self):
+        return pki.cluster_id(x509.private_key_hash(self.read(self.planes[0], f"{PKI}/ca.key")))
+
+    @property
+    def has_two_cas(self):
+        return any(self.read(name, f"{PKI}/ca.crt").count("BEGIN") > 1 for name in self.planes)
+
+    def address(self, machine, family=None):
+        return machine.address6 if (family or self.shape.families[0]) == 6 else machine.address
+
+    def socket(self, machine, port=6443):
+        address = self.address(machine)
+        return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
+
+    @property
+    def endpoint(self):
+        return {
+            "local": "127.0.0.1:7445",
+            "direct": self.socket(HOSTS[self.lane.servers[0]]),
+            "balancer": self.socket(HOSTS[self.lane.balancer], self.memory.settings["port"]),
+            "virtual_ip": self.socket(self.lane.virtual, self.memory.settings["port"]),
+        }[self.memory.endpoint]
+
+    def inventory(self, folder):
+        """Write the present inventory."""
+        folder.mkdir(parents=True, exist_ok=True)
+        return Site(folder, self.memory.groups, self._variables()).inventory()
+
+    def _variables(self):
+        shape, memory, usual = self.shape, self.memory, variables(INVENTORY)
+        virtual = "load_balancers" in memory.groups and shape.endpoint != "balancer"
+        given = {
+            "cluster_kubeconfig_path": str(self.folder / "kubeconfig"),
+            "cluster_kubernetes_version": memory.version,
+            "cluster_package_repository": usual["cluster_package_repository"].replace(
+                f"v{RELEASE.series}", f"v{memory.version.rpartition('.')[0]}"
+            ),
+            "cluster_control_plane_endpoint": self.endpoint,
+            "cluster_virtual_ip": self.address(self.lane.virtual) if virtual else "",
+            "cluster_pod_subnet": ",".join(POD_SUBNETS[one] for one in shape.families),
+            "cluster_service_subnet": ",".join(SERVICE_SUBNETS[one] for one in shape.families),
+            "cluster_kubelet_configuration": usual["cluster_kubelet_configuration"]
+            | {"maxPods": memory.settings["max_pods"]},
+            "cluster_configuration": usual["cluster_configuration"]
+            | {"apiServer": {"extraArgs": {"event-ttl": f"{memory.settings['event_ttl']}m"}}},
+        }
+        if memory.endpoint == "local":
+            addresses = {name: self.address(HOSTS[name]) for name in self.hosts}
+            given |= {"cluster_load_balancer": "local", "soak_addresses": addresses}
+            given["cluster_node_address"] = "{{ soak_addresses[inventory_hostname] }}"
+        if shape.topology == "external":
+            given |= {"cluster_etcd_topology": "external", "cluster_etcd_local": RELEASE.etcd}
+        if shape.hardened:
+            given["cluster_security_profile"] = "hardened"
+        elif memory.encrypted:
+            given["cluster_encryption"] = "aescbc"
+        if shape.bundle:
+            given |= {"cluster_bundle": f"{self.folder.parent}/bundle-{memory.lane}", "cluster_bundle_images": [IMAGE]}
+        if shape.charts:
+            given["cluster_charts"] = [charts.sample()]
+            given["cluster_control_plane_schedulable"] = True  # for its pod, while the only worker is drained
+        return given
+
+
+class _Client:
+    """A KubeApi with the kubeconfig that the last run has written."""
+
+    def __init__(self, cluster):
+        self._cluster = cluster
+
+    def __getattr__(self, name):
+        cluster, server = self._cluster, None
+        if cluster.memory.endpoint == "local" and cluster.off:  # the kubeconfig may name the dead host
+            server = next(f"https://{cluster.socket(HOSTS[one])}" for one in cluster.planes if one not in cluster.off)
+        return getattr(_api((cluster.folder / "kubeconfig").read_text(), server), name)
+
+
+@functools.cache
+def _api(text, server):
+    config = kubeconfig.parse(text)
+    return KubeApi(replace(config, server=server or config.server), 15)
