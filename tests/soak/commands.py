@@ -2,6 +2,7 @@
 """One function for each operation. It prepares what a user would, such as the inventory, and returns the command."""
 
 import json
+import re
 import time
 
 import aging
@@ -24,8 +25,7 @@ def choose(choices, pick):
 
 def perform(cluster, command):
     """Do what another operation needs first."""
-    attempt = Attempt(cluster, command).complete()
-    assert attempt.succeeded, str(attempt)
+    must(cluster, command)
     command.afterwards()
 
 
@@ -147,8 +147,8 @@ def restore(cluster, pick):
     cluster.api.create(SECRETS, {"metadata": {"name": marker}})
     given = {"recover_snapshot": path, "recover_private_key": str(cluster.owner.private)}
     diagnosis = must(cluster, Command("recover", given))
-    assert diagnosis.advice, f"no command for the restore: {diagnosis}"
-    assert "recover_confirm" in diagnosis.advice.variables, f"no confirmation for the restore: {diagnosis}"
+    confirmation = re.search(r"recover_confirm=([\w-]+)", diagnosis.run.output)
+    assert confirmation, f"no confirmation for the restore: {diagnosis}"
     earlier = {*memory.written}
 
     def accept_loss():
@@ -163,7 +163,7 @@ def restore(cluster, pick):
 
     return Command(
         "recover",
-        given | diagnosis.advice.variables,
+        given | {"recover_apply": True, "recover_confirm": confirmation[1]},
         achieved=lambda: not cluster.api.find(f"{SECRETS}/{marker}"),
         afterwards=accept_loss,
     )
