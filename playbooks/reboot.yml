@@ -39,7 +39,7 @@
     - name: Drain and reboot the hosts
       ansible.builtin.import_tasks: tasks/drain.yml
       vars:
-        __drain_work: reboot_node.yml
+        __drain_work: reboot
         __drain: >-
           {{ dict(reboot_made, owner='reboot', healthy=reboot_made.nodes, seconds=reboot_drain_timeout_seconds | default(300)) }}
 

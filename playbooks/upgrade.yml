@@ -179,7 +179,7 @@
         - name: Drain and upgrade the hosts
           ansible.builtin.import_tasks: tasks/drain.yml
           vars:
-            __drain_work: upgrade_node.yml
+            __drain_work: upgrade
             __drain: >-
               {{ dict(upgrade_made, owner='upgrade', healthy=upgrade_made.control_planes, seconds=upgrade_drain_timeout_seconds | default(300)) }}
       rescue: *advice

@@ -13,6 +13,4 @@
         cluster_plan_workers: "{{ groups.workers | default([]) | difference(groups.cluster_dead | default([])) }}"
         cluster_plan_load_balancers: "{{ groups.load_balancers | default([]) | difference(groups.cluster_dead | default([])) }}"
         cluster_plan_etcd: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) }}"
-
-    - name: Return the plan
-      ansible.builtin.import_tasks: ../tasks/plan_result.yml
+        __cluster_plan_returns: true

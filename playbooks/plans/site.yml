@@ -8,6 +8,5 @@
   ansible.builtin.import_role:
     name: kubeadm.ha.cluster_plan
     tasks_from: _decide
-
-- name: Return the plan
-  ansible.builtin.import_tasks: ../tasks/plan_result.yml
+  vars:
+    __cluster_plan_returns: true

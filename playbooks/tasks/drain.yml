@@ -3,7 +3,7 @@
 #   owner      the operation
 #   seconds    the limit for the drain, and for the return of the workloads
 #   healthy    the nodes that have to be Ready first
-# The tasks in the file __drain_work run while the nodes are empty. Without it, the nodes stay cordoned.
+# __drain_work names the tasks that run while the nodes are empty. Without it, the nodes stay cordoned.
 - name: End a run that has lost a host or its lease
   kubeadm.ha.operation:
     step: gate
@@ -43,7 +43,7 @@
       when: inventory_hostname in __drain.names
 
     - name: Work on the host
-      ansible.builtin.include_tasks: "{{ __drain_work }}"
+      ansible.builtin.include_tasks: "{{ __drain_work }}_node.yml"
       when: __drain_work is defined
   always:
     - name: Uncordon the node, unless it was cordoned before

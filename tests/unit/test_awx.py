@@ -34,9 +34,14 @@ WITHOUT_TEMPLATE = {
 TYPES = {"int": "integer", "bool": "multiplechoice"}
 
 
+def source(playbook):
+    """A playbook with its plan."""
+    return "".join(path.read_text() for path in ROOT.glob(f"playbooks/**/{playbook}"))
+
+
 def options(playbook: str) -> dict[str, dict[str, Any]]:
     """The options of all roles that a playbook names."""
-    text = (ROOT / "playbooks" / playbook).read_text()
+    text = source(playbook)
     found = {}
     for role in set(re.findall(r"(?:role|name): kubeadm\.ha\.(\w+)", text)):
         specs = yaml.safe_load((ROOT / "roles" / role / "meta/argument_specs.yml").read_text())["argument_specs"]
@@ -57,7 +62,7 @@ def test_each_playbook_has_a_template() -> None:
 def test_each_question_sets_a_variable_of_the_playbook(playbook: str, question: dict[str, Any]) -> None:
     option = options(playbook).get(question["variable"])
     if option is None:  # a variable that only the playbook itself uses
-        assert question["variable"] in (ROOT / "playbooks" / playbook).read_text()
+        assert question["variable"] in source(playbook)
         return
     assert question["type"] == ("multiplechoice" if "choices" in option else TYPES.get(option["type"], "text"))
     if "choices" in option:

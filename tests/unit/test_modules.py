@@ -65,6 +65,8 @@ def spec(documented: Mapping[str, Any]) -> dict[str, Any]:
     made = {}
     for name, option in documented.items():
         made[name] = {aspect: option[aspect] for aspect in ASPECTS if aspect in option}
+        if "choices" in option:  # each can have a description
+            made[name]["choices"] = [*option["choices"]]
         if "suboptions" in option:
             made[name]["options"] = spec(option["suboptions"])
     return made

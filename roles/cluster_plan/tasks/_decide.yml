@@ -35,3 +35,14 @@
   loop: "{{ cluster_plan_made.hosts[inventory_hostname].groups if ':' in inventory_hostname else [] }}"
   run_once: "{{ ':' not in ansible_play_hosts_all | join }}"
   changed_when: false
+
+- name: Return the plan to AWX and other programs
+  ansible.builtin.set_stats:
+    data:
+      plan_result:
+        cluster_id: "{{ cluster_plan_made.cluster_id }}"
+        actions: "{{ dict(cluster_plan_made.hosts | zip(cluster_plan_made.hosts.values() | map(attribute='plan'))) }}"
+        settings: "{{ cluster_plan_made.changed_settings }}"
+        warnings: "{{ cluster_plan_made.warnings_found }}"
+  run_once: true
+  when: __cluster_plan_returns | default(false)
