@@ -138,26 +138,26 @@ def change_member(
         return Problem(name, f"etcd member {name}", found, "it healthy", action, "EtcdMemberUnhealthy")
 
     serves = bool(_pids(_API_SERVER))
-    with guarded.turn(
+    turn = guarded.turn(
         patience, cluster, api_server=serves, member=name, unavoidable=unavoidable, waits=full, full=full
-    ):
-        with _without_api_server(name, run, patience, ends=not full):  # a new one may have to write before it is ready
-            old = _pids(stopped_pods.ETCD)
-            guarded.change(
-                stopped_pods.ETCD,
-                patience,
-                write=replace,
-                works=lambda _since: bool({*_pids(stopped_pods.ETCD)} - {*old}) and is_healthy(),
-                put_back=undo,
-                works_again=is_healthy,
-                problem=problem,
-            )
+    )
+    with turn, _without_api_server(name, run, patience):
+        old = _pids(stopped_pods.ETCD)
+        guarded.change(
+            stopped_pods.ETCD,
+            patience,
+            write=replace,
+            works=lambda _since: bool({*_pids(stopped_pods.ETCD)} - {*old}) and is_healthy(),
+            put_back=undo,
+            works_again=is_healthy,
+            problem=problem,
+        )
         if full:
             space.disarm_if_raised(cluster, name)
 
 
 @contextlib.contextmanager
-def _without_api_server(host: str, run: systemd.Runner, patience: float, *, ends: bool = True) -> Iterator[None]:
+def _without_api_server(host: str, run: systemd.Runner, patience: float) -> Iterator[None]:
     """Stop this host's API server before its etcd member stops. Without an error, wait until it is ready again.
 
     It cannot serve without its member, and its clients would wait for it. Now they use another API server at once. The
@@ -168,7 +168,7 @@ def _without_api_server(host: str, run: systemd.Runner, patience: float, *, ends
     """
     old = _pids(_API_SERVER)
     was_ready = bool(old) and kube_api.local_is_ready()  # a load balancer can answer, too
-    _end(_API_SERVER, old if ends else [])
+    _end(_API_SERVER, old)
     yield
     if was_ready:
         _wait_until_started(_API_SERVER, host, run, patience)
