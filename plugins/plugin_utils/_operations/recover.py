@@ -31,6 +31,7 @@ from .._input.wanted import Wanted
 from .._state import conflicts, sides
 from .._state.findings import FAIL, PASS, UNKNOWN, Finding
 from .._state.observation import EtcdLook, Observation
+from .._state.unfinished import CA_ROTATION
 from .._subjects.control_plane import etcd_hosts, settings
 from .._subjects.hosts import host_changes
 from . import repairs
@@ -53,6 +54,7 @@ EARLIER_STATE = "earlier state"
 LOST_CERTIFICATE = "lost certificate"
 LOST_CONFIG_MAP = "lost ConfigMap"
 LOST_LABEL = "lost label"
+STOPS_ROTATION = "stops the CA rotation"
 CHANGED = "changed settings"
 
 # Kinds of actions.
@@ -317,6 +319,7 @@ def diagnose(
     made.etcd_host = next(iter(etcd_hosts.with_quorum(looks)), None)
     diagnosis = _Diagnosis(wanted, seen, ask, made, lone_members)
     lost_quorum = not made.etcd_host and any(map(etcd_hosts.was_formed, looks.values()))
+    _check_ca_rotation(diagnosis)
     if lost_quorum and len(authorities) == 2 and conflicts.unfinished_ca(nodes):
         # certificates.yml was interrupted, and needs an API server to continue. All hosts trust both CAs.
         made.ca = next((nodes[host].ca for host in sorted(wanted.control_plane & nodes.keys())), None)
@@ -379,6 +382,16 @@ def diagnose(
     _plan_actions(diagnosis)
     _plan_build(diagnosis, looked_for_seconds, expired, expiring)
     return made
+
+
+def _check_ca_rotation(diagnosis: _Diagnosis) -> None:
+    """certificates.yml needs all nodes, and no control plane can join until it has finished."""
+    state = State(diagnosis.wanted, diagnosis.seen)
+    for name, node in state.api.nodes.items() if state.control_planes and CA_ROTATION in state.unfinished else ():
+        host = state.host_of(name)
+        if not node["ready"] and (host not in state.looks or state.is_empty(host)):
+            remedy = f"If it does not return with its files, run remove_node.yml -e remove_node_name={name}."
+            diagnosis.report(STOPS_ROTATION, name, "node not Ready", remedy, repaired=False)
 
 
 def _resume_restore(diagnosis: _Diagnosis) -> bool:

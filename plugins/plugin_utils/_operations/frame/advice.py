@@ -11,12 +11,13 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
 from ..._input.advice import extra_variable
-from ..._state.unfinished import RESTORE, Unfinished
+from ..._state.unfinished import DRAIN, RESTORE, Unfinished
 from .. import recover
 from ..site import build
 
@@ -65,8 +66,14 @@ def after(operation: str, problems: Collection[Problem], work: Sequence[Unfinish
         return Command(operation, repeat=True)
     if operation != "health" and any(map(_OF_INPUT.fullmatch, codes)):
         return None
-    named = [command for one in problems for command in _in(one.action, operation)]
-    others = [Command(one.playbook, one.variables) for one in work if one.playbook != operation]
+    continuing = {one.playbook: Command(one.playbook, one.variables) for one in reversed(work)}
+    # A dead worker stops nothing, and can return.
+    urgent = sorted(problems, key=lambda one: one.code == "NodeNotReady")
+    named = [command for one in urgent for command in _in(one.action, operation)]
+    named = [one if one.variables else continuing.get(one.playbook, one) for one in named]
+    # A cordon is never the reason for a refusal, nor is work that has to wait for this operation.
+    earlier = takewhile(lambda one: one.playbook != operation, work)
+    others = [Command(one.playbook, one.variables) for one in earlier if one.name != DRAIN or not named]
     if "CertificateExpired" in codes and operation != "certificates":
         return Command("certificates", {"certificates_renew": "true"})
     if operation == "recover":
@@ -82,7 +89,15 @@ def of_diagnosis(made: recover.Recovery, work: Sequence[Unfinished]) -> Command 
         texts = [*(case.remedy for case in made.cases), *(one.action for one in made.refusals)]
         word = next((found[1] for text in texts if (found := re.search(r"recover_confirm=([\w-]+)", text))), "")
         return Command("recover", {"recover_apply": "true", "recover_confirm": word}, repeat=True) if word else None
+    # No control plane joins or restarts beside a dead member.
+    unlisted = (
+        case.remedy for case in made.cases if case.kind == recover.NOT_IN_INVENTORY and "member" in case.subject.split()
+    )
+    if not made.refusals and (dead := [name for text in unlisted for _variable, name in _VARIABLE.findall(text)]):
+        return Command("recover", {"recover_apply": "true", "recover_forget": ",".join(dead)}, repeat=True)
     joins = made.after and build.joining(made.after)
     if not made.refusals and (len(made.actions) > 1 or made.small.hosts or made.small.labels or joins):
         return Command("recover", {"recover_apply": "true"}, repeat=True)
+    if lost := [case.subject for case in made.cases if case.kind == recover.STOPS_ROTATION]:
+        return Command("remove_node", {"remove_node_name": min(lost)})
     return after("recover", made.refusals or [one.problem for one in made.findings], work)

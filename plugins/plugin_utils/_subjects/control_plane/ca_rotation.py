@@ -250,7 +250,7 @@ def _unknown_nodes(hosts: Mapping[str, Trust]) -> list[Problem]:
     if not nodes:
         action = "See the kubelet's journal on the control planes."
         return [Problem(CLUSTER, "API servers", "none that answers", "one", action, "NoAPIServer")]
-    action = "Run this for all hosts, without --limit. Add the host to the inventory, or remove the node."
+    action = "Run this for all hosts, without --limit. Add the host to the inventory. If it is dead, run recover.yml."
     return [
         Problem(node, "node", "none of the hosts of this run", "one of them", action, "NotInInventory")
         for node in sorted(nodes - {trust.node for trust in hosts.values()})
