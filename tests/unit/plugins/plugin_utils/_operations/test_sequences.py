@@ -240,3 +240,11 @@ def test_interrupted_ca_rotation_continues_with_the_same_command(stages, pause):
     for killed_after in [*[None] * stages, pause]:
         user.run(command, killed_after)
     assert user.health() == command
+
+
+def test_repair_does_not_advise_the_upgrade_that_waits_for_it():
+    user = live()
+    user.prepare("upgrade", 0)
+    user.cluster.die("cp3")
+    user.cluster.pass_time()
+    assert user.run(Command("recover")) == Command("recover", {"cluster_kubernetes_version": "1.34.1"}, repeat=True)
