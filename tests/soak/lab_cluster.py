@@ -39,7 +39,7 @@ class Lane:
 
 LANES = {
     1: Lane(("cp1", "cp2", "cp3", "w4", "w5"), ("w1", "w2"), "lb1", Host("virtual", "10.210.0.17")),
-    2: Lane(("etcd1", "etcd2", "w6", "w7", "w8"), ("w3", "w9"), "lb2", Host("virtual", "10.210.0.18")),
+    2: Lane(("etcd1", "etcd2", "etcd3", "etcd4", "etcd5"), ("w3", "w9"), "lb2", Host("virtual", "10.210.0.18")),
 }
 
 

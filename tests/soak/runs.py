@@ -73,6 +73,7 @@ class Attempt:
             seconds=LONGEST_RUN_SECONDS,
         )
         self._end(done.code)
+        assert self.result, f"no operation_result: {self}"
         if self.status in ("refused", "planned") or "--check" in self._argv or self.command.refused is None:
             after = _fingerprint(self.cluster) if alone else {}
             differ = {(part, key) for part in before.keys() & after.keys() for key, _ in before[part] ^ after[part]}
@@ -115,7 +116,7 @@ class Attempt:
     @property
     def result(self):
         """Ansible shows statistics at the end, so a killed run has none."""
-        return {} if self.killed else self.statistic("operation_result")
+        return {} if self.killed else self.run.result
 
     @property
     def killed(self):
