@@ -15,3 +15,5 @@ bugfixes:
     does not close the endpoint during the removal of a control plane.
   - upgrade - refuses changed settings of the container runtime and of etcd hosts, which its plan does not show. Run
     ``site.yml`` first, or add ``UnappliedChange`` to ``cluster_kubeadm_ignore_preflight_errors``.
+  - upgrade, recover, site, certificates - they do not advise each other in a circle, for example after a control plane has
+    died during an upgrade.

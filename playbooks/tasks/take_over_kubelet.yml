@@ -1,12 +1,4 @@
 ---
-- name: Refuse a takeover without a confirmation
-  ansible.builtin.fail:
-    msg: >-
-      cluster: take_over_confirm: found {{ take_over_confirm | default('nothing', true) }},
-      expected {{ cluster_plan_made.cluster_id }} [Confirmation]. Nothing was changed. Afterwards, kubespray must not run on
-      this cluster again. To take it over, add -e take_over_confirm={{ cluster_plan_made.cluster_id }}.
-  when: not ansible_check_mode and take_over_confirm | default('') | string != cluster_plan_made.cluster_id
-
 - name: Undo the change of an interrupted run
   kubeadm.ha.kubespray_node:
     step: restore

@@ -53,17 +53,22 @@ class ActionModule(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         self.vars, self.noted = task_vars, notes.read()
-        self.name: str = options["name"] or self.noted["operation"]
+        self.name: str = options["name"] or self.noted.get("operation") or self._value("__operation") or "plan"
         self.record = records.OPERATIONS[self.name]
+        if not self.noted:  # --skip-tags or a condition of the user can leave out the first play
+            self._begin()
         return getattr(self, f"_{options['step']}")() or {}
 
-    def _open(self) -> None:
-        if self.noted:  # a playbook of the user can go on after a failure
-            lease.order(self.noted["lease"], ends=True)
+    def _begin(self) -> None:
         user = self._value("awx_user_name") or os.environ.get("USER") or f"user {os.getuid()}"
         place = f"in job {job}" if (job := self._value("awx_job_id")) else f"on {socket.gethostname()}"
         own = lease.of_this_run(self.name, f"{user} {place}")
         notes.write(operation=self.name, lease=own, began=time.time(), status="refused")
+        self.noted = notes.read()
+
+    def _open(self) -> None:
+        lease.order(self.noted["lease"], ends=True)  # a playbook of the user can import several operations
+        self._begin()
         limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
         refuse([*records.check(self.record, self.vars["groups"], limit, self.vars["ansible_run_tags"])])
         if self.name not in ("site", "plan", "recover", "export"):  # the plan of site.yml prints them itself
@@ -135,6 +140,8 @@ class ActionModule(PlanAction):
         ]
         Display().display("\n".join([*lines, f"Digest of this plan: {digest}"]))
         applies = self._changes and not self._task.check_mode
+        if applies and self.vars["groups"].get("plan_kubespray"):
+            refuse(rules.before_takeover(str(self._value("take_over_confirm") or ""), cluster))
         if self._approved and self._changes:
             refuse(approval.check(self._approved, digest, found, self.noted.get("stored", {})))
             stored = self.noted.get("stored") or approval.record(self._approved, found)

@@ -93,8 +93,14 @@ def take(
         seen, answered = (text, now) if state else (seen, answered)
         other = _parsed(seen)
         has_ended = own["machine"] and other.get("machine") == own["machine"] and not _runs(other["process"])
+        # The run has already waited for this lease on another host, and it was not renewed here meanwhile.
+        last = notes.read("expired")
+        has_ended = has_ended or (
+            last and last["id"] == other.get("id") and other["renewal"] < last["renewal"] + 2 * RENEWAL_SECONDS
+        )
         if expired != seen and (has_ended or now > changed + LIFETIME_SECONDS):
             expired = seen
+            notes.write("expired", **other)
         elif waits(other, is_alive):
             time.sleep(2)
         else:

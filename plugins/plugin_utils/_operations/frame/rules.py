@@ -44,6 +44,15 @@ def signs(seen: Seen) -> Iterator[Problem]:
             yield conflicts.no_api_server([host])
 
 
+def before_takeover(confirmed: str, cluster_id: str) -> list[Problem]:
+    action = (
+        "Afterwards, kubespray must not run on this cluster again. "
+        f"To take it over, add -e take_over_confirm={cluster_id}."
+    )
+    problem = Problem(CLUSTER, "take_over_confirm", confirmed or "nothing", cluster_id, action, "Confirmation")
+    return [] if confirmed == cluster_id else [problem]
+
+
 def before_upgrade(seen: Seen, hosts: Collection[str], version: str) -> Iterator[Problem]:
     """Changes in the inventory that an upgrade of these hosts from this version would apply on its way."""
     action = f"Take the change back, or run site.yml with -e cluster_kubernetes_version={version} first."

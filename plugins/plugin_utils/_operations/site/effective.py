@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS, extended
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files, keys
 
 from ..._input.parts import (
     ANONYMOUS,
@@ -119,7 +119,7 @@ class Effective:
         profile, ring = self.wanted.profile, self.source.security.keyring
         found = {part for look in self.planes.values() for part in look.security.parts} & VARIABLES.keys()
         on = {part: profile.on.get(part, VARIABLES[part][2]) for part in found}
-        provider = ring.writer.partition(":")[0] if ring.in_use and ring.writer != encryption.IDENTITY else ""
+        provider = ring.writer.partition(":")[0] if ring.in_use and ring.writer and ring.writer != keys.IDENTITY else ""
         return replace(profile, on=on | ({ENCRYPTION: provider} if provider else {}))
 
     @cached_property

@@ -58,12 +58,24 @@ def test_killed_run_of_this_controller_is_replaced_at_once():
     assert lease.take(shell, run(), never)[0] == lease.HELD
 
 
-@pytest.mark.parametrize("left", [json.dumps(run(machine="another", process=0)), '{"opera'], ids=["whole", "damaged"])
+@pytest.mark.parametrize(
+    "left", [json.dumps(run(machine="another", process=0, renewal=0)), '{"opera'], ids=["whole", "damaged"]
+)
 def test_lease_without_a_renewal_expires(file, monkeypatch, left):
     file.write_text(left)
     assert lease.take(shell, run(), never)[0] == lease.OTHER
     monkeypatch.setattr(lease, "LIFETIME_SECONDS", 1)
     assert lease.take(shell, run(), lambda _other, is_alive: not is_alive)[0] == lease.HELD
+
+
+def test_run_waits_only_once_for_a_killed_one(file, monkeypatch):
+    killed = run(machine="another", renewal=100)
+    monkeypatch.setattr(lease, "LIFETIME_SECONDS", 1)
+    file.write_text(json.dumps(killed))
+    lease.take(shell, run(), lambda *_any: True)
+    for renewal, state in ((100.1, lease.HELD), (130, lease.OTHER)):  # on the next hosts
+        file.write_text(json.dumps(killed | {"renewal": renewal}))
+        assert lease.take(shell, run(), never)[0] == state
 
 
 def test_it_does_not_expire_while_its_host_reboots(monkeypatch):

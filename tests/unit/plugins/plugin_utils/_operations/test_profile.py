@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, profile_input, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.parts import Profile
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import APPLIED, Details, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective, entry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
@@ -264,3 +264,16 @@ def test_wrong_issuer_is_refused(change):
     right = {"issuer": "https://login.example.com/realms/a", "client_id": "kubernetes", "groups_prefix": ""}
     assert contents.check("cluster_oidc", right) == []
     assert len(contents.check("cluster_oidc", right | change)) == 1
+
+
+@pytest.mark.parametrize("turns_on", [True, False])
+def test_repair_keeps_the_profile_of_the_hosts(turns_on):
+    hardened = Planned(wanted(**HARDENED), cluster()).applied()
+    seen, asked, present = (
+        (cluster(), wanted(**HARDENED), wanted()) if turns_on else (hardened, wanted(), wanted(**HARDENED))
+    )
+    repairs = replace(asked.details, only_repairs=True)
+    assert site._keeps_settings(replace(asked, details=repairs), seen)
+    assert not site._keeps_settings(asked, seen)
+    assert not site._keeps_settings(replace(present, details=repairs), seen)
+    assert Effective(asked, seen).present_profile.on == present.profile.on
