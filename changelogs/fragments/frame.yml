@@ -17,3 +17,7 @@ bugfixes:
     ``site.yml`` first, or add ``UnappliedChange`` to ``cluster_kubeadm_ignore_preflight_errors``.
   - upgrade, recover, site, certificates - they do not advise each other in a circle, for example after a control plane has
     died during an upgrade.
+  - site - can raise the quota of an etcd that has the alarm ``NOSPACE``.
+  - api_server_etcd - restores the manifest if the API server does not start.
+  - kubeadm_upgrade - checks the other API servers again when it has the lock.
+  - kubelet_settings, kubelet_upgrade - the restarted kubelet has to renew the Lease of its node.

@@ -25,6 +25,11 @@ OPTIONS = {
     "snapshot": {"snapshot_public_key": "age1"},
 }
 by_book = pytest.mark.parametrize("book", BOOKS)
+# Each run costs seconds. For the rules that the opening applies in one place, CI takes one playbook of each kind.
+IN_CI = ("certificates", "remove_node", "self_hosting", "upgrade")
+by_sample = pytest.mark.parametrize(
+    "book", [pytest.param(one, marks=[pytest.mark.on_demand] * (one not in IN_CI)) for one in BOOKS]
+)
 
 
 @dataclass
@@ -87,7 +92,7 @@ def test_dead_host_is_not_contacted_and_unreachable_ones_end_the_run(tmp_path, b
         assert book == "recover" or done.result["next"]["playbook"] == "recover"
 
 
-@by_book
+@by_sample
 def test_check_mode_takes_no_lease_and_a_limit_is_kept_or_refused(tmp_path, book):
     done = run(tmp_path, book, CLUSTER, "--check", "--limit", "cp2")
     assert "kubeadm.ha.lease" not in done.attempts
@@ -95,7 +100,7 @@ def test_check_mode_takes_no_lease_and_a_limit_is_kept_or_refused(tmp_path, book
     assert (done.codes == {"HostLeftOut"}) == (book in NO_LIMIT), done.output
 
 
-@by_book
+@by_sample
 def test_misspelt_variable_is_named(tmp_path, book):
     done = run(tmp_path, book, CLUSTER, "-e", "cluster_aproved_plan=0123456789-0123456789")
     assert "Did you mean cluster_approved_plan?" in done.output or book == "export"  # it reads foreign inventories
