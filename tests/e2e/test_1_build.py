@@ -117,7 +117,7 @@ def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_chang
     run = succeed(playbook(inventory=shuffled(folder), book="kubeadm.ha.site", env=installed))
     assert set(run.changed.values()) == {0}
     assert "initialise" not in run.output.split("PLAY RECAP")[0].split("Plan for")[1].split("PLAY")[0]
-    assert re.findall(r"^PLAY \[(.*)\]", run.output.split("Plan for")[1], re.MULTILINE) == ["Verify"]
+    assert re.findall(r"^PLAY \[(.*)\]", run.output.split("Plan for")[1], re.MULTILINE) == ["Verify", "End the run"]
 
 
 def test_restores_the_permissions_of_the_pod_network(cluster: None) -> None:
