@@ -125,9 +125,8 @@ def test_two_parallel_runs_with_a_reversed_inventory_build_one_cluster(cluster: 
                 range(2),
             )
         )
-    assert 0 in {run.code for run in runs}, "\n".join(run.output[-3000:] for run in runs)
-    for run in runs:
-        assert run.code == 0 or "[UploadedCertificates]" in flat(run), run.output
+    (waited,) = [run for run in map(succeed, runs) if "[OperationRunning]" in flat(run)]
+    assert waited.changes == set()
     assert {authority(name) for name in ("cp1", "cp2", "cp3", "w1", "w2")} == {before}
     assert voters("cp1") == {"node1", "node10", "node100"}
     assert node_is_ready("node-of-w2")

@@ -487,7 +487,7 @@ CASES = [
     ),
     Case(
         "a snapshot without a control plane",
-        ("cluster: group control_plane: found no host of this run, expected at least one [MissingHosts].",),
+        ("cluster: --limit: found no host of control_plane, expected at least one [MissingHosts].",),
         arguments=("--limit", "w1"),
         book="playbooks/snapshot.yml",
     ),
@@ -505,7 +505,7 @@ CASES = [
     ),
     Case(
         "a move of etcd on hosts that do not answer",
-        ("cp1, cp2, cp3: connection: found no answer, expected one [Unreachable].",),
+        tuple(f"cp{number}: connection: found no answer, expected one [Unreachable]." for number in (1, 2, 3)),
         {"ansible_host": "127.0.0.1", "ansible_port": 9},
         book="playbooks/take_over_etcd.yml",
     ),

@@ -139,6 +139,7 @@ def test_snapshot_that_the_user_names_stays(copy: Copy, name: str) -> None:
 def test_first_control_plane_can_be_in_cluster_dead(copy: Copy, apply: bool) -> None:
     """The job imports the playbook, and both read the result."""
     run = succeed(copy.run("[control_plane]\ncp1\ncp2\n[cluster_dead]\ncp1", JOBS, recover_apply=apply))
-    (result,) = [line["result"]["ansible_stats"]["data"] for line in run.tasks if "ansible_stats" in line["result"]]
+    statistics = [line["result"]["ansible_stats"]["data"] for line in run.tasks if "ansible_stats" in line["result"]]
+    (result,) = [one for one in statistics if "recover_result" in one]
     assert result["recover_result"]["applied"] is apply
     assert "cp1" not in run.contacted

@@ -50,7 +50,7 @@ def test_plan_of_a_reboot_warns_of_pods_without_a_controller() -> None:
         run = succeed(playbook("--check", "--limit", "w1", "-e", "reboot_force=true", book=REBOOT))
         assert re.search(r"default/alone[^\[]*\[UnmanagedPods\]", run.output)
         assert run.changes == cordoned() == set()
-        (returned,) = (one["result"] for one in run.tasks if one["task"].startswith("Return the plan"))
+        (returned,) = (one["result"] for one in run.tasks if one["task"].startswith("Return them to AWX"))
         assert [*returned["ansible_stats"]["data"]["reboot_result"]["hosts"]] == ["w1"]
         assert "deletionTimestamp" not in api().get(f"{PODS}/alone")["metadata"]
     finally:
