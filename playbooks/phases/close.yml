@@ -1,6 +1,6 @@
 ---
 - name: End the run
-  hosts: localhost:control_plane:workers:load_balancers:etcd:!cluster_dead
+  hosts: control_plane:workers:load_balancers:etcd:localhost:!cluster_dead
   gather_facts: false
   tasks:
     - name: Release the lease, and return the result to AWX and other programs

@@ -14,6 +14,7 @@
     etcd_client_port: "{{ cluster_etcd_client_port | default(omit, true) }}"
     health: true
   register: __certificates_observation
+  any_errors_fatal: true
   when: "'certificates_look_first' in group_names"
 
 - name: Refuse what would stop the run

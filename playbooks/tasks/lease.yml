@@ -8,5 +8,3 @@
   delegate_to: "{{ item }}"
   run_once: true
   register: __operation_lease
-  vars:
-    ansible_ssh_timeout: "{{ cluster_plan_outside_timeout_seconds | default(5) }}"

@@ -26,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import note
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     PlanAction,
     gather,
+    module_errors,
     observation,
     refuse,
     registered,
@@ -53,22 +54,24 @@ class ActionModule(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         self.vars, self.noted = task_vars, notes.read()
-        self.name: str = options["name"] or self.noted.get("operation") or self._value("__operation") or "plan"
+        self.name: str = options["name"] or self._value("__operation") or self.noted.get("operation") or "plan"
         self.record = records.OPERATIONS[self.name]
-        if not self.noted:  # --skip-tags or a condition of the user can leave out the first play
-            self._begin()
+        # --skip-tags or a condition of the user can leave out the first play.
+        if options["step"] == "open" or self.noted.get("operation") != self.name:
+            self._begin(is_first=options["step"] == "open")
         return getattr(self, f"_{options['step']}")() or {}
 
-    def _begin(self) -> None:
+    def _begin(self, *, is_first: bool) -> None:
+        if "lease" in self.noted:  # a playbook of the user can import several operations
+            lease.order(self.noted["lease"], ends=True)
         user = self._value("awx_user_name") or os.environ.get("USER") or f"user {os.getuid()}"
         place = f"in job {job}" if (job := self._value("awx_job_id")) else f"on {socket.gethostname()}"
         own = lease.of_this_run(self.name, f"{user} {place}")
-        notes.write(operation=self.name, lease=own, began=time.time(), status="refused")
+        early = {} if "lease" in self.noted or is_first else self.noted
+        notes.write(**early | {"operation": self.name, "lease": own, "began": time.time(), "status": "refused"})
         self.noted = notes.read()
 
     def _open(self) -> None:
-        lease.order(self.noted["lease"], ends=True)  # a playbook of the user can import several operations
-        self._begin()
         limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
         refuse([*records.check(self.record, self.vars["groups"], limit, self.vars["ansible_run_tags"])])
         if self.name not in ("site", "plan", "recover", "export"):  # the plan of site.yml prints them itself
@@ -96,10 +99,9 @@ class ActionModule(PlanAction):
             refuse([lease.problem(found, "Wait until it has ended, or stop it. Then run the same command again.")])
         if state == lease.OTHER:
             Display().warning(str(lease.problem(found, "Stop it. A repair without a quorum does not wait.")))
-        elif found.get("digest") == self._approved:
-            notes.add(stored=found)
-        if state:
-            lease.keep(self._shell, own)
+        elif found.get("operation") == self.name:
+            notes.add(approved=True, **({"stored": found} if found["digest"] == self._approved else {}))
+        lease.keep(self._shell, own, had=state == lease.HELD)
         # All runs ask the control planes in the same order, so that they meet on the first one that answers.
         return {
             "enough": bool(state)
@@ -113,6 +115,10 @@ class ActionModule(PlanAction):
             return None
 
     def _check(self) -> None:
+        if self.record.needs_answers:
+            refuse(
+                module_errors(registered({"scope": self._seen, "observation": "__operation_observation"}, self.vars))
+            )
         if self._changes:
             refuse([*rules.check(self.record, self._seen, self._work, self._endpoint)])
 
@@ -130,7 +136,9 @@ class ActionModule(PlanAction):
             found += [approval.Step(host, one) for host in each for one in steps.OF_EACH_HOST[self.name](each[host])]
         found = [*dict.fromkeys(found)]
         cluster = self.vars[self.record.result].get("cluster_id") or self._cluster_id
-        goal = [self.record.result, self.noted.get("goal"), sorted(self.vars["ansible_play_hosts_all"])]
+        scope = self.record.planned_on or sorted(self.vars["ansible_play_hosts_all"])
+        given = [str(self._value(f"{self.name}_{name}") or "").lower() for name in records.OPTIONS.get(self.name, ())]
+        goal = [self.record.result, self.noted.get("goal"), scope, ["" if one in _OFF else one for one in given]]
         digest = approval.digest(goal, [cluster, self.noted.get("charts")], found)
         notes.add(digest=digest, cluster_id=cluster, steps=[*map(asdict, found)])
         others = [one for one in self._work if one.playbook != self.name]
@@ -140,15 +148,18 @@ class ActionModule(PlanAction):
         ]
         Display().display("\n".join([*lines, f"Digest of this plan: {digest}"]))
         applies = self._changes and not self._task.check_mode
+        if applies and self._looks and not lease.is_held(self.noted["lease"]):
+            action = f"Start no other run. Check that control planes have flock, and free space in {lease.FOLDER}."
+            Display().warning(str(Problem(CLUSTER, "lease", "none of this run", "one", action, "OperationRunning")))
         if applies and self.vars["groups"].get("plan_kubespray"):
             refuse(rules.before_takeover(str(self._value("take_over_confirm") or ""), cluster))
         if self._approved and self._changes:
             refuse(approval.check(self._approved, digest, found, self.noted.get("stored", {})))
             stored = self.noted.get("stored") or approval.record(self._approved, found)
-            lease.order(self.noted["lease"], approval=json.dumps(stored))
+            lease.order(self.noted["lease"], approval=json.dumps(stored | {"operation": self.name}))
         return notes.add(
             status="started" if applies else "planned",
-            approved=bool(self._approved),
+            approved=self.noted.get("approved") or bool(self._approved),
             unfinished=[one.name for one in self._work],
         )
 
@@ -183,7 +194,9 @@ class ActionModule(PlanAction):
         is_used = self.noted.get("approved") or self.name == "reset"
         lease.order(self.noted["lease"], ends=True, approval="" if is_used else "keep")
         notes.add(status="planned" if self.noted["status"] == "planned" or self._task.check_mode else "done")
-        return _result()
+        result = _result()
+        notes.write()
+        return result
 
     def _value(self, name: str) -> Any:
         return self._templar.template(self.vars.get(name))
@@ -219,7 +232,7 @@ class ActionModule(PlanAction):
         if self.name == "remove_node":
             each = self.vars.get("remove_node_control_planes", {}).get("results", ())
             return {one["item"]["host"]: observation(one) for one in each}
-        members = self._inventory.groups["control_plane"] | self._inventory.groups["etcd"]
+        members = {host for group in ("control_plane", "etcd") for host in self.vars["groups"].get(group, ())}
         name = "__cluster_plan_observation" if "goal" in self.noted else "__operation_observation"
         outside = self.vars.get("__cluster_plan_outside", {}).get("results", ()) if "goal" in self.noted else ()
         scope = members.intersection(self.vars["ansible_play_hosts_all"]) if name in self.vars else ()

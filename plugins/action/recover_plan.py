@@ -113,7 +113,8 @@ class ActionModule(PlanAction):
         Display().display(recover.text(wanted, made, apply=options["apply"], restore=lines))
         planned = steps.of_repair(made)
         if restore and not restore.refusals and (found.restores or not options["apply"]):
-            texts = [f"use {restore.source.title}", *restore_report.steps(restore)]
+            revision = f" with the revision {restore.source.revision}" if restore.source.path else ""
+            texts = [f"use {restore.source.title}{revision}", *restore_report.steps(restore)]
             planned = (steps.Step(CLUSTER, text, rebuilds=True) for text in texts)
         notes.add(steps=[*map(vars, planned)])
         if made.refusals or not options["apply"]:

@@ -35,6 +35,4 @@ def write(name: str = "run", /, **values: Any) -> None:
 
 
 def add(**values: Any) -> None:
-    """Add to the notes of the run. Roles also work without the frame, and then nothing is noted."""
-    if found := read():
-        write(**found | values)
+    write(**read() | values)

@@ -30,13 +30,13 @@ RENEWAL_SECONDS, LIFETIME_SECONDS, REBOOT_SECONDS = 5, 30, 120
 
 # A module would cost ten times as much, each five seconds. Arguments: folder, run, expired lease, new lease, approval.
 _SWAP = """umask 077; cd "$1" && exec 9<. && flock -w 10 9 || exit
-found=$(cat kubeadm.ha.lease 2>/dev/null)
+found=$(cat kubeadm.ha.lease 2>/dev/null) && state=held || state=new
 case "$found" in ""|*"$2"*|"$3") ;; *) printf 'other %s\\n' "$found"; exit;; esac
 put() { if [ "$2" ]; then printf %s "$2" >"$1"; else rm -f "$1"; fi; }
 put kubeadm.ha.lease "$4" && { [ "$5" = keep ] || put kubeadm.ha.approval "$5"; } || exit
-echo "held $(cat kubeadm.ha.approval 2>/dev/null)"
+echo "$state $(cat kubeadm.ha.approval 2>/dev/null)"
 """
-HELD, OTHER = "held", "other"
+HELD, NEW, OTHER = "held", "new", "other"
 Shell = Callable[[str], Optional[str]]
 """Runs a command on a control plane. Returns its output, or None without a connection."""
 
@@ -72,11 +72,11 @@ def _parsed(text: str) -> dict[str, Any]:
 def _swap(
     shell: Shell, own: Mapping[str, Any], expired: str = "", approval: str = "keep", *, ends: bool = False
 ) -> tuple[str, str]:
-    """``HELD`` and the stored approval, or ``OTHER`` and the other run's lease. Both are empty without an answer."""
+    """``HELD`` or ``NEW`` and the stored approval, or ``OTHER`` and its lease. Both are empty without an answer."""
     new = "" if ends else json.dumps({**own, "renewal": time.time()})
     output = shell(shlex.join(["sh", "-c", _SWAP, "sh", FOLDER, own["id"], expired, new, approval])) or ""
     answers = (line.rstrip().partition(" ")[::2] for line in output.splitlines())
-    return next((answer for answer in answers if answer[0] in (HELD, OTHER)), ("", ""))
+    return next((answer for answer in answers if answer[0] in (HELD, NEW, OTHER)), ("", ""))
 
 
 def take(
@@ -86,8 +86,8 @@ def take(
     seen, expired, is_alive, changed, answered = "", "", False, 0.0, 0.0
     while True:
         (state, text), now = _swap(shell, own, expired), time.monotonic()
-        if state == HELD or (not state and (not seen or now > answered + REBOOT_SECONDS)):
-            return state, _parsed(text)
+        if state in (HELD, NEW) or (not state and (not seen or now > answered + REBOOT_SECONDS)):
+            return state and HELD, _parsed(text)
         if text != seen:  # also without an answer, because the other run may be rebooting this host
             is_alive, changed = is_alive or bool(seen and text), now
         seen, answered = (text, now) if state else (seen, answered)
@@ -107,10 +107,10 @@ def take(
             return OTHER, other
 
 
-def keep(shell: Shell, own: Mapping[str, Any]) -> None:
-    """Renew the lease of one host in a process that outlives this task."""
+def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
+    """Renew the lease of one host in a process that outlives this task, or take it as soon as that is possible."""
     name = f"lease-{own['id']}-{uuid.uuid4().hex}"
-    notes.write(name, order={}, state=HELD)
+    notes.write(name, order={}, holds=had, lost=False)
     if os.fork():
         return
     try:
@@ -121,14 +121,18 @@ def keep(shell: Shell, own: Mapping[str, Any]) -> None:
         null = os.open(os.devnull, os.O_RDWR)
         for descriptor in map(int, os.listdir("/dev/fd")):
             os.dup2(null, descriptor)
-        done, due = dict[str, Any](), time.monotonic() + RENEWAL_SECONDS
+        lost, done, due = False, dict[str, Any](), time.monotonic() + RENEWAL_SECONDS
         while not done.get("ends"):
             time.sleep(0.1)
             asked = notes.read(f"order-{own['id']}") if _runs(own["process"]) and notes.read(name) else {"ends": True}
+            if not had and asked.get("ends"):
+                break
             if asked != done or time.monotonic() > due:
                 state, done, due = _swap(shell, own, **asked)[0], asked, time.monotonic() + RENEWAL_SECONDS
+                # Without the file, another run has taken the lease, and has ended.
+                lost, had = lost or (had and state in (NEW, OTHER)), had or state in (HELD, NEW)
                 with contextlib.suppress(OSError):  # Ansible has deleted the folder
-                    notes.write(name, order=done, state=state)
+                    notes.write(name, order=done, holds=state in (HELD, NEW), lost=lost)
     finally:
         os._exit(0)
 
@@ -140,12 +144,16 @@ def _keepers(own: Mapping[str, Any]) -> list[dict[str, Any]]:
 def order(own: Mapping[str, Any], **asked: Any) -> None:
     """Let these processes store an ``approval``, or tell them that the run ``ends``."""
     notes.write(f"order-{own['id']}", **asked)
-    wait.until(lambda: all(one["order"] == asked for one in _keepers(own)), RENEWAL_SECONDS, 0.02)
+    wait.until(lambda: all(one["order"] == asked for one in _keepers(own) if one["holds"]), RENEWAL_SECONDS, 0.02)
+
+
+def is_held(own: Mapping[str, Any]) -> bool:
+    return any(one["holds"] for one in _keepers(own))
 
 
 def is_lost(own: Mapping[str, Any]) -> bool:
     """Whether another run has taken the lease, for example while the controller had no network."""
-    return {one["state"] for one in _keepers(own)} - {""} == {OTHER}
+    return any(one["lost"] for one in _keepers(own))
 
 
 def problem(other: Mapping[str, Any], action: str) -> Problem:

@@ -86,6 +86,18 @@ OPERATIONS = {
     "bundle": Operation(planned_on=":".join(GROUPS)),
 }
 
+OPTIONS = {
+    "upgrade": ("batch", "versions", "etcd_image"),
+    "reboot": ("batch", "force", "update"),
+    "remove_node": ("name", "least_voters"),
+    "recover": ("snapshot", "survivor", "forget"),
+    "certificates": ("days", "rotate_ca"),
+    "encryption": ("action",),
+    "self_hosting": ("state",),
+    "reset": ("packages",),
+}
+"""The variables of a playbook that the approval of its plan covers, without its name."""
+
 
 def check(
     operation: Operation, groups: Mapping[str, Collection[str]], limit: Collection[str] | None, tags: Collection[str]

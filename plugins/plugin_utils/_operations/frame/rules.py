@@ -25,7 +25,8 @@ WAITING = "UnappliedChange"
 def check(operation: Operation, seen: Seen, work: Collection[Unfinished], endpoint: str) -> Iterator[Problem]:
     """The errors for a run that changes the cluster. ``endpoint`` is that of the inventory, if it has one."""
     for host in (host for host, look in seen.items() if operation.needs_answers and not look):
-        action = "Start the host, or check SSH. If it is dead, recover.yml shows how to replace it."
+        action = "Start the host, or check SSH."
+        action += "" if operation.refuses_dead else " If it is dead, put it into the group cluster_dead."
         yield Problem(host, "connection", "no answer", "one", action, "Unreachable")
     yield from (problem for one in work if one.name in operation.blocked_by for problem in one.problems)
     serving = [look for look in seen.values() if look and look.api_answers]

@@ -92,6 +92,18 @@ def test_host_without_an_answer_is_skipped():
     assert lease.take(lambda _command: None, run(), never) == ("", {})
 
 
+def test_host_that_answers_late_gets_the_lease_and_a_loss_is_not_forgotten(file):
+    own = run()
+    lease.keep(shell, own, had=False)
+    assert wait.until(lambda: lease.is_held(own), 30)
+    assert not lease.is_lost(own)
+    shell(f"flock {file.parent} rm {file}")  # as another run does at its end
+    assert wait.until(lambda: lease.is_lost(own), 30)
+    lease.order(own, approval="")
+    assert lease.is_lost(own)
+    lease.order(own, ends=True)
+
+
 def test_approval_outlives_the_run_and_a_lost_lease_is_noticed(file):
     first, second = run(), run()
     lease.take(shell, first, never)
