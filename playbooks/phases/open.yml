@@ -1,7 +1,8 @@
 ---
 # Each playbook begins with this file. plugins/plugin_utils/_operations/frame/records.py has its rules.
 - name: Check the groups and the command line
-  hosts: "{{ (ansible_limit is defined) | ternary('all:localhost', 'localhost') }}" # Ansible skips a play without hosts silently
+  # Ansible skips a play without hosts silently. localhost is last, because templates of the group all can fail for it.
+  hosts: "{{ (ansible_limit is defined) | ternary('all:localhost', 'control_plane:workers:etcd:localhost:!cluster_dead') }}"
   gather_facts: false
   tags: always
   tasks:
