@@ -1,4 +1,11 @@
 ---
+- name: Check the variables of the role
+  ansible.builtin.validate_argument_spec:
+    argument_spec: "{{ (lookup('ansible.builtin.file', __etcd_maintenance_specs) | from_yaml).argument_specs.main.options }}"
+  run_once: true
+  vars:
+    __etcd_maintenance_specs: "{{ playbook_dir }}/../../roles/etcd_maintenance/meta/argument_specs.yml"
+
 - name: Look at the cluster
   ansible.builtin.import_tasks: ../tasks/look_at_members.yml
 

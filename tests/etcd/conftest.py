@@ -211,15 +211,19 @@ class LocalEtcd:
             shutil.rmtree(self.folder)
 
 
+# Below the ports that the kernel gives to clients, which could take one before etcd listens on it.
+_PORTS = (20000 + number % 9000 for number in itertools.count(os.getpid() * 1000))
+
+
+def _is_free(port):
+    with contextlib.suppress(OSError), socket.socket() as probe:
+        probe.bind(("127.0.0.1", port))
+        return True
+    return False
+
+
 def _free_ports(count: int) -> list[int]:
-    sockets = [socket.socket() for _number in range(count)]
-    try:
-        for one in sockets:
-            one.bind(("127.0.0.1", 0))
-        return [one.getsockname()[1] for one in sockets]
-    finally:
-        for one in sockets:
-            one.close()
+    return [*itertools.islice(filter(_is_free, _PORTS), count)]
 
 
 Program = Callable[[str], Path]
