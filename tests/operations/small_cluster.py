@@ -23,7 +23,7 @@ from lookups import look_up
 from release import RELEASE, has_coredns, variables
 from support import STATE, Run, host, lab, playbook, served, succeed, two_nodes
 
-CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
+CONTROL_PLANE, WORKER = MACHINES = ("etcd4", "etcd5")  # the lab gives them as much processor time as control planes
 LOG = STATE / "logs" / "small-cluster.log"
 MOST_PODS = {CONTROL_PLANE: "41", WORKER: "42"} if RELEASE.minor > 25 else dict.fromkeys(MACHINES, "110")
 OWN = {
