@@ -9,6 +9,7 @@ again. That takes longer than the module's call. It loads this file only once, b
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Mapping
 from typing import Any
 
@@ -32,6 +33,7 @@ class ActionModule(Normal):
     """See plugins/modules/node_info.py for options and return values."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        gc.set_threshold(200_000)  # Ansible parses all files of this large module, in a process that then ends
         given = task_vars or {}
         if CHECK not in given:
             return dict(super().run(tmp, task_vars))

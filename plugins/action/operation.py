@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import socket
@@ -45,6 +46,10 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished impor
 STEPS = ("open", "lease", "check", "approve", "report", "gate", "close")
 WAIT = "cluster_lease_wait_seconds"
 _OFF = ("none", "", "false", "no", "off", "0", "show")
+
+# Ansible loads this file once, and then forks for each task and host. Each of these processes would search all that is
+# loaded for garbage, and so copy its memory.
+gc.freeze()
 
 
 class ActionModule(PlanAction):
