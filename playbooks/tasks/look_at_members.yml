@@ -5,13 +5,13 @@
 
 - name: Look for unfinished work
   kubeadm.ha.node_info:
-    endpoint: "{{ lookup('kubeadm.ha.endpoint', errors='ignore') or '127.0.0.1:6443' }}"
-    version: "{{ cluster_kubernetes_version | default('1.20.0', true) }}"
+    endpoint: "{{ lookup('kubeadm.ha.endpoint', errors='ignore') or '127.0.0.1:6443' }}" # required, but not judged without the variable
+    version: "{{ cluster_kubernetes_version | default('1.20.0', true) }}" # required; the oldest accepted one
     etcd_data_dir: "{{ cluster_etcd_data_dir | default(omit, true) }}"
     etcd_client_port: "{{ cluster_etcd_client_port | default(omit, true) }}"
   register: __operation_observation
   ignore_unreachable: true # the operation decides which hosts it needs
-  ignore_errors: true # noqa: ignore-errors
+  ignore_errors: true # noqa: ignore-errors - a failed look must not prevent a renewal
   when: inventory_hostname in cluster_plan_control_plane + cluster_plan_etcd
 
 - name: Check the state of the cluster

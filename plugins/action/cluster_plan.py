@@ -75,14 +75,13 @@ class ActionModule(PlanAction):
             refuse(problems)
             wanted = replace(wanted, network_objects=frozenset(map(pod_network.name, objects)))
         alone = "recover_made" not in task_vars
+        confirmed = not alone and bool(self._templar.template(task_vars.get("recover_confirm")))
         if alone:
             wanted = kubespray.confirming(wanted, seen, str(self._templar.template(task_vars.get("take_over_confirm"))))
         else:
-            only_repairs = not self._templar.template(task_vars.get("recover_confirm"))
-            wanted = replace(wanted, details=replace(wanted.details, recovers=True, only_repairs=only_repairs))
+            wanted = replace(wanted, details=replace(wanted.details, recovers=True, only_repairs=not confirmed))
         # The command of a restore is repeated until the cluster has all that the inventory has.
-        restores = not alone and bool(self._templar.template(task_vars.get("recover_confirm")))
-        restores = restores and any(look and look.etcd.restore for look in seen.values())
+        restores = confirmed and any(look and look.etcd.restore for look in seen.values())
         has_begun = bool(task_vars["groups"].get("restore_hosts"))
         if has_begun:
             wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))

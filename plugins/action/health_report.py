@@ -31,7 +31,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 
 
 class ActionModule(action.PlanAction):
@@ -71,7 +70,7 @@ class ActionModule(action.PlanAction):
         wrong = [
             one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in options["waivers"]
         ]
-        command = advice.after("health", wrong, unfinished(state.looks, state.wanted.endpoint))
+        command = advice.after("health", wrong, [*state.unfinished.values()])
         notes.add(status="done", next=command and vars(command))
         paths = []
         if options["directory"] and not self._task.check_mode:

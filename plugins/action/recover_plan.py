@@ -28,6 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     registered,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, steps
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import DEAD
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import diagnosis, encrypted, reading
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import report as restore_report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
@@ -36,7 +37,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 
-DEAD = "cluster_dead"
 KEPT = "cluster_kept"
 
 # The group of the host that does an action. Each play of recover.yml is for one group.

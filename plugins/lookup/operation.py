@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: operation
 short_description: The hosts on which a playbook of this collection makes its plan
-version_added: 1.0.0
+version_added: 1.1.0
 description: Returns a host pattern. This plugin is internal, and can change in any release.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)

@@ -89,6 +89,7 @@ options:
     description: Whether to create no missing kubeconfig, and to leave the bindings of users as they are.
     type: bool
     default: false
+    version_added: 1.1.0
   renew_days:
     description:
       - How many days before its end to renew a certificate. If its lifetime is less than three times as long, the

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: operation
 short_description: Do a step that all playbooks of this collection have in common
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Applies the rules for hosts, the lease and the approval of a plan, and sets the statistic C(operation_result).
   - Runs on the controller. This module is internal, and can change in any release.

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, restarts, working
+from .._health import drift, restarts
 from .._health.finding import State
 from .._input.wanted import Wanted
 from .._state import conflicts
@@ -83,7 +83,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if made.hosts.keys() & (wanted.etcd if wanted.external_etcd else wanted.control_plane):
         made.warnings += _lost_quorum(made)
     drained = {looks[host].node_name for host in made.hosts}
-    made.add(each(FAIL, working.strict_budgets(cluster, drained)), wanted.needs)
+    rolling.check_budgets(made, cluster, drained, wanted.needs)
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
     found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     rolling.look_first(made, state, found, drained & cluster.nodes.keys())

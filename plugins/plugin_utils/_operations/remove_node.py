@@ -400,7 +400,7 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     removal.refusals += _other_machine(removal, reached, source) + _last_keys(request, target, reached, looks)
     if removal.drains and request.wanted:
         drains = rolling.Rolling()
-        drains.refusals, drains.warnings = rolling.blocked_drains(source, [target.node], request.wanted.needs)
+        rolling.check_budgets(drains, source, [target.node], request.wanted.needs)
         rolling.look_first(drains, State(request.wanted, {api_host: source}), [], [target.node])
         removal.refusals += drains.refusals
         removal.warnings += drains.warnings

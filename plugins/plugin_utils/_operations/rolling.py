@@ -154,9 +154,9 @@ def unhealthy_members(state: State, awaited: Collection[str] = ()) -> list[Probl
     return verdicts.of_members(state.members, names - {*awaited}, state.repair_of)
 
 
-def blocked_drains(cluster: Observation, nodes: Collection[str], needs: Needs) -> tuple[list[Problem], list[Problem]]:
-    """PodDisruptionBudgets with which these nodes cannot be drained, as errors and warnings."""
-    return sort_out(each(FAIL, working.strict_budgets(cluster, nodes)), {CLUSTER}, needs)
+def check_budgets(made: Rolling, cluster: Observation, nodes: Collection[str], needs: Needs) -> None:
+    """Refuse PodDisruptionBudgets with which these nodes cannot be drained."""
+    made.add(each(FAIL, working.strict_budgets(cluster, nodes)), needs)
 
 
 def look_first(made: Rolling, state: State, found: Iterable[Finding], drained: Collection[str]) -> None:

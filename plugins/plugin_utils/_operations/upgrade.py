@@ -29,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, restarts, working
+from .._health import drift, restarts
 from .._health.finding import State
 from .._input import installation, runtimes
 from .._input.wanted import Wanted
@@ -122,7 +122,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         _check_runtimes(made, wanted, everyone, cluster)
         made.refusals += conflicts.unfinished_ca(everyone) + conflicts.etcd_alarms(members)
         drained = {made.names[host] for host in made.kubelets}
-        made.add(each(FAIL, working.strict_budgets(cluster, drained)), wanted.needs)
+        rolling.check_budgets(made, cluster, drained, wanted.needs)
         made.refusals += removed_settings.check(cluster.settings, wanted.version)
     _look_first(made, state)
     if made.affects_etcd(wanted):

@@ -123,8 +123,10 @@ def _upgrade(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:
 def _endpoint(looks: Looks, cluster: Observation, wanted: str) -> Iterator[Unfinished]:
     """A move changes all kubeconfigs of one host after the other, and kubeadm-config last."""
     configuration = cluster.settings.get("cluster")
-    for host, look in sorted(looks.items()) if configuration else ():
-        recorded = published_endpoint.recorded(str(configuration))
+    if not configuration:
+        return
+    recorded = published_endpoint.recorded(str(configuration))
+    for host, look in sorted(looks.items()):
         servers, own = look.endpoint_use.get("servers", {}), look.control_plane.get("server", "")
         server = servers.get(constants.ADMIN_CONF, own)
         used = server.removeprefix("https://")

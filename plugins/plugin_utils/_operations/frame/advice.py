@@ -40,10 +40,7 @@ class Command:
     repeat: bool = False
 
     def __str__(self) -> str:
-        given = [
-            extra_variable(name, ",".join(value) if isinstance(value, list) else str(value))
-            for name, value in self.variables.items()
-        ]
+        given = [extra_variable(name, str(value)) for name, value in self.variables.items()]
         same = "the same command, with" if given else "the same command again"
         return " ".join([same if self.repeat else f"ansible-playbook kubeadm.ha.{self.playbook} -i INVENTORY", *given])
 
