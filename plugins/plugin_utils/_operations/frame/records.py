@@ -17,6 +17,7 @@ from ..._state.unfinished import RESTORE
 DEAD = "cluster_dead"
 PLANES, WITH_KUBELET = ("control_plane",), ("etcd", "control_plane", "workers")
 ANY, ALL_HOSTS, REFUSED = "allowed", "needs all its hosts", "refused"
+ANYWHERE = "localhost:all"  # --limit can leave out localhost, and the run still returns a result
 NEVER, ALWAYS = (), ("always",)
 
 
@@ -78,8 +79,8 @@ OPERATIONS = {
     "reset": Operation(changes=ALWAYS, result="reset_plan_made", needs_control_plane=False, blocked_by=()),
     "health": Operation(),
     "snapshot": Operation(PLANES),
-    "rehearse_restore": Operation((), "localhost"),
-    "open_snapshot": Operation((), "localhost"),
+    "rehearse_restore": Operation((), ANYWHERE),
+    "open_snapshot": Operation((), ANYWHERE),
     "export": Operation((), "all:!bastion"),  # kubespray's jump host
     # They contact no host. A dead one needs its files when it is back.
     "artifacts": Operation(planned_on=":".join(GROUPS)),
@@ -107,7 +108,7 @@ def check(
         action = "Remove them. Each step needs the steps before it. To choose hosts, use --limit."
         yield Problem(CLUSTER, "--tags", ", ".join(tags), "no tags", action, "TasksLeftOut")
     if not operation.groups:
-        if not groups["all"] and operation.planned_on != "localhost":
+        if not groups["all"] and operation.planned_on != ANYWHERE:
             action = "Name the hosts of the cluster with -i."
             yield Problem(CLUSTER, "inventory", "no host", "at least one", action, "MissingHosts")
         return
