@@ -21,3 +21,5 @@ bugfixes:
   - api_server_etcd - restores the manifest if the API server does not start.
   - kubeadm_upgrade - checks the other API servers again when it has the lock.
   - kubelet_settings, kubelet_upgrade - the restarted kubelet has to renew the Lease of its node.
+  - local_proxy - does not close the connections to a slow API server if that is the only one.
+  - kubeadm_init - continues once if a proxy or load balancer closes the connection of kubeadm.

@@ -97,6 +97,7 @@ set_aside:
 """
 
 import os
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -137,6 +138,7 @@ CONFS = (
 ASIDE = etcd_first_start.INTERRUPTED
 # kubeadm's default for controlPlaneComponentHealthCheck.
 CONTROL_PLANE_START = "4m0s"
+CLOSED = re.compile(r'https://\S+": .*(EOF|connection reset by peer|client connection lost)')
 
 
 def reason_to_run(version: versions.Version, skip_phases: list[str], node_name: str | None) -> tuple[str | None, bool]:
@@ -272,6 +274,16 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     return {"changed": True, "reason": reason, "set_aside": aside, "diff": diff}
 
 
+def initialise_through_proxy(module: AnsibleModule, lock: int) -> dict[str, Any]:
+    """A proxy closes connections while the new API server becomes ready, and kubeadm does not repeat each request."""
+    try:
+        return initialise(module, lock)
+    except KubeadmFailed as error:
+        if not CLOSED.search(str(error)):
+            raise
+    return {**initialise(module, lock), "changed": True}
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -285,7 +297,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     with reported(module), alone(module.check_mode) as lock:
-        result = initialise(module, lock)
+        result = initialise_through_proxy(module, lock)
     module.exit_json(**result)
 
 

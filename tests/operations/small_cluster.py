@@ -13,6 +13,7 @@ import hashlib
 import json
 import re
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -124,6 +125,20 @@ def observe():
     )
 
 
+def watch_through_a_pause():
+    """The exit code of a watch of the worker, during which the only API server is too slow for any check."""
+    process = host(CONTROL_PLANE).check_output("pgrep -x kube-apiserver")
+    watch = (
+        "curl -sf -o /dev/null --cacert /etc/kubernetes/pki/ca.crt"
+        " --cert /var/lib/kubelet/pki/kubelet-client-current.pem"
+        " 'https://127.0.0.1:7445/api/v1/nodes?watch=true&timeoutSeconds=12'"
+    )
+    with ThreadPoolExecutor() as pool:
+        asked = pool.submit(host(WORKER).run, watch)
+        host(CONTROL_PLANE).check_output(f"sleep 3; kill -STOP {process}; sleep 6; kill -CONT {process}")
+    return asked.result().rc
+
+
 def build_and_upgrade(tree: Path, folder: Path) -> SimpleNamespace:
     """Return the runs, and what the cluster was like between them. test_9_upgrade.py judges them."""
     seen = SimpleNamespace()
@@ -139,6 +154,7 @@ def build_and_upgrade(tree: Path, folder: Path) -> SimpleNamespace:
             seen.rotation = run(NEWER, "playbooks/encryption.yml", "--diff", "-e", "encryption_action=rotate")
         seen.rotated_keys, seen.health = keys_in_etcd(), run(NEWER, "playbooks/health.yml", state="absent")
     seen.lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
+    seen.watch = watch_through_a_pause()
     # The hosts stay for the search for secrets. Their programs would take processor time from the other tests.
     for name in MACHINES:
         host(name).run(

@@ -34,6 +34,10 @@ def test_upgrade_keeps_the_hardened_profile_and_the_proxies(small_upgrade):
         assert cluster.server_of_worker == "https://127.0.0.1:7445"
 
 
+def test_proxy_keeps_the_connections_to_its_only_api_server(small_upgrade):
+    assert small_upgrade.result().watch == 0
+
+
 @hardened
 def test_rotation_gives_all_secrets_a_new_key(small_upgrade):
     seen = small_upgrade.result()

@@ -98,13 +98,15 @@ def commands(used: Mapping[str, str], addresses: Collection[str], is_own: Callab
         addresses: the wanted ones.
         is_own: whether this host has an address.
     """
-    kept = {slot: address for slot, address in used.items() if address in addresses}
+    # A failed check closes connections, so that their clients try another server. The only one needs no checks.
+    is_checked = len(addresses) > 1
+    kept = {slot: address for slot, address in used.items() if address in addresses and (is_checked or slot in SPARES)}
     found = [
         f"{verb} server {BACKEND}/{slot}"
         for slot in sorted(used.keys() - kept.keys())
         for verb in ("disable", "shutdown sessions")
     ]
-    for slots in ((OWN, *OTHERS), SPARES):
+    for slots in ((OWN, *OTHERS) if is_checked else (), SPARES):
         for address in sorted({*addresses}.difference(map(kept.get, slots))):
             free = (slot for slot in slots if slot not in kept and (slot != OWN or is_own(address)))
             if slot := next(free, None):

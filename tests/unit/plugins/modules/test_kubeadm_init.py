@@ -99,3 +99,13 @@ def test_first_request_waits_for_the_control_plane(said: dict[str, str | None] |
     told = kubeadm_init.patient(said)
     assert told.pop("kubernetesAPICall") == api_call
     assert told.items() <= (said or {}).items()
+
+
+def test_init_continues_once_after_a_closed_connection():
+    closed = kubeadm_init.KubeadmFailed('Patch "https://127.0.0.1:7445/api/v1/nodes/cp1?timeout=10s": unexpected EOF')
+    other = kubeadm_init.KubeadmFailed("kubeadm.yaml: unexpected EOF")
+    with mock.patch.object(kubeadm_init, "initialise", side_effect=[closed, {"changed": False}]):
+        assert kubeadm_init.initialise_through_proxy(None, 0) == {"changed": True}
+    for errors in ([other], [closed, closed]):
+        with mock.patch.object(kubeadm_init, "initialise", side_effect=errors), pytest.raises(type(other)):
+            kubeadm_init.initialise_through_proxy(None, 0)

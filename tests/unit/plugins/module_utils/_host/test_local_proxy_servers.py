@@ -54,6 +54,16 @@ def test_commands_leave_the_servers_that_stay():
     ]
 
 
+def test_only_server_has_no_check_that_could_close_its_connections():
+    assert servers.commands({}, ["me"], "me".__eq__) == [
+        "set server kube_apiserver/spare1 addr me",
+        "enable server kube_apiserver/spare1",
+    ]
+    assert servers.commands({"spare1": "me"}, ["me"], "me".__eq__) == []
+    assert "disable server kube_apiserver/own" in servers.commands({"own": "me", "spare1": "me"}, ["me"], "me".__eq__)
+    assert "enable server kube_apiserver/own" in servers.commands({"spare1": "me"}, ["me", "b"], "me".__eq__)
+
+
 @pytest.mark.parametrize("text", ["", "[]", '{"192.0.2.1; disable": 0}', '{"192.0.2.1": null}'])
 def test_damaged_list_counts_as_none(text, tmp_path, monkeypatch):
     (tmp_path / "list").write_text(text)
