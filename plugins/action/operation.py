@@ -79,7 +79,7 @@ class ActionModule(PlanAction):
     def _open(self) -> None:
         limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
         refuse([*records.check(self.record, self.vars["groups"], limit, self.vars["ansible_run_tags"])])
-        if self.name not in ("site", "plan", "recover", "export"):  # the plan of site.yml prints them itself
+        if self.record.names_misspelt:
             for line in report(self._inventory.misspelt(unknown=True)):
                 Display().display(line)
 
@@ -92,7 +92,7 @@ class ActionModule(PlanAction):
         def waits(other: Mapping[str, Any], is_alive: bool) -> bool:
             # A run that has already looked at the cluster waits only to see whether the other one lives.
             is_over = time.time() > deadline or "__operation_has_looked" in self.vars
-            if (is_alive and is_over) or (self.name == "recover" and not self._has_quorum):
+            if (is_alive and is_over) or (self.record.repairs and not self._has_quorum):
                 return False
             if (problem := lease.problem(other, "This run waits for it.")) not in told:
                 told.add(problem)
@@ -100,7 +100,7 @@ class ActionModule(PlanAction):
             return True
 
         state, found = lease.take(self._shell, own, waits)
-        if state == lease.OTHER and (self.name != "recover" or self._has_quorum):
+        if state == lease.OTHER and (not self.record.repairs or self._has_quorum):
             refuse([lease.problem(found, "Wait until it has ended, or stop it. Then run the same command again.")])
         if state == lease.OTHER:
             Display().warning(str(lease.problem(found, "Stop it. A repair without a quorum does not wait.")))
@@ -142,7 +142,7 @@ class ActionModule(PlanAction):
         found = [*dict.fromkeys(found)]
         cluster = self.vars[self.record.result].get("cluster_id") or self._cluster_id
         scope = self.record.planned_on or sorted(self.vars["ansible_play_hosts_all"])
-        given = [str(self._value(f"{self.name}_{name}") or "").lower() for name in records.OPTIONS.get(self.name, ())]
+        given = [str(self._value(f"{self.name}_{name}") or "").lower() for name in self.record.options]
         goal = [self.record.result, self.noted.get("goal"), scope, ["" if one in _OFF else one for one in given]]
         digest = approval.digest(goal, [cluster, self.noted.get("charts")], found)
         notes.add(digest=digest, cluster_id=cluster, steps=[*map(asdict, found)])
@@ -191,7 +191,7 @@ class ActionModule(PlanAction):
         if lost := sorted({*self.vars["ansible_play_hosts_all"]} - {*self.vars["ansible_play_hosts"]}):
             found, action = f"an unfinished step on {listed(lost)}", f"See the error above, and {again}"
             refuse([Problem(CLUSTER, f"{self.name}.yml", found, "none", action, "UnfinishedRun")], heading)
-        if self.name != "recover" and lease.is_lost(self.noted["lease"]):
+        if not self.record.repairs and lease.is_lost(self.noted["lease"]):
             refuse([lease.problem({}, f"This run has lost the lease. When the other one has ended, {again}")], heading)
 
     def _close(self) -> dict[str, Any]:

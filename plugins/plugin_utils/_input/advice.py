@@ -57,5 +57,5 @@ def _pattern(host: str) -> str:
 
 def extra_variable(name: str, value: str) -> str:
     """The argument that sets a variable. Ansible splits ``name=value`` at spaces."""
-    is_plain = re.fullmatch(r"[\w.:-]+", value)
+    is_plain = re.fullmatch(r"[\w./:-]+", value)
     return f"-e {name}={value}" if is_plain else f"-e {shlex.quote(json.dumps({name: value}, ensure_ascii=False))}"

@@ -74,7 +74,6 @@ class Inventory:
         self._hostvars = task_vars["hostvars"]
         self._of_play = _of_play(task_vars)
         self._with_dead = task_vars.get("groups") or {}
-        self.has_dead = bool(self._with_dead.get("cluster_dead"))
         self.folder: str = task_vars.get("inventory_dir") or ""
         self._options = options
         self._templar = templar
@@ -409,6 +408,11 @@ class Inventory:
         """The errors and warnings on those of Ansible's groups that no playbook uses."""
         return cluster_input.unused_groups({**groups, **self.groups}, (*GROUPS, "cluster_dead"))
 
+    @property
+    def dead(self) -> frozenset[str]:
+        hosts = self._with_dead.get("cluster_dead", ())
+        return frozenset(str(self.value(host, "cluster_node_name") or host).lower() for host in hosts)
+
     def details(self, groups: Mapping[str, Collection[str]]) -> Details:
         """What the plan of site.yml reads besides ``wanted_of``. The groups are all that Ansible has."""
         cluster, named = self.cluster, self.set_in_run(["cluster_name", "cluster_dns_domain"])
@@ -428,7 +432,7 @@ class Inventory:
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             confirmed_endpoint=cluster["cluster_endpoint_confirm"] or "",
             backup=bool(cluster["cluster_backup"]),
-            has_dead=bool(groups.get("cluster_dead")),
+            dead=self.dead,
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),

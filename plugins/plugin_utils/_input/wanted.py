@@ -62,7 +62,7 @@ class Details:
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the one to which a running cluster may move.
         backup: the inventory has ``cluster_backup``.
-        has_dead: the group ``cluster_dead`` has hosts. The other groups lack them.
+        dead: the node names of the hosts in the group ``cluster_dead``. The other groups lack these hosts.
         recovers: the plan is for recover.yml, which also works between two versions.
         only_repairs: it restores nothing, so that changed settings and labels wait for site.yml.
         first: the control plane on which a restore begins.
@@ -84,7 +84,7 @@ class Details:
     sealed: bool = False
     confirmed_endpoint: str = ""
     backup: bool = False
-    has_dead: bool = False
+    dead: frozenset[str] = frozenset()
     recovers: bool = False
     only_repairs: bool = False
     first: str = ""

@@ -86,7 +86,7 @@ def begin(made: Rolling, state: State) -> Observation | None:
     down = {one.host for one in verdicts.of_nodes(cluster.nodes, cluster.nodes)}
     unlisted = cluster.nodes.keys() - {made.names.get(host) or wanted.node_name(host) for host in hosts}
     # A node stays Ready for a while after its host has died.
-    made.dead = unlisted if wanted.details.has_dead else unlisted & down
+    made.dead = unlisted & (down | wanted.details.dead)
     made.control_planes = sorted(
         name for name in cluster.nodes.keys() - made.dead if cluster.nodes[name]["control_plane"]
     )

@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import hex
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 
+from .._input.advice import extra_variable
 from .observation import EtcdLook, Observation
 
 Looks = Mapping[str, Observation]
@@ -95,7 +96,7 @@ def problems(looks: Looks) -> list[Problem]:
     """Why only recover.yml may change this cluster."""
     if record := unfinished(looks):
         found = f"an interrupted one from {record['source'] or 'the data of a member'}"
-        options = " ".join(f"-e {name}={value}" for name, value in continuation(record).items())
+        options = " ".join(extra_variable(name, value) for name, value in continuation(record).items())
         action = f"Run the same command of recover.yml again. It continues the restore. Its options included {options}."
         return [Problem(CLUSTER, "restore", found, "a finished one", action, "UnfinishedRestore")]
     if hosts := stale(looks):

@@ -73,10 +73,14 @@ def after(operation: str, problems: Collection[Problem], work: Sequence[Unfinish
     others = [Command(one.playbook, one.variables) for one in earlier if one.name != DRAIN or not named]
     if "CertificateExpired" in codes and operation != "certificates":
         return Command("certificates", {"certificates_renew": "true"})
+    # The path of a snapshot can be any text, so it is not read from the advice.
+    restores = [continuing["recover"] for one in work if one.name == RESTORE and "recover_snapshot" in one.variables]
     if operation == "recover":
         return next(iter(named + others), None)
     if any(map(_BROKEN.fullmatch, codes)) or any(one.name == RESTORE for one in work):
-        return next((one for one in named if one.playbook == "recover" and one.variables), Command("recover"))
+        return next(
+            (one for one in restores + named if one.playbook == "recover" and one.variables), Command("recover")
+        )
     return next(iter(named + others if codes == {"Confirmation"} else others + named), None)
 
 

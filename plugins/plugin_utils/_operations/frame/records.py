@@ -36,6 +36,9 @@ class Operation:
         needs_control_plane: otherwise, it also works with an inventory of other hosts.
         uses_endpoint: it reaches the cluster at the inventory's endpoint, and does not create that endpoint.
         blocked_by: unfinished work that stops it. Its plan can name more, for single steps.
+        repairs: it works on a cluster without a quorum, where it waits for no other run.
+        names_misspelt: the opening warns of misspelt variables. The plan of site.yml does that itself.
+        options: the variables that the approval of its plan covers, without the name of the playbook.
     """
 
     groups: tuple[str, ...] = GROUPS
@@ -48,6 +51,9 @@ class Operation:
     needs_control_plane: bool = True
     uses_endpoint: bool = False
     blocked_by: tuple[str, ...] = (RESTORE,)
+    repairs: bool = False
+    names_misspelt: bool = True
+    options: tuple[str, ...] = ()
 
     @property
     def hosts(self) -> str:
@@ -55,49 +61,64 @@ class Operation:
 
 
 OPERATIONS = {
-    "site": Operation(changes=ALWAYS, result="cluster_plan_made"),
-    "plan": Operation(result="cluster_plan_made"),
-    "upgrade": Operation(WITH_KUBELET, changes=ALWAYS, result="upgrade_made", uses_endpoint=True),
-    "reboot": Operation(WITH_KUBELET, changes=ALWAYS, result="reboot_made", uses_endpoint=True),
-    "remove_node": Operation(PLANES, "localhost", ALWAYS, "remove_node_planned", REFUSED, uses_endpoint=True),
-    "recover": Operation(changes=("recover_apply",), result="recover_made", limit=ALL_HOSTS, blocked_by=()),
+    "site": Operation(changes=ALWAYS, result="cluster_plan_made", names_misspelt=False),
+    "plan": Operation(result="cluster_plan_made", names_misspelt=False),
+    "upgrade": Operation(
+        WITH_KUBELET,
+        changes=ALWAYS,
+        result="upgrade_made",
+        uses_endpoint=True,
+        options=("batch", "versions", "etcd_image"),
+    ),
+    "reboot": Operation(
+        WITH_KUBELET, changes=ALWAYS, result="reboot_made", uses_endpoint=True, options=("batch", "force", "update")
+    ),
+    "remove_node": Operation(
+        PLANES,
+        "localhost",
+        ALWAYS,
+        "remove_node_planned",
+        REFUSED,
+        uses_endpoint=True,
+        options=("name", "least_voters"),
+    ),
+    "recover": Operation(
+        changes=("recover_apply",),
+        result="recover_made",
+        limit=ALL_HOSTS,
+        blocked_by=(),
+        repairs=True,
+        names_misspelt=False,
+        options=("snapshot", "survivor", "forget"),
+    ),
     "certificates": Operation(
         WITH_KUBELET,
         changes=("certificates_renew", "certificates_rotate_ca"),
         result="certificates_made",
         needs_control_plane=False,
         uses_endpoint=True,
+        options=("days", "rotate_ca"),
     ),
-    "encryption": Operation(PLANES, changes=("encryption_action",), result="__encryption_made"),
+    "encryption": Operation(PLANES, changes=("encryption_action",), result="__encryption_made", options=("action",)),
     "etcd_maintenance": Operation(PLANES, changes=ALWAYS, result="__etcd_maintenance_look"),
     "take_over_etcd": Operation(
         PLANES, changes=ALWAYS, result="__take_over_etcd", limit=ALL_HOSTS, needs_answers=True, refuses_dead=True
     ),
     "self_hosting": Operation(
-        PLANES, changes=ALWAYS, result="__self_hosting_look", limit=ALL_HOSTS, needs_answers=True
+        PLANES, changes=ALWAYS, result="__self_hosting_look", limit=ALL_HOSTS, needs_answers=True, options=("state",)
     ),
-    "reset": Operation(changes=ALWAYS, result="reset_plan_made", needs_control_plane=False, blocked_by=()),
+    "reset": Operation(
+        changes=ALWAYS, result="reset_plan_made", needs_control_plane=False, blocked_by=(), options=("packages",)
+    ),
     "health": Operation(),
     "snapshot": Operation(PLANES),
     "rehearse_restore": Operation((), ANYWHERE),
     "open_snapshot": Operation((), ANYWHERE),
-    "export": Operation((), "all:!bastion"),  # kubespray's jump host
+    "export": Operation((), "all:!bastion", names_misspelt=False),  # kubespray's jump host
     # They contact no host. A dead one needs its files when it is back.
     "artifacts": Operation(planned_on=":".join(GROUPS)),
     "bundle": Operation(planned_on=":".join(GROUPS)),
 }
-
-OPTIONS = {
-    "upgrade": ("batch", "versions", "etcd_image"),
-    "reboot": ("batch", "force", "update"),
-    "remove_node": ("name", "least_voters"),
-    "recover": ("snapshot", "survivor", "forget"),
-    "certificates": ("days", "rotate_ca"),
-    "encryption": ("action",),
-    "self_hosting": ("state",),
-    "reset": ("packages",),
-}
-"""The variables of a playbook that the approval of its plan covers, without its name."""
 
 
 def check(

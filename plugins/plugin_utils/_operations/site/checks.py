@@ -285,7 +285,7 @@ def _api_host(run: Run) -> Found:
 def _unlisted_nodes(run: Run) -> Found:
     outside = sorted(run.source.nodes.keys() - {look.node_name for look in run.nodes.values()})
     # A limited run does not check every host, so it cannot determine which nodes are missing from the inventory.
-    is_limited = run.wanted.details.has_dead or not run.wanted.scope >= run.wanted.control_plane | run.wanted.workers
+    is_limited = run.wanted.details.dead or not run.wanted.scope >= run.wanted.control_plane | run.wanted.workers
     if not outside or is_limited:
         return [], []
     found = f"{listed(outside)} in the cluster, but not in the inventory"

@@ -118,7 +118,7 @@ class Life(Damaged):
             scope,
             version=versions.find(self.options.get("cluster_kubernetes_version")) or self.version,
             endpoint=self.endpoint,
-            details=Details(applied, confirmed_endpoint=confirmed, has_dead=bool(self.given_up)),
+            details=Details(applied, confirmed_endpoint=confirmed, dead=frozenset(self.given_up)),
             **changes,
         )
 

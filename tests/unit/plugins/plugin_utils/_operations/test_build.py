@@ -1004,7 +1004,7 @@ def test_even_number_is_no_warning_with_external_etcd() -> None:
 def test_node_of_a_dead_host_is_not_called_unlisted():
     cluster = SimulatedCluster(3, 1).converge()
     cluster.nodes["dead"] = dict(cluster.nodes["w1"])
-    assert not cluster.plan(details=Details(has_dead=True)).warnings
+    assert not cluster.plan(details=Details(dead=frozenset(["w9"]))).warnings
 
 
 def test_node_outside_the_inventory_is_a_warning() -> None:

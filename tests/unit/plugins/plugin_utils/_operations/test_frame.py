@@ -8,7 +8,9 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, approval, records, rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.approval import Step
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 
 PLAN = [Step("cp1", "change the kubelet's settings"), Step("w3", "join", rebuilds=True)]
 APPROVED = approval.digest("inventory", "id", PLAN)
@@ -56,6 +58,15 @@ def test_upgrade_names_the_settings_that_it_would_apply_but_not_its_sources():
     ]
     assert [one.subject for one in found] == ["cluster_containerd_settings"]
     assert advice.after("upgrade", found, []) == advice.Command("site", {"cluster_kubernetes_version": "1.33.4"})
+
+
+def test_advice_keeps_a_snapshot_with_a_space_in_its_path(monkeypatch):
+    monkeypatch.setattr(sides, "unfinished", lambda looks: {"clusters": ["1234"], "source": "/my backups/a, b.tar"})
+    [work] = unfinished({})
+    command = advice.after("site", work.problems, [work])
+    assert command.variables["recover_snapshot"] == "/my backups/a, b.tar"
+    for text in (str(command), work.problems[0].action):
+        assert """-e '{"recover_snapshot": "/my backups/a, b.tar"}'""" in text
 
 
 def table():

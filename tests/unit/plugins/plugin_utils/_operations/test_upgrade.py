@@ -459,7 +459,7 @@ def test_etcd_without_the_data_of_the_cluster_is_refused() -> None:
 def with_dead(cluster, host, target):
     """The plans of an upgrade and of a forced reboot, with this host in cluster_dead."""
     seen = {name: look for name, look in cluster.looks().items() if name != host}
-    wanted = among(cluster.wanted(versions.parse(target), details=Details(has_dead=True)), seen)
+    wanted = among(cluster.wanted(versions.parse(target), details=Details(dead=frozenset([host]))), seen)
     return upgrade.decide(wanted, seen, upgrade.Ask(NEWEST)), reboot.decide(wanted, seen, reboot.Ask(force=True))
 
 
@@ -483,6 +483,13 @@ def test_dead_server_is_sent_to_recover(host, pods):
     for made in with_dead(cluster, host, "1.36.9"):
         assert made.refusals
         assert all("recover.yml" in one.action for one in made.refusals)
+
+
+def test_node_outside_of_the_inventory_is_not_dead_because_another_one_is():
+    cluster = Cluster.of("1.35.1")
+    seen = {name: look for name, look in cluster.looks().items() if name not in ("w1", "w2")}
+    wanted = among(cluster.wanted(Version(35, 1), details=Details(dead=frozenset(["w2"]))), seen)
+    assert reboot.decide(wanted, seen, reboot.Ask(force=True)).nodes == ["cp1", "cp2", "cp3", "w1"]
 
 
 def test_workers_are_upgraded_without_a_wait_for_a_dead_control_plane():
