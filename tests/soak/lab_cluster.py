@@ -10,6 +10,7 @@ import charts
 import interruptions
 import seeds
 import signs
+from ansible.utils.vars import merge_hash
 from kubelab.settings import HOSTS, Host
 from owner import Owner
 from release import RELEASE
@@ -25,6 +26,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 PKI = "/etc/kubernetes/pki"
 POD_SUBNETS = {4: "10.244.0.0/16", 6: "fd00:244::/56"}
 SERVICE_SUBNETS = {4: "10.96.0.0/12", 6: "fd00:96::/108"}
+# With kubeadm's intervals, two idle clusters need half of a small machine, and etcd loses its leader under load.
+HEARTBEAT, ELECTION, PROBE = 300, 3000, {"readinessProbe": {"periodSeconds": 5}}
+LEADER = {"leader-elect-retry-period": "5s", "leader-elect-renew-deadline": "20s", "leader-elect-lease-duration": "25s"}
 
 
 @dataclass(frozen=True)
@@ -189,6 +193,8 @@ class Cluster:
             "cluster_configuration": usual["cluster_configuration"]
             | {"apiServer": {"extraArgs": {"event-ttl": f"{memory.settings['event_ttl']}m"}}},
         }
+        if not (self.folder / "OLD").exists():
+            given = merge_hash(merge_hash({"cluster_patches": usual["cluster_patches"]}, given), self._frugal())
         if memory.endpoint == "local":
             addresses = {name: self.address(HOSTS[name]) for name in self.hosts}
             given |= {"cluster_load_balancer": "local", "soak_addresses": addresses}
@@ -205,6 +211,24 @@ class Cluster:
             given["cluster_charts"] = [charts.sample()]
             given["cluster_control_plane_schedulable"] = True  # for its pod, while the only worker is drained
         return given
+
+    def _frugal(self):
+        timing = {"extraArgs": {"heartbeat-interval": str(HEARTBEAT), "election-timeout": str(ELECTION)}}
+        is_external = self.shape.topology == "external"
+        probed = ["kube-apiserver", *["kube-scheduler", "etcd"] * (RELEASE.minor > 30)]
+        return {
+            "cluster_patches": {f"{one}.yaml": {"spec": {"containers": [{"name": one, **PROBE}]}} for one in probed},
+            "cluster_kubelet_configuration": {"nodeStatusUpdateFrequency": "5s"},
+            "cluster_configuration": {
+                "controllerManager": {"extraArgs": LEADER},
+                "scheduler": {"extraArgs": LEADER},
+                "etcd": {} if is_external else {"local": RELEASE.etcd | timing},
+            },
+        } | (
+            {"cluster_etcd_heartbeat_milliseconds": HEARTBEAT, "cluster_etcd_election_milliseconds": ELECTION}
+            if is_external
+            else {}
+        )
 
 
 class _Client:
