@@ -2,6 +2,7 @@
 """The life of one cluster: its build, its steps, and the report of a failure."""
 
 import fcntl
+import os
 import shutil
 import time
 import traceback
@@ -26,6 +27,7 @@ def live(seed, lane, steps, first):
     if lane not in LANES:
         return f"LANE: found {lane}, expected one of {[*LANES]}"
     interruptions.require_own_lab()
+    os.environ["LAB_SERVERS"] = " ".join(LANES[lane].servers)  # they get more processor time than workers
     cluster = Cluster(seed, lane)
     if first:
         cluster.load()

@@ -46,7 +46,7 @@ class ControlGroup:
     def __init__(self, name: str) -> None:
         self.name = name
         # If workers take the processors from etcd, the API fails its health checks.
-        self._weight = 4 if name.startswith(("cp", "etcd")) else 1
+        self._weight = 4 if name.startswith(("cp", "etcd")) or name in os.environ.get("LAB_SERVERS", "").split() else 1
         self.path = f"{NAME}.slice/{NAME}-{name}.scope" if under_systemd() else f"{NAME}/{name}"
 
     @property
