@@ -1,9 +1,12 @@
 ---
-# A firewall between the hosts and their users. Only port 443 and 100 NodePorts are open to users. Addresses are examples.
+# Hosts with firewalld or ufw, in which the run opens the ports. Users need only port 443 and 100 NodePorts.
+# Addresses are examples.
 all:
   vars:
     cluster_kubernetes_version: 1.36.2
     cluster_control_plane_endpoint: 192.0.2.10:443
+    cluster_virtual_ip: 192.0.2.10
+    cluster_firewall: open
     cluster_configuration:
       apiServer:
         extraArgs:
@@ -11,7 +14,8 @@ all:
   children:
     load_balancers:
       hosts:
-        lb1: {ansible_host: 192.0.2.10}
+        lb1: {ansible_host: 192.0.2.8}
+        lb2: {ansible_host: 192.0.2.9}
     control_plane:
       hosts:
         cp1: {ansible_host: 192.0.2.11}
@@ -20,3 +24,4 @@ all:
     workers:
       hosts:
         w1: {ansible_host: 192.0.2.21}
+        w2: {ansible_host: 192.0.2.22}

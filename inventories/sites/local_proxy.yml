@@ -1,9 +1,10 @@
 ---
-# No load balancer and no virtual IP: each node reaches the API servers through its own proxy. Addresses are examples.
+# Each node reaches the API servers through its node-local load balancer, without a virtual IP. Addresses are examples.
 all:
   vars:
     cluster_kubernetes_version: 1.36.2
     cluster_load_balancer: local
+    cluster_external_endpoint: k8s.example.com:6443 # for other clients: a DNS name with the addresses of all control planes
   children:
     control_plane:
       hosts:

@@ -1,10 +1,11 @@
 ---
-# Hosts without internet access. mirror.example.com has the programs, and registry.example.com the images. Addresses are
+# Hosts without internet access. mirror.example.com has the binaries, and registry.example.com the images. Addresses are
 # examples.
 all:
   vars:
     cluster_kubernetes_version: 1.36.2
     cluster_control_plane_endpoint: 192.0.2.10:6443
+    cluster_virtual_ip: 192.0.2.10
     cluster_release_url: https://mirror.example.com/release
     cluster_crictl_url: https://mirror.example.com/cri-tools
     cluster_cni_plugins_url: https://mirror.example.com/cni-plugins
@@ -12,7 +13,8 @@ all:
   children:
     load_balancers:
       hosts:
-        lb1: {ansible_host: 192.0.2.10}
+        lb1: {ansible_host: 192.0.2.8}
+        lb2: {ansible_host: 192.0.2.9}
     control_plane:
       hosts:
         cp1: {ansible_host: 192.0.2.11}
@@ -21,3 +23,4 @@ all:
     workers:
       hosts:
         w1: {ansible_host: 192.0.2.21}
+        w2: {ansible_host: 192.0.2.22}

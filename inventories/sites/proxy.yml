@@ -4,6 +4,7 @@ all:
   vars:
     cluster_kubernetes_version: 1.36.2
     cluster_control_plane_endpoint: 192.0.2.10:6443
+    cluster_virtual_ip: 192.0.2.10
     cluster_proxy:
       http: http://proxy.example.com:3128
       https: http://proxy.example.com:3128
@@ -11,7 +12,8 @@ all:
   children:
     load_balancers:
       hosts:
-        lb1: {ansible_host: 192.0.2.10}
+        lb1: {ansible_host: 192.0.2.8}
+        lb2: {ansible_host: 192.0.2.9}
     control_plane:
       hosts:
         cp1: {ansible_host: 192.0.2.11}
@@ -20,3 +22,4 @@ all:
     workers:
       hosts:
         w1: {ansible_host: 192.0.2.21}
+        w2: {ansible_host: 192.0.2.22}

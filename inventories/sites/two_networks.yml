@@ -19,3 +19,4 @@ all:
     workers:
       hosts:
         w1: {ansible_host: 192.0.2.21, cluster_node_address: 198.51.100.21}
+        w2: {ansible_host: 192.0.2.22, cluster_node_address: 198.51.100.22}

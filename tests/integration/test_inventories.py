@@ -7,6 +7,7 @@ import re
 from pathlib import Path
 
 import pytest
+import yaml
 from support import ROOT
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
@@ -22,6 +23,25 @@ EXAMPLES = [
 @pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: str(path.relative_to(ROOT / "inventories")))
 def test_plan_accepts_the_example(path: Path) -> None:
     assert input_problems(load(path, registry_password="s3cret")) == []
+
+
+@pytest.mark.parametrize(
+    "path",
+    [path for path in EXAMPLES if path.parent.name not in ("single", "vagrant")],
+    ids=lambda path: str(path.relative_to(INVENTORIES)),
+)
+def test_example_for_production_survives_the_loss_of_any_host(path: Path) -> None:
+    inventory = yaml.safe_load(path.read_text())["all"]
+    variables = inventory["vars"]
+    sizes = {name: len(group["hosts"]) for name, group in inventory["children"].items()}
+    assert sizes["control_plane"] >= 3
+    assert sizes.get("etcd", sizes["control_plane"]) >= 3
+    assert variables.get("cluster_control_plane_schedulable") or sizes["workers"] >= 2
+    if variables.get("cluster_load_balancer") == "local":
+        assert "cluster_external_endpoint" in variables
+    else:
+        assert sizes["load_balancers"] >= 2
+        assert "cluster_virtual_ip" in variables
 
 
 def test_missing_password_is_reported() -> None:

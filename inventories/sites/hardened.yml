@@ -1,0 +1,31 @@
+---
+# The hardened security profile, metrics-server, MetalLB, and a Helm chart of your own.
+# Addresses are examples.
+all:
+  vars:
+    cluster_kubernetes_version: 1.36.2
+    cluster_control_plane_endpoint: 192.0.2.10:6443
+    cluster_virtual_ip: 192.0.2.10
+    cluster_security_profile: hardened
+    cluster_metrics_server: true
+    cluster_metallb_addresses: [192.0.2.100-192.0.2.120]
+    cluster_charts:
+      - name: web
+        namespace: shop
+        chart: web
+        repository: https://charts.example.com
+        version: 2.4.0
+  children:
+    load_balancers:
+      hosts:
+        lb1: {ansible_host: 192.0.2.8}
+        lb2: {ansible_host: 192.0.2.9}
+    control_plane:
+      hosts:
+        cp1: {ansible_host: 192.0.2.11}
+        cp2: {ansible_host: 192.0.2.12}
+        cp3: {ansible_host: 192.0.2.13}
+    workers:
+      hosts:
+        w1: {ansible_host: 192.0.2.21}
+        w2: {ansible_host: 192.0.2.22}
