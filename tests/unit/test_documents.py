@@ -65,3 +65,9 @@ def test_readme_is_short_and_begins_with_the_commands() -> None:
     commands = [line[2:] for line in lines[:45] if line.startswith(("$ ", "# "))]
     expected = ("ansible-galaxy collection install", "make cluster", "make check", "make test")
     assert [start for start in expected if not any(command.startswith(start) for command in commands)] == []
+
+
+def test_menu_of_the_site_has_each_page_once() -> None:
+    menu = ROOT / "docs/docsite/index.md"
+    listed = [ROOT / f"{name}.md" for name in re.findall(r"^docs/\S+$", menu.read_text(), re.MULTILINE)]
+    assert sorted(listed) == sorted({*(ROOT / "docs").rglob("*.md")} - {menu})
