@@ -40,5 +40,17 @@ def link_to_ansible(app: Sphinx, env: object, node: nodes.Element, text: nodes.N
     return nodes.reference("", "", text, refuri=f"{ANSIBLE}/{page}.html", internal=False)
 
 
+def anchor_codes(app: Sphinx, page: nodes.document, name: str) -> None:
+    """Give the row of each message code an anchor, such as ``#NumCPU``, or ``#Port`` for ``Port-…``."""
+    if name != "docs/messages":
+        return
+    for row in page.findall(nodes.row):
+        if code := row[0].next_node(nodes.literal):
+            anchor = code.astext().partition("-")[0]
+            row["ids"].append(anchor)
+            code.parent.replace(code, nodes.reference("", "", code.deepcopy(), refid=anchor))
+
+
 def setup(app: Sphinx) -> None:
+    app.connect("doctree-resolved", anchor_codes)
     app.connect("missing-reference", link_to_ansible)

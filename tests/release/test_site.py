@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from pathlib import Path
 
@@ -29,6 +30,11 @@ def test_start_page_leads_to_operations_and_modules(site: Path) -> None:
     for other in ("docs/operations/upgrade.html", "collections/index.html"):
         assert f'href="{other}"' in page
         assert (site / other).is_file()
+
+
+def test_each_message_code_has_an_anchor(site: Path) -> None:
+    codes = re.findall(r"^\| `(\w+)", (ROOT / "docs/messages.md").read_text(), re.MULTILINE)
+    assert re.findall(r'<tr [^>]*id="(\w+)"', (site / "docs/messages.html").read_text()) == codes
 
 
 def test_search_finds_a_message_code(site: Path) -> None:
