@@ -36,7 +36,7 @@ ARBITRARY_COMMANDS = {
 MAGIC = {"inventory_hostname", "inventory_dir", "hostvars", "item", "omit", "lookup", "query", "role_path", "dict"}
 
 # The types of variables in docs/variables.md.
-TYPES = {str: "text", int: "number", bool: "boolean", list: "list", dict: "mapping"}
+TYPES = {str: "string", int: "number", bool: "boolean", list: "list", dict: "mapping"}
 
 by_role = pytest.mark.parametrize("role", ROLES)
 by_playbook = pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: str(path.relative_to(ROOT)))
