@@ -68,3 +68,11 @@ def changes(found: Mapping[str, Any] | None, plans: Collection[str]) -> list[str
     more = len(found["differences"]) - len(named)
     moved = _digest(found["plan"]) not in plans and named != [INTERRUPTED]
     return [*named, *([f"{more} more"] if more else []), *(["addresses of hosts"] if moved else [])]
+
+
+def only_settings_differ(found: Iterable[Mapping[str, Any] | None]) -> bool:
+    """Whether these load balancers have their files and services, and the inventory has other settings for them."""
+    names = {name for one in found for name in (one["differences"] if one else [INTERRUPTED])}
+    variables = {name for name in names if name.isidentifier() and "_" in name}
+    is_own = (word in name for name in variables for word in ("load_balancer", "virtual_"))
+    return any(is_own) and names - variables <= {"version of kubeadm.ha"}

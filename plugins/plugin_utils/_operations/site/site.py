@@ -26,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from ..._input import variables, virtual_ip
 from ..._input.wanted import Wanted
-from ..._state import conflicts, node_registration
+from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
 from ..._subjects.control_plane import certificates, settings
 from ..._subjects.hosts import host_software, labels, open_firewalls
@@ -71,6 +71,7 @@ def make(
         build.decide(plan, wanted, seen)
         if run.source.api_answers:
             plan.move = endpoint_move.decide(wanted, seen, build.joined(plan, run.nodes), run.source)
+            _keep_load_balancers(run)
             _check(run, checks.OF_RECORDS)
             if not build.has_other_topology(wanted, run.source):
                 _check(run, checks.OF_MEMBERS)
@@ -108,6 +109,17 @@ def _keeps_settings(wanted: Wanted, seen: Mapping[str, Observation | None]) -> b
     return bool(
         settings.decide(now.applied, wanted.version, now.source.settings, {}, {}, [], removed=now.removed).differences
     )
+
+
+def _keep_load_balancers(run: checks.Run) -> None:
+    """A repair gives working load balancers no new settings. Another port would close the API to its clients."""
+    steps, looks = run.plan.steps, {host: run.seen.get(host) for host in run.wanted.load_balancers}
+    if not run.wanted.details.only_repairs or not run.source.endpoint_answers:
+        return
+    are_whole = all(host in steps and steps[host].action in (phases.NOTHING, build.BALANCE) for host in looks)
+    if are_whole and preparation.only_settings_differ(look.preparation if look else None for look in looks.values()):
+        steps |= {host: replace(steps[host], prepared=True, reason="it works") for host in looks}
+        run.plan.warnings.append(_waiting("load balancers"))
 
 
 def _waiting(subject: str) -> Problem:

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import VirtualIp
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     ENDPOINT,
@@ -202,3 +202,20 @@ def test_unknown_endpoint_name_is_an_error() -> None:
     unknown = {"endpoint_addresses": (), "endpoint_error": "Name or service not known"}
     made = carried(SimulatedCluster(3, 2), {"w1": unknown}, "lb1", *HOSTS)
     assert "Name or service not known, seen from w1" in told(made.refusals)[0]
+
+
+@pytest.mark.parametrize(
+    ("repairs", "differences", "configures"),
+    [
+        (True, ["cluster_load_balancer_port"], False),
+        (False, ["cluster_load_balancer_port"], True),
+        (True, ["cluster_load_balancer_port", "haproxy.service"], True),
+        (True, ["/etc/haproxy/haproxy.cfg"], True),
+    ],
+)
+def test_repair_gives_a_working_load_balancer_no_new_settings(repairs, differences, configures):
+    seen = {"lb1": {"preparation": {"differences": differences, "plan": []}}}
+    details = Details(recovers=repairs, only_repairs=repairs)
+    made = planned(SimulatedCluster(3, 1).converge(), seen, load_balancers=frozenset(["lb1"]), details=details)
+    assert ("plan_prepare" in made.groups["lb1"]) is configures
+    assert ("UnappliedChange" in {one.code for one in made.warnings}) is not configures
