@@ -23,3 +23,4 @@ bugfixes:
   - kubelet_settings, kubelet_upgrade - the restarted kubelet has to renew the Lease of its node.
   - local_proxy - does not close the connections to a slow API server if that is the only one.
   - kubeadm_init - continues once if a proxy or load balancer closes the connection of kubeadm.
+  - cluster_node - with the hardened profile, the kubelet of a removed node gets no further serving certificate.

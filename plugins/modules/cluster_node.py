@@ -12,6 +12,7 @@ version_added: 1.0.0
 description:
   - Deletes a Node object through the API server of this control plane. Before Kubernetes 1.22, also deletes its entry
     in kubeadm's C(ClusterStatus).
+  - With the hardened profile, the cluster then approves no further serving certificate for the kubelet of this node.
   - Changes nothing on the node's host. If its kubelet still runs, it registers the node again after a restart.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -105,6 +106,7 @@ class Removal:
         path = f"/api/v1/nodes/{self._name}"
         node = api.find(path)
         self._forget(api, check_mode=check_mode)
+        self._revoke(api, check_mode=check_mode)
         if node is None:
             return
         self.node = kube_api.describe_node(node)
@@ -124,6 +126,15 @@ class Removal:
         if not check_mode:
             # The ConfigMap contains the version that was read, so the API server rejects the change after another one.
             api.replace(constants.KUBEADM_CONFIG, {**config_map, "data": {**data, CLUSTER_STATUS: without}})
+
+    def _revoke(self, api: kube_api.KubeApi, *, check_mode: bool) -> None:
+        """The kubelet's credentials outlast its node, and another host can get its address."""
+        config_map = api.find(constants.KUBELET_NAMES) or {}
+        names = {**config_map.get("data", {})}
+        if self._name in names:
+            self._note(f"names in the certificate of the kubelet {self._name}", f"{names.pop(self._name)}\n", "")
+            if not check_mode:
+                api.replace(constants.KUBELET_NAMES, {**config_map, "data": names})
 
     def _note(self, header: str, before: str, after: str) -> None:
         self.diffs[header] = difference(header, before, after)

@@ -100,3 +100,12 @@ def test_diff_includes_the_changes_of_a_failed_attempt() -> None:
     api.fails = False
     attempt(removal, api)
     assert len(removal.diffs) == 2
+
+
+def test_removed_node_loses_the_names_for_its_certificate():
+    api, names = Api(), {"cp1": "cp1 192.0.2.21", "cp10": "cp10 192.0.2.30"}
+    api.objects[constants.KUBELET_NAMES] = {"data": names}
+    attempt(cluster_node.Removal("cp1"), api, check_mode=True)
+    assert [*api.objects[constants.KUBELET_NAMES]["data"]] == ["cp1", "cp10"]
+    attempt(cluster_node.Removal("cp1"), api)
+    assert api.objects[constants.KUBELET_NAMES]["data"] == {"cp10": "cp10 192.0.2.30"}
