@@ -20,6 +20,9 @@ def install(api):
     spec = pod(NAME, "", ["httpd", "-f", "-p", "8080", "-h", "/secret"], restart="Always")["spec"]
     del spec["nodeSelector"]
     spec["tolerations"] = [{"key": RELEASE.control_plane_key, "operator": "Exists"}]
+    # By default, a pod on a dead host would use up the budget for five minutes.
+    lost = {"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute"}
+    spec["tolerations"].append(lost | {"tolerationSeconds": 45})
     spec["terminationGracePeriodSeconds"] = 2
     spec["volumes"] = [{"name": "secret", "secret": {"secretName": NAME}}]
     spec["containers"][0] |= {
