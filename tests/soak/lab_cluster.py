@@ -193,8 +193,7 @@ class Cluster:
             "cluster_configuration": usual["cluster_configuration"]
             | {"apiServer": {"extraArgs": {"event-ttl": f"{memory.settings['event_ttl']}m"}}},
         }
-        if not (self.folder / "OLD").exists():
-            given = merge_hash(merge_hash({"cluster_patches": usual["cluster_patches"]}, given), self._frugal())
+        given = merge_hash(merge_hash({"cluster_patches": usual["cluster_patches"]}, given), self._frugal())
         if memory.endpoint == "local":
             addresses = {name: self.address(HOSTS[name]) for name in self.hosts}
             given |= {"cluster_load_balancer": "local", "soak_addresses": addresses}
