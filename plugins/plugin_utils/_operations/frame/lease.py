@@ -16,7 +16,7 @@ import shlex
 import signal
 import time
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Optional
 
@@ -30,7 +30,7 @@ RENEWAL_SECONDS, LIFETIME_SECONDS, REBOOT_SECONDS = 5, 30, 120
 
 # A module would cost ten times as much, each five seconds. Arguments: folder, run, expired lease, new lease, approval.
 _SWAP = """umask 077; cd "$1" && exec 9<. && flock -w 10 9 || exit
-found=$(cat kubeadm.ha.lease 2>/dev/null) && state=held || state=new
+found=$(LC_ALL=C tr -cd ' -~' 2>/dev/null <kubeadm.ha.lease) && state=held || state=new
 case "$found" in ""|*"$2"*|"$3") ;; *) printf 'other %s\\n' "$found"; exit;; esac
 put() { if [ "$2" ]; then printf %s "$2" >"$1"; else rm -f "$1"; fi; }
 put kubeadm.ha.lease "$4" && { [ "$5" = keep ] || put kubeadm.ha.approval "$5"; } || exit
@@ -63,9 +63,10 @@ def _runs(process: int) -> bool:
     return True
 
 
-def _parsed(text: str) -> dict[str, Any]:
+def _parsed(text: str, needed: Iterable[str]) -> dict[str, Any]:
     with contextlib.suppress(ValueError, TypeError):  # a power failure can leave half a file
-        return dict(json.loads(text))
+        found = dict(json.loads(text))
+        return found if found.keys() >= {*needed} else {}
     return {}
 
 
@@ -75,7 +76,7 @@ def _swap(
     """``HELD`` or ``NEW`` and the stored approval, or ``OTHER`` and its lease. Both are empty without an answer."""
     new = "" if ends else json.dumps({**own, "renewal": time.time()})
     output = shell(shlex.join(["sh", "-c", _SWAP, "sh", FOLDER, own["id"], expired, new, approval])) or ""
-    answers = (line.rstrip().partition(" ")[::2] for line in output.splitlines())
+    answers = (line.partition(" ")[::2] for line in output.splitlines())
     return next((answer for answer in answers if answer[0] in (HELD, NEW, OTHER)), ("", ""))
 
 
@@ -87,11 +88,11 @@ def take(
     while True:
         (state, text), now = _swap(shell, own, expired), time.monotonic()
         if state in (HELD, NEW) or (not state and (not seen or now > answered + REBOOT_SECONDS)):
-            return state and HELD, _parsed(text)
+            return state and HELD, _parsed(text, ["digest"])
         if text != seen:  # also without an answer, because the other run may be rebooting this host
             is_alive, changed = is_alive or bool(seen and text), now
         seen, answered = (text, now) if state else (seen, answered)
-        other = _parsed(seen)
+        other = _parsed(seen, [*own, "renewal"])
         has_ended = own["machine"] and other.get("machine") == own["machine"] and not _runs(other["process"])
         # The run has already waited for this lease on another host, and it was not renewed here meanwhile.
         last = notes.read("expired")

@@ -59,13 +59,24 @@ def test_killed_run_of_this_controller_is_replaced_at_once():
 
 
 @pytest.mark.parametrize(
-    "left", [json.dumps(run(machine="another", process=0, renewal=0)), '{"opera'], ids=["whole", "damaged"]
+    "left",
+    [json.dumps(run(machine="another", process=0, renewal=0)), '{"opera', '{"owner": ', "a\n\0é\n", '{"start": 1}'],
+    ids=["whole", "cut", "cut at a space", "lines", "other fields"],
 )
 def test_lease_without_a_renewal_expires(file, monkeypatch, left):
     file.write_text(left)
     assert lease.take(shell, run(), never)[0] == lease.OTHER
     monkeypatch.setattr(lease, "LIFETIME_SECONDS", 1)
-    assert lease.take(shell, run(), lambda _other, is_alive: not is_alive)[0] == lease.HELD
+    waits = iter([True, True, False])
+    assert (
+        lease.take(shell, run(), lambda other, is_alive: lease.problem(other, "") and not is_alive and next(waits))[0]
+        == lease.HELD
+    )
+
+
+def test_damaged_approval_counts_as_none(file):
+    file.with_name("kubeadm.ha.approval").write_text('{"operation": "reboot"}')
+    assert lease.take(shell, run(), never) == (lease.HELD, {})
 
 
 def test_run_waits_only_once_for_a_killed_one(file, monkeypatch):
