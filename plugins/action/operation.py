@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import gc
+import getpass
 import json
 import os
 import socket
@@ -18,7 +20,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
@@ -69,7 +71,9 @@ class ActionModule(PlanAction):
     def _begin(self, *, is_first: bool) -> None:
         if "lease" in self.noted:  # a playbook of the user can import several operations
             lease.order(self.noted["lease"], ends=True)
-        user = self._value("awx_user_name") or os.environ.get("USER") or f"user {os.getuid()}"
+        user = f"user {os.getuid()}"
+        with contextlib.suppress(KeyError, OSError):  # the user of a container can lack a name
+            user = self._value("awx_user_name") or getpass.getuser()
         place = f"in job {job}" if (job := self._value("awx_job_id")) else f"on {socket.gethostname()}"
         own = lease.of_this_run(self.name, f"{user} {place}")
         early = {} if "lease" in self.noted or is_first else self.noted
@@ -79,6 +83,11 @@ class ActionModule(PlanAction):
     def _open(self) -> None:
         limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
         refuse([*records.check(self.record, self.vars["groups"], limit, self.vars["ansible_run_tags"])])
+        mistakes = approval.mistakes([*map(str, self.vars)], self._value(approval.VARIABLE) == "")
+        if mistakes and self._changes and not self._task.check_mode:
+            refuse(mistakes)
+        if (dead := self.vars["groups"].get(records.DEAD)) and self.record.groups:
+            Display().display(f"Hosts in the group {records.DEAD}, which this run does not contact: {some(dead)}")
         if self.record.names_misspelt:
             for line in report(self._inventory.misspelt(unknown=True)):
                 Display().display(line)
@@ -94,7 +103,7 @@ class ActionModule(PlanAction):
             is_over = time.time() > deadline or "__operation_has_looked" in self.vars
             if (is_alive and is_over) or (self.record.repairs and not self._has_quorum):
                 return False
-            if (problem := lease.problem(other, "This run waits for it.")) not in told:
+            if (problem := lease.problem(other, "This run waits for it.")) not in told and not is_over:
                 told.add(problem)
                 Display().display(str(problem))
             return True
@@ -148,7 +157,7 @@ class ActionModule(PlanAction):
         notes.add(digest=digest, cluster_id=cluster, steps=[*map(asdict, found)])
         others = [one for one in self._work if one.playbook != self.name]
         lines = [
-            f"Unfinished: {one.name}. To continue it, run {advice.Command(one.playbook, one.variables)}"
+            f"Unfinished: {one.name}. Repeat its command, or run {advice.Command(one.playbook, one.variables)}"
             for one in others
         ]
         Display().display("\n".join([*lines, f"Digest of this plan: {digest}"]))
@@ -160,6 +169,8 @@ class ActionModule(PlanAction):
             refuse(rules.before_takeover(str(self._value("take_over_confirm") or ""), cluster))
         if self._approved and self._changes:
             refuse(approval.check(self._approved, digest, found, self.noted.get("stored", {})))
+            if found and digest != self._approved:
+                Display().display(f"This is the rest of the approved plan {self._approved}.")
             stored = self.noted.get("stored") or approval.record(self._approved, found)
             lease.order(self.noted["lease"], approval=json.dumps(stored | {"operation": self.name}))
         return notes.add(

@@ -110,10 +110,12 @@ class CallbackModule(Default):
         self._display.display(text, color=C.COLOR_ERROR)
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
-        if self._display.verbosity or not _values(result).get("unreachable"):
-            super().v2_runner_item_on_failed(result)
-        else:
+        if not self._display.verbosity and _values(result).get("unreachable"):
             self._display_unreachable(result)
+        elif not self._display.verbosity and _task(result).action == "kubeadm.ha.operation":
+            self._display.display(_values(result).get("msg", ""), color=C.COLOR_ERROR)
+        else:
+            super().v2_runner_item_on_failed(result)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._ended(result)

@@ -85,6 +85,8 @@ def test_dead_host_is_not_contacted_and_unreachable_ones_end_the_run(tmp_path, b
     if book == "take_over_etcd":
         assert done.codes == {"HostLeftOut"}
         done = run(tmp_path, book, CLUSTER)
+    elif OPERATIONS[book].groups:
+        assert "which this run does not contact: cp1" in done.output
     assert (" cp2 " in done.attempts) == (book not in OFFLINE), done.output
     assert done.code != 0 or book in OFFLINE
     if OPERATIONS[book].changes:
@@ -104,3 +106,10 @@ def test_check_mode_takes_no_lease_and_a_limit_is_kept_or_refused(tmp_path, book
 def test_misspelt_variable_is_named(tmp_path, book):
     done = run(tmp_path, book, CLUSTER, "-e", "cluster_aproved_plan=0123456789-0123456789")
     assert "Did you mean cluster_approved_plan?" in done.output or book == "export"  # it reads foreign inventories
+    if book in IN_CI:
+        assert (done.codes, done.attempts) == ({"UnknownVariable"}, "")
+
+
+def test_empty_digest_approves_nothing(tmp_path):
+    done = run(tmp_path, "etcd_maintenance", CLUSTER, "-e", "cluster_approved_plan=")
+    assert (done.codes, done.attempts) == ({"InvalidVariable"}, "")

@@ -44,7 +44,7 @@ def small_upgrade(hosts, tmp_path_factory):
 
 @pytest.fixture(scope="module", autouse=True)
 def upgrade_beside_other_tests(request):
-    """The upgrade has its own hosts. It begins after the tests that restart control planes, which need the processor."""
+    """The upgrade has its own hosts. It begins late, because restarts of control planes need the processor."""
     needed = any("small_upgrade" in test.fixturenames for test in request.session.items)
     if needed and request.path.name.startswith("test_9"):
         request.getfixturevalue("small_upgrade")

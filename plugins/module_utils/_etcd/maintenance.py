@@ -125,7 +125,7 @@ def over_quota(state: State, part: float = 1.0) -> list[Problem]:
 def text(state: State, chosen: Collection[Member], refusals: Collection[Problem] = ()) -> list[str]:
     """The plan for people, in lines."""
     ids = {one.id for one in chosen}
-    lines = [f"Maintenance of etcd, {len(state.members)} members"]
+    lines = [f"Maintenance of etcd, {len(state.members)} member{'s' * (len(state.members) != 1)}"]
     if state.full:
         lines.append("  etcd rejects writes (NOSPACE): compact the history first, and disarm the alarm at the end")
     for one in state.members:

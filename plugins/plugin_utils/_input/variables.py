@@ -399,6 +399,8 @@ def unknown(host: str, name: str) -> Problem:
     action = (
         f"Did you mean {same or 'cluster_' + near[0]}?" if same or near else "Remove it, or name it without cluster_."
     )
+    if name == "cluster_dead":
+        action = "Put the dead hosts into an inventory group with this name."
     return Problem(
         host, f"variable {name}", "an unknown name", "a variable from docs/variables.md", action, "UnknownVariable"
     )

@@ -98,7 +98,7 @@ def _lost_quorum(made: Reboot) -> list[Problem]:
     if len(made.members) not in (1, 2):
         return []
     action = "The API does not answer while a host with a member reboots."
-    return [Problem(CLUSTER, "etcd voters", str(len(made.members)), "at least 3", action, "EtcdVoters")]
+    return [Problem(CLUSTER, "healthy etcd voters", str(len(made.members)), "at least 3", action, "EtcdVoters")]
 
 
 def text(made: Reboot) -> str:

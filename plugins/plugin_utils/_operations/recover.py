@@ -647,7 +647,8 @@ def _check_unlisted(diagnosis: _Diagnosis) -> None:
 
 def _how_to_forget(wanted: Wanted, name: str, *, alive: bool) -> str:
     if wanted.details.dead and not alive:
-        return f"If its host does not return, remove it with -e recover_forget={name}."
+        forget = f"If its host does not return, remove it with -e recover_forget={name}."
+        return f"{forget} To replace its host, take that out of the group cluster_dead."
     return "Add its host to the inventory" + ("." if alive else f", or remove it with -e recover_forget={name}.")
 
 

@@ -25,7 +25,8 @@ from .._state.observation import Observation
 from .._state.unfinished import cordoned
 from .._subjects.hosts.machine_checks import sort_out
 
-_REPLACE = " Replace a dead one with recover.yml."
+_DEAD_WORKER = " If it stays down, put it into the group cluster_dead."
+_DEAD_SERVER = "Start the host, or replace it with recover.yml. Until then, only workers can be taken down."
 
 
 @dataclass
@@ -72,7 +73,10 @@ def begin(made: Rolling, state: State) -> Observation | None:
     """
     wanted, hosts = state.wanted, state.wanted.control_plane | state.wanted.workers
     made.refusals += [
-        conflicts.silent(host, _REPLACE) for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.looks.keys())
+        conflicts.silent(host, _DEAD_WORKER)
+        if host in wanted.workers - wanted.control_plane - wanted.etcd
+        else replace(conflicts.silent(host), action=_DEAD_SERVER)
+        for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.looks.keys())
     ]
     able = [host for host, look in state.control_planes.items() if look.node_name in look.nodes]
     emptied = sides.problems(state.looks) or conflicts.empty_etcd(state.looks)

@@ -9,6 +9,7 @@ interruption, the goal is the same, but the steps differ. So the control planes 
 
 from __future__ import annotations
 
+import difflib
 import hashlib
 import json
 from collections.abc import Collection, Mapping
@@ -50,6 +51,15 @@ def record(approved: str, steps: Collection[Step]) -> dict[str, Any]:
     """What the control planes store until a run has finished the plan."""
     covered = {(CLUSTER, False)} | {(one.subject, kind) for one in steps for kind in (False, one.rebuilds)}
     return {"digest": approved, "covers": sorted(map(_short, covered))}
+
+
+def mistakes(names: Collection[str], is_blank: bool) -> list[Problem]:
+    """Variables with which a run would apply any plan, although its user has meant to approve one."""
+    near = difflib.get_close_matches(VARIABLE, {*names} - {VARIABLE}, cutoff=0.92)
+    found = [(name, "an unknown name", VARIABLE, f"Did you mean {VARIABLE}?", "UnknownVariable") for name in near]
+    action = "Give the digest that --check prints. To apply any plan, leave the variable out."
+    found += [(VARIABLE, "an empty text", "a digest", action, "InvalidVariable")] * is_blank
+    return [Problem(CLUSTER, *one) for one in found]
 
 
 def check(approved: str, present: str, steps: Collection[Step], stored: Mapping[str, Any]) -> list[Problem]:

@@ -100,7 +100,7 @@ OPERATIONS = {
         options=("days", "rotate_ca"),
     ),
     "encryption": Operation(PLANES, changes=("encryption_action",), result="__encryption_made", options=("action",)),
-    "etcd_maintenance": Operation(PLANES, changes=ALWAYS, result="__etcd_maintenance_look"),
+    "etcd_maintenance": Operation(PLANES, changes=ALWAYS, result="__etcd_maintenance_look", options=("force",)),
     "take_over_etcd": Operation(
         PLANES, changes=ALWAYS, result="__take_over_etcd", limit=ALL_HOSTS, needs_answers=True, refuses_dead=True
     ),

@@ -34,6 +34,14 @@ def test_unreachable_host_is_one_line(shown: tuple[CallbackModule, list[str]]) -
     assert lines == ["unreachable: [cp1]: Connection refused"]
 
 
+def test_refusal_of_the_lease_is_printed_once(shown):
+    callback, lines = shown
+    refusal = result("cp1", msg="Nothing was changed.", item="cp1")
+    refusal.task.action = "kubeadm.ha.operation"
+    callback.v2_runner_item_on_failed(refusal)
+    assert lines == ["Nothing was changed."]
+
+
 def test_unreachable_host_of_a_loop_is_one_line(shown: tuple[CallbackModule, list[str]]) -> None:
     callback, lines = shown
     item = {"unreachable": True, "msg": "Connection refused"}
