@@ -22,7 +22,9 @@ from .. import recover
 from ..site import build
 
 # Not reset.yml and remove_node.yml: advice names them only as a choice for a person.
-_PLAYBOOK = re.compile(r"\b(recover|site|upgrade|certificates|encryption|etcd_maintenance)(?:\.yml| -i INVENTORY)")
+_PLAYBOOK = re.compile(
+    r"\b(recover|site|upgrade|reboot|certificates|encryption|etcd_maintenance)(?:\.yml| -i INVENTORY)"
+)
 _VARIABLE = re.compile(r"(?:-e|with) ([a-z]+_\w+)=([^\s,]*[^\s,.])")
 # No command helps, until a person has changed the input.
 _OF_INPUT = re.compile(r".*Variables?|MissingHosts|TasksLeftOut|UndefinedName|UnusedGroup|PlanNotApproved")
@@ -64,8 +66,8 @@ def after(operation: str, problems: Collection[Problem], work: Sequence[Unfinish
     if operation != "health" and any(map(_OF_INPUT.fullmatch, codes)):
         return None
     continuing = {one.playbook: Command(one.playbook, one.variables) for one in reversed(work)}
-    # A dead worker stops nothing, and can return.
-    urgent = sorted(problems, key=lambda one: one.code == "NodeNotReady")
+    # A dead worker stops nothing, and can return. A reboot needs a cluster without other faults.
+    urgent = sorted(problems, key=lambda one: (one.code == "RebootDue", one.code == "NodeNotReady"))
     named = [command for one in urgent for command in _in(one.action, operation)]
     named = [one if one.variables else continuing.get(one.playbook, one) for one in named]
     # A cordon is never the reason for a refusal, nor is work that has to wait for this operation.
