@@ -37,6 +37,11 @@ class RequestFailed(Failure):
         self.status = status
         super().__init__(message)
 
+    @property
+    def reason(self) -> str:
+        """The message without the request."""
+        return _REQUEST.sub(r"\2", str(self))
+
     def explained(self) -> str:
         # The plain text has no code, because other messages quote it as their reason.
         if not (plain := _REQUEST.fullmatch(str(self))):
@@ -74,7 +79,7 @@ class JsonClient:
         self,
         method: str,
         path: str,
-        body: Document | None = None,
+        body: Document | str | None = None,
         content_type: str = "application/json",
         *,
         before_sending: Callable[[], object] | None = None,
@@ -96,7 +101,7 @@ class JsonClient:
         """
         connection, connected = self._connection(timeout), False
         try:
-            payload = None if body is None else json.dumps(body)
+            payload = None if body is None else (body if isinstance(body, str) else json.dumps(body)).encode()
             headers = {"Accept": accept, **self._authorization}
             if payload is not None:
                 headers["Content-Type"] = content_type

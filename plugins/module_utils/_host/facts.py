@@ -323,7 +323,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
     """
     try:
         api = kube_api.local_admin(timeout)
-        nodes = api.get("/api/v1/nodes")["items"]
+        nodes = api.nodes()
         found = finished_phases(api, version) if version else []
         configuration, network = cluster_configuration(api), cluster_network(api)
         dns = cluster_dns.describe(api.get(cluster_dns.PODS)["items"], nodes)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -38,6 +39,16 @@ def mac(interfaces: Interfaces, address: str | None) -> str | None:
     """The MAC address of the interface that has this address; None for the loopback interface, which has none."""
     interface = _interface(interfaces, address) or {}
     return None if interface.get("link_type") == "loopback" else interface.get("address")
+
+
+def link(interfaces: Interfaces, address: str | None) -> dict[str, Any]:
+    """The ``subnet`` of this address, and the ``mtu`` of its interface; empty if no interface has it."""
+    interface = _interface(interfaces, address) or {}
+    for entry in interface.get("addr_info", ()):
+        if entry.get("local") == _canonical(address or ""):
+            subnet = ipaddress.ip_interface(f"{entry['local']}/{entry['prefixlen']}").network
+            return {"subnet": str(subnet), "mtu": interface.get("mtu")}
+    return {}
 
 
 def temporary(interfaces: Interfaces, address: str | None) -> str:

@@ -19,6 +19,7 @@ from .systemd import Runner
 
 # Debian's packages create these files. The second one has their names.
 REQUIRED, REQUIRED_BY = "/run/reboot-required", "/run/reboot-required.pkgs"
+POSTPONED, POSTPONED_REASON = "/run/kubeadm.ha-reboot", "forced by an earlier run"
 KERNELS = "/boot/vmlinuz-*"
 
 # Packages of Kubernetes and of container runtimes. Other operations upgrade them, with their own checks.
@@ -34,7 +35,7 @@ def reasons(run: Runner) -> list[str]:
     Args:
         run: runs a command.
     """
-    found = []
+    found = [POSTPONED_REASON] * os.path.exists(POSTPONED)
     if os.path.exists(REQUIRED):
         packages = sorted({*(read_text(REQUIRED_BY) or "").split()})
         found.append(f"{REQUIRED}{f' ({some(packages)})' if packages else ''}")

@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
+import contextlib
+import re
 import urllib.parse
 from collections.abc import Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from .._common.https_json import Document, RequestFailed
@@ -17,7 +19,7 @@ from .._kubernetes import client as kube_api
 from .._kubernetes import disruptions, dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
-from . import components, permissions
+from . import components, permissions, stuck_pods
 
 ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
@@ -62,6 +64,9 @@ class Cluster:
             why the ``others`` are not Ready, and whether one of these is ``stuck``.
         forbidden: see ``permissions.forbidden``.
         dns_service: what is wrong with the Service of cluster DNS, or empty.
+        stuck, full: see ``stuck_pods.look``.
+        token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
+        old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
     """
 
     conditions: dict[str, dict[str, str]]
@@ -77,6 +82,10 @@ class Cluster:
     missing_config_maps: list[str]
     forbidden: list[str]
     dns_service: str
+    stuck: list[dict[str, Any]] = field(default_factory=list)
+    full: dict[str, int] = field(default_factory=dict)
+    token_keys: list[str] = field(default_factory=list)
+    old_apis: dict[str, int] = field(default_factory=dict)
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
@@ -84,13 +93,13 @@ class Cluster:
         return cls(**{**values, "pods": [components.Pod(**pod) for pod in values["pods"]]})
 
 
-def look(api: KubeApi) -> dict[str, Any]:
+def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
     """A ``Cluster`` as a dictionary. It changes nothing.
 
     Raises:
         RequestFailed: the API server does not answer.
     """
-    nodes = {node["metadata"]["name"]: node for node in api.get("/api/v1/nodes")["items"]}
+    nodes = {node["metadata"]["name"]: node for node in api.nodes()}
     up = sorted(name for name, node in nodes.items() if kube_api.is_ready(node))
     sample = up[:: -(-len(up) // ASKED_KUBELETS) or 1]
     hooks = [*_webhooks(api)]
@@ -100,7 +109,12 @@ def look(api: KubeApi) -> dict[str, Any]:
         kubelets = {name: pool.submit(_ask_kubelet, api, name) for name in sample}
         critical = components.pods(api, {*up})
         needed = sorted({name for pod in critical for name in pod.config_maps})
+        stuck, full = stuck_pods.look(api, {name: nodes[name] for name in up})
         found = Cluster(
+            stuck=stuck,
+            full=full,
+            token_keys=_token_keys(api),
+            old_apis=_old_apis(api) if before_upgrade else {},
             conditions={name: wrong for name, node in nodes.items() if (wrong := dict(_conditions(node)))},
             cordoned=sorted(name for name, node in nodes.items() if node["spec"].get("unschedulable")),
             pods=critical,
@@ -118,6 +132,26 @@ def look(api: KubeApi) -> dict[str, Any]:
             pod_error=max(one.result() for one in admitted),
         )
     return asdict(found)
+
+
+def _token_keys(api: KubeApi) -> list[str]:
+    with contextlib.suppress(RequestFailed):
+        return sorted(key["kid"] for key in api.get("/openid/v1/jwks", accept="*/*").get("keys", ()))
+    return []
+
+
+def _old_apis(api: KubeApi) -> dict[str, int]:
+    return deprecated_apis(api.request("GET", "/metrics", accept="text/plain", timeout=30).get("text", ""))
+
+
+def deprecated_apis(metrics: str) -> dict[str, int]:
+    """The APIs that clients have used since this server started, each with the minor version that removes it."""
+    rows = re.findall(r"(?m)^apiserver_requested_deprecated_apis{(.*)} 1$", metrics)
+    return {
+        f"{one['resource']} of {one['group'] or 'core'}/{one['version']}": int(one["removed_release"].split(".")[1])
+        for one in (dict(re.findall(r'(\w+)="([^"]*)"', row)) for row in rows)
+        if one.get("removed_release")
+    }
 
 
 def dns_service(api: KubeApi) -> str:
@@ -223,7 +257,7 @@ def _is_for_pods(rule: Document) -> bool:
 def _requests(api: KubeApi) -> list[str]:
     return sorted(
         one["metadata"]["name"]
-        for one in api.get("/apis/certificates.k8s.io/v1/certificatesigningrequests")["items"]
+        for one in api.each("/apis/certificates.k8s.io/v1/certificatesigningrequests")
         if not one.get("status", {}).get("conditions")
         and components.seconds_since(one["metadata"]["creationTimestamp"]) > _REQUEST_SECONDS
     )
@@ -231,18 +265,23 @@ def _requests(api: KubeApi) -> list[str]:
 
 def _budgets(api: KubeApi, up: Collection[str]) -> Iterator[dict[str, Any]]:
     """``disruptions.blocked`` has those that allow no eviction even if all their pods are Ready."""
-    for budget in (api.find(disruptions.BUDGETS) or {}).get("items", ()):
+    for budget in api.each(disruptions.BUDGETS):
         status = budget.get("status", {})
         if (
             status.get("expectedPods")
             and not status["disruptionsAllowed"]
             and not disruptions.forbids_evictions(budget)
         ):
-            pods = [pod for pod in disruptions.pods_of(api, budget) if pod_state.is_active(pod)]
-            others = [pod for pod in pods if not kube_api.is_ready(pod)]
+            places, others, stuck = set(), {}, False
+            for pod in filter(pod_state.is_active, disruptions.pods_of(api, budget)):
+                if kube_api.is_ready(pod):
+                    places.add(pod["spec"]["nodeName"])
+                else:
+                    others[pod["metadata"]["name"]] = pod_state.reason(pod)
+                    stuck = stuck or pod_state.is_stuck(pod)
             yield {
                 "name": f"{budget['metadata']['namespace']}/{budget['metadata']['name']}",
-                "nodes": sorted({pod["spec"]["nodeName"] for pod in pods if kube_api.is_ready(pod)} & {*up}),
-                "others": {pod["metadata"]["name"]: pod_state.reason(pod) for pod in others},
-                "stuck": any(map(pod_state.is_stuck, others)),
+                "nodes": sorted(places & {*up}),
+                "others": others,
+                "stuck": stuck,
             }

@@ -62,12 +62,12 @@ def seconds_since(moment: str) -> float:
 
 def pods(api: KubeApi, up: Collection[str]) -> list[Pod]:
     """The critical pods, without those on other nodes than the Ready ones in ``up``."""
-    daemons = api.get("/apis/apps/v1/daemonsets")["items"]
+    daemons = api.each("/apis/apps/v1/daemonsets")
     namespaces = {one["metadata"]["namespace"] for one in daemons if _is_critical(one["spec"]["template"])}
     found: list[Pod] = []
     failing = 0
     for namespace in sorted({"kube-system", *namespaces}):
-        for pod in api.get(f"/api/v1/namespaces/{namespace}/pods")["items"]:
+        for pod in api.each(f"/api/v1/namespaces/{namespace}/pods"):
             node = pod["spec"].get("nodeName", "")
             if _is_critical(pod) and pod_state.is_active(pod) and (not node or node in up):
                 found.append(_describe(api, pod, quote=failing < _QUOTED_LOGS))
@@ -80,7 +80,7 @@ def _is_critical(pod: Document) -> bool:
 
 
 def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
-    metadata, containers = pod["metadata"], pod["status"].get("containerStatuses") or ()
+    metadata, containers = pod["metadata"], pod_state.containers(pod)
     reason, log = "" if kube_api.is_ready(pod) else pod_state.reason(pod), ""
     failing = next((one["name"] for one in containers if not one["ready"]), "")
     if reason and failing and quote:

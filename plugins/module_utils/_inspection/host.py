@@ -15,7 +15,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, astuple, dataclass, field
 from typing import Any
 
 from .._common import constants, versions
@@ -26,7 +26,7 @@ from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import x509
-from . import logs, network, probes, startup
+from . import limits, logs, network, next_start, probes, startup
 
 _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
 _RUNTIMES = {**{name: name for name in RUNTIMES if name != DOCKER}, "cri-dockerd": "cri-docker"}
@@ -63,6 +63,9 @@ class Host:
         cgroup_drivers: those of containerd; none if it tells the kubelet its driver itself.
         unmapped_pods, without_hairpin: see ``network``.
         obstacles: subject, found, expected, action and code of each problem of ``startup``.
+        next_start: the same of ``next_start``.
+        used_up: see ``limits``.
+        by_hand: see ``rewrites.describe``; only on control planes.
     """
 
     programs: dict[str, Program]
@@ -76,6 +79,9 @@ class Host:
     unmapped_pods: list[str]
     without_hairpin: list[str]
     obstacles: list[list[str]]
+    next_start: list[list[str]] = field(default_factory=list)
+    used_up: list[list[Any]] = field(default_factory=list)
+    by_hand: dict[str, Any] = field(default_factory=dict)
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Host:
@@ -129,6 +135,8 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
             unmapped_pods=unmapped.result(),
             without_hairpin=network.without_hairpin(),
             obstacles=[[one.subject, one.found, one.expected, one.action, one.code] for one in obstacles],
+            next_start=[[*astuple(one)[1:]] for one in next_start.changes(found, containerd.result())],
+            used_up=[[*one] for one in limits.nearly_used_up()],
         )
     )
 

@@ -121,6 +121,13 @@ def extended(cluster: Mapping[str, Any], added: Mapping[str, Any]) -> dict[str, 
     return result
 
 
+def flags_of_user(cluster: Mapping[str, Any], host: Mapping[str, Any], pod: str) -> list[str]:
+    """Those that the next kubeadm passes on as they are, as ``name=value``. See ``added_by_hand``."""
+    named = ["=".join(pair) for pair in arguments(find(cluster, f"{SECTIONS[pod]}.extraArgs"))]
+    patched = {*host["patched"].get(pod, ())}
+    return sorted({*named, *(one for one in host["arguments"].get(pod, ()) if one.partition("=")[0] in patched)})
+
+
 def added_by_hand(cluster: Mapping[str, Any], host: Mapping[str, Any]) -> list[Difference]:
     """The flags and values that only the manifests of a host have, so that kubeadm undoes them when it writes these.
 

@@ -76,10 +76,15 @@ def check(subject: str, patches: Any, version: versions.Version | None, host: st
 
 def changes(patches: Mapping[str, Any]) -> list[Change]:
     """The changes after which the folder contains exactly these patches."""
-    found = [change for name, content in sorted(patches.items()) for change in _written(name, content)]
+    found = added(patches)
     for name in sorted(os.listdir(FOLDER)) if os.path.isdir(FOLDER) else ():
         found += [] if name in patches else _removed(name)
     return found
+
+
+def added(patches: Mapping[str, Any]) -> list[Change]:
+    """The changes after which the folder also has these patches."""
+    return [change for name, content in sorted(patches.items()) for change in _written(name, content)]
 
 
 def of_options(options: Mapping[str, Any]) -> list[Change]:

@@ -5,7 +5,10 @@
 
 from __future__ import annotations
 
+import copy
 import os
+import urllib.parse
+from collections.abc import Iterator
 from typing import Any
 
 from .._common import constants
@@ -24,6 +27,7 @@ from . import kubeconfig
 # The public ConfigMap with the address and the CA of a cluster.
 CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 
+_PAGE = 250
 _IMPATIENT = (0.2, 0.2, 0.2, 0.4)
 """The time-outs of the first attempts of a read, as parts of the full one.
 
@@ -50,6 +54,29 @@ class KubeApi(JsonClient):
                 if not isinstance(error, NoAnswer) and error.status != 500:
                     raise
         return self.request("GET", path, **options)
+
+    def each(self, path: str) -> Iterator[Document]:
+        """The objects of a list, read in pages. None if the API server lacks this kind."""
+        first = f"{path}{'&' if '?' in path else '?'}limit={_PAGE}"
+        page = self.find(first) or {}
+        yield from page.get("items") or ()
+        while token := page.get("metadata", {}).get("continue"):
+            page = self.get(f"{first}&continue={urllib.parse.quote(token)}")
+            yield from page["items"] or ()
+
+    def nodes(self) -> list[Document]:
+        """All nodes, without their largest fields."""
+        found = []
+        for node in self.each("/api/v1/nodes"):
+            node["metadata"].pop("managedFields", None)
+            node.get("status", {}).pop("images", None)
+            found.append(node)
+        return found
+
+    def acting_as(self, user: str) -> KubeApi:
+        other = copy.copy(self)
+        other._authorization = {"Impersonate-User": user}
+        return other
 
     def find(self, path: str) -> Document | None:
         """The object at ``path``, or None."""
@@ -169,4 +196,6 @@ def describe_node(node: Document) -> dict[str, Any]:
         "runtime": status.get("nodeInfo", {}).get("containerRuntimeVersion"),
         "pod_cidr": node.get("spec", {}).get("podCIDR"),
         "drained": metadata.get("annotations", {}).get(constants.DRAINED) in constants.PLAYBOOK_OWNERS,
+        **({"zone": zone} if (zone := metadata.get("labels", {}).get(constants.ZONE)) else {}),
+        **({"hook": hook} if (hook := metadata.get("annotations", {}).get(constants.OPEN_HOOK)) else {}),
     }

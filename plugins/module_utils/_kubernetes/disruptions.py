@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import urllib.parse
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .._common.https_json import Document
@@ -47,7 +47,7 @@ def blocked(api: KubeApi) -> dict[str, list[str]]:
         RequestFailed: the API server does not answer.
     """
     found = {}
-    for budget in (api.find(BUDGETS) or {}).get("items", ()):
+    for budget in api.each(BUDGETS):
         if forbids_evictions(budget):
             namespace, name = budget["metadata"]["namespace"], budget["metadata"]["name"]
             found[f"{namespace}/{name}"] = sorted(
@@ -56,11 +56,11 @@ def blocked(api: KubeApi) -> dict[str, list[str]]:
     return found
 
 
-def pods_of(api: KubeApi, budget: Document) -> list[Document]:
+def pods_of(api: KubeApi, budget: Document) -> Iterator[Document]:
     """The pods that a budget can keep on their nodes."""
     selector = urllib.parse.quote(selector_of(budget["spec"].get("selector") or {}))
-    pods = api.get(f"/api/v1/namespaces/{budget['metadata']['namespace']}/pods?labelSelector={selector}")["items"]
-    return [pod for pod in pods if _stays(pod)]
+    pods = api.each(f"/api/v1/namespaces/{budget['metadata']['namespace']}/pods?labelSelector={selector}")
+    return filter(_stays, pods)
 
 
 def _stays(pod: Document) -> bool:

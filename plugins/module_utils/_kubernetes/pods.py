@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
+from .._common import constants
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
 from .client import KubeApi
@@ -24,10 +25,37 @@ def is_active(pod: Document) -> bool:
     return not ended and not pod["metadata"].get("deletionTimestamp")
 
 
+def title(described: Document) -> str:
+    return f"{described['metadata']['namespace']}/{described['metadata']['name']}"
+
+
+def controller(pod: Document) -> Document:
+    """The reference to it; empty without one."""
+    return next((one for one in pod["metadata"].get("ownerReferences", ()) if one.get("controller")), {})
+
+
+def is_temporary(pod: Document) -> bool:
+    return constants.TEMPORARY in pod["metadata"].get("labels", ())
+
+
+def is_evicted_by_drain(pod: Document) -> bool:
+    return controller(pod).get("kind") not in ("DaemonSet", "Node") and not is_temporary(pod)  # Node: a static pod
+
+
+def containers(pod: Document) -> list[Document]:
+    """Their statuses, in the order in which they start."""
+    status = pod.get("status") or {}
+    return [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
+
+
+def on_node(api: KubeApi, node: str) -> Iterator[Document]:
+    return api.each(f"/api/v1/pods?fieldSelector=spec.nodeName%3D{node}")
+
+
 def reason(pod: Document) -> str:
     """Why a pod is not Ready, as its kubelet or the scheduler reports it."""
     status = pod.get("status") or {}
-    waiting = [(one.get("state") or {}).get("waiting") or {} for one in status.get("containerStatuses") or ()]
+    waiting = [(one.get("state") or {}).get("waiting") or {} for one in containers(pod)]
     unscheduled = [one.get("message") for one in status.get("conditions") or () if one["type"] == "PodScheduled"]
     reasons = [*(one.get("reason") for one in waiting), *unscheduled]
     return str(next(filter(None, reasons), f"{status.get('phase', 'Pending')}, not Ready"))
@@ -46,12 +74,12 @@ def workloads_on(api: KubeApi, nodes: Iterable[str]) -> dict[str, int]:
     owners = {
         (owner["kind"], pod["metadata"]["namespace"], owner["name"])
         for node in nodes
-        for pod in api.get(f"/api/v1/pods?fieldSelector=spec.nodeName%3D{node}")["items"]
+        for pod in on_node(api, node)
         for owner in pod["metadata"].get("ownerReferences", ())
         if owner["kind"] in WORKLOADS and owner["apiVersion"] in ("v1", "apps/v1")
     }
     found = {"/".join(owner): api.find(WORKLOADS[owner[0]].format(*owner[1:])) for owner in sorted(owners)}
-    return {title: _ready(workload) for title, workload in found.items() if workload and _ready(workload)}
+    return {name: _ready(workload) for name, workload in found.items() if workload and _ready(workload)}
 
 
 def _ready(workload: Document) -> int:
@@ -66,8 +94,8 @@ def unavailable(api: KubeApi, before: Mapping[str, int]) -> list[Problem]:
         before: see ``workloads_on``.
     """
     problems = []
-    for title, count in sorted(before.items()):
-        kind, namespace, name = title.split("/")
+    for key, count in sorted(before.items()):
+        kind, namespace, name = key.split("/")
         workload = api.find(WORKLOADS[kind].format(namespace, name))
         needed = min(int(count), workload["spec"].get("replicas", 1)) if workload else 0
         if workload and _ready(workload) < needed:

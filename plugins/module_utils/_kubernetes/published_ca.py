@@ -81,11 +81,10 @@ class PublishedCA:
 
     def former_pods(self) -> list[str]:
         """Pods with a token for the API that started before the first restarted pod of the system."""
-        pods = self._api.get("/api/v1/pods")["items"]
-        since = min((_started(pod) for pod in pods if self._is_marked(pod)), default="")
+        since = min((_started(pod) for pod in self._api.each("/api/v1/pods") if self._is_marked(pod)), default="")
         return sorted(
             f"{pod['metadata']['namespace']}/{pod['metadata']['name']}"
-            for pod in pods
+            for pod in self._api.each("/api/v1/pods")
             if _started(pod) < since and _has_token(pod) and pod["status"].get("phase") == "Running"
             if "deletionTimestamp" not in pod["metadata"]
         )

@@ -1,0 +1,156 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What kubeadm would undo when it writes the static pods, CoreDNS and kube-proxy again.
+
+The installed kubeadm writes them in a dry run. It has the cluster's version, so each difference is a change by hand.
+"""
+
+from __future__ import annotations
+
+import glob
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, NamedTuple
+
+from .._common import constants, versions
+from .._common.files import find_program, read_text
+from .._common.https_json import Document, RequestFailed
+from .._common.proxy import without_proxy
+from .._host import facts, static_pods
+from .._kubeadm import patches
+from .._kubernetes import components, object_diff
+from .._kubernetes.client import KubeApi
+from .._kubernetes.kept_changes import ADDONS
+
+TARGETS = {"coredns": "corednsdeployment", "kube-proxy": "kubeproxydaemonset"}
+_FIRST_MINOR = 27  # older phases lack --dry-run or --print-manifest
+# kubeadm's init and join set other values, and an upgrade chooses etcd's image.
+_EXPECTED = re.compile(r"\[etcd]\.(command --initial-cluster(-state)?|image)$")
+
+
+class Change(NamedTuple):
+    """Of one object.
+
+    Attributes:
+        differences: see ``object_diff.differences``.
+        patch: it keeps them, except for the image. It can contain secrets.
+        files: patches of the inventory that this host lacks, and that keep further changes.
+        error: why the object was not compared.
+    """
+
+    differences: list[tuple[str, str, str]]
+    patch: Document
+    files: dict[str, Any]
+    error: str = ""
+
+
+def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
+    """By the name of a static pod or an add-on. Empty in the middle of an upgrade, where versions differ."""
+    cluster = facts.cluster_configuration(api)
+    found = components.describe(cluster, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
+    version = versions.find(found["recorded"])
+    if not version or {*found["control_planes"].values(), found["kube_proxy"]} - {"", str(version)}:
+        return {}
+    try:
+        installed = _run("kubeadm", "version", "-o", "short").strip()
+    except (OSError, subprocess.SubprocessError):
+        installed = "without a version"
+    if installed != f"v{version}" or version.minor < _FIRST_MINOR:
+        return {"static pods and add-ons": Change([], {}, {}, f"kubeadm {installed} cannot show those of {version}")}
+
+    def compare(name: str) -> Change:
+        files = {file: one for file, one in wanted_patches.items() if file.startswith(TARGETS.get(name, name))}
+        try:
+            change = _compare(api, name, cluster, version, {})
+            patched = _compare(api, name, cluster, version, files) if files and change.differences else change
+        except subprocess.CalledProcessError as error:
+            return Change([], {}, {}, f"`{' '.join(error.cmd[:5])}` fails")  # its message can quote a secret
+        except (OSError, subprocess.SubprocessError, RequestFailed, LookupError, ValueError) as error:
+            return Change([], {}, {}, str(error)[:300])
+        # A patch that would change something else waits for the next join, as documented.
+        return patched if {*patched.differences} < {*change.differences} else change
+
+    names = [*static_pods.NAMES, *ADDONS]
+    with ThreadPoolExecutor(3) as pool:
+        return {name: change for name, change in zip(names, pool.map(compare, names)) if any(change)}
+
+
+def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
+    """``look`` without secrets: ``differences``, ``error``, and the ``patch`` as text if it can be printed."""
+    return {
+        name: {
+            "differences": one.differences,
+            "error": one.error,
+            "patch": json.dumps(one.patch) if object_diff.is_printable(one.patch) else "",
+        }
+        for name, one in look(api, wanted_patches).items()
+    }
+
+
+def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, files: dict[str, Any]) -> Change:
+    nothing = Change([], {}, files)
+    if name in ADDONS:
+        if not (present := api.find(ADDONS[name])):
+            return nothing
+        documents = re.split(r"(?m)^---", _written(name, cluster, version, files))
+        text = [one for one in documents if f"\nkind: {present['kind']}\n" in one].pop()
+        written = api.request("PUT", f"{ADDONS[name]}?dryRun=All", text, "application/yaml")  # for the defaults
+    else:
+        manifest = read_text(f"{constants.MANIFESTS}/{name}.yaml")
+        if not manifest:
+            return nothing
+        texts = (manifest, _written(name, cluster, version, files))
+        if len({re.sub(r"(?m)^ +- --initial-cluster(-state)?=.*\n", "", text) for text in texts}) == 1:
+            return nothing
+        # Hosts have no library for YAML.
+        convert = ("kubectl", "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json")
+        present, written = (json.loads(_run(*convert, given=text)) for text in texts)
+    present, written = map(object_diff.essence, (present, written))
+    differences = [one for one in object_diff.differences(present, written) if not _EXPECTED.search(one[0])]
+    ours, theirs = (one["spec"].get("template", one)["spec"]["containers"] for one in (present, written))
+    for container in (one for one in ours if one["name"] == name):
+        # A patch with these would keep them at this version.
+        container |= {key: theirs[0][key] for key in (["image"] if name in ADDONS else ["image", "command"])}
+    return Change(differences, object_diff.patch(present, written) if differences else {}, files)
+
+
+def _written(name: str, cluster: str, version: versions.Version, files: Mapping[str, Any]) -> str:
+    with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as folder:
+        for path in filter(os.path.isfile, glob.glob(f"{patches.FOLDER}/*")):
+            shutil.copy(path, folder)
+        for file, content in files.items():
+            with open(f"{folder}/{os.path.basename(file)}", "w", encoding="utf-8") as patch:
+                patch.write(content if isinstance(content, str) else json.dumps(content))
+        init = {
+            "apiVersion": re.findall(r"kubeadm\.k8s\.io/v\w+", cluster)[0],
+            "kind": "InitConfiguration",
+            "localAPIEndpoint": static_pods.local_endpoint_of(read_text(constants.POD_MANIFESTS[0]) or ""),
+            "nodeRegistration": {"name": facts.identity(), "criSocket": facts.cri_socket(version)},
+            "patches": {"directory": folder},
+        }
+        phase = ["etcd", "local"] if name == "etcd" else ["control-plane", name.removeprefix("kube-")]
+        phase = ["addon", name, "--print-manifest"] if name in ADDONS else [*phase, "--dry-run"]
+        with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as output:
+            command, given = (
+                ("kubeadm", "init", "phase", *phase, "--config=/dev/stdin"),
+                f"{json.dumps(init)}\n---\n{cluster}",
+            )
+            printed = _run(*command, given=given, KUBEADM_INIT_DRYRUN_DIR=output)
+            return (
+                printed if name in ADDONS else read_text(glob.glob(f"{output}/**/{name}.yaml", recursive=True)[0]) or ""
+            )
+
+
+def _run(program: str, *arguments: str, given: str = "", **environment: str) -> str:
+    path, variables = find_program(program) or f"/opt/bin/{program}", {**os.environ, **without_proxy(), **environment}
+    # pylint: disable-next=ansible-bad-function  # run_command has no timeout
+    return subprocess.run(
+        [path, *arguments], input=given, env=variables, capture_output=True, text=True, check=True, timeout=30
+    ).stdout

@@ -1,0 +1,88 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How a workload differs from the one that kubeadm would write, and the patch that keeps the difference. Pure."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from .._common.https_json import Document
+
+# The lists that a strategic merge patch merges, with the key of their entries. It replaces all others.
+_MERGED = {
+    **dict.fromkeys(("containers", "initContainers", "volumes", "env", "imagePullSecrets"), "name"),
+    "volumeMounts": "mountPath",
+    "ports": "containerPort",
+    "hostAliases": "ip",
+    "topologySpreadConstraints": "topologyKey",
+}
+_MARKS = re.compile(r"kubeadm\.ha/|kubectl\.kubernetes\.io/|(deployment\.kubernetes\.io|deprecated\.daemonset)\b")
+_MAY_BE_SECRET = re.compile(r"\b(env|command|args|annotations|httpHeaders|options)\b| --")
+
+
+def essence(described: Document) -> Document:
+    """An object without what the API server, controllers and restarts add, and without what kubeadm keeps."""
+    metadata, spec = described.get("metadata", {}), {**described["spec"]}
+    spec.pop("replicas", None)
+    if "template" in spec:
+        spec["template"] = essence(spec["template"])
+    annotations = {key: value for key, value in metadata.get("annotations", {}).items() if not _MARKS.match(key)}
+    return {"metadata": {"labels": metadata.get("labels", {}), "annotations": annotations}, "spec": spec}
+
+
+def _by_key(field: str, entries: Any) -> dict[Any, Any] | None:
+    if field not in _MERGED or not isinstance(entries or [], list):
+        return None
+    found = {entry.get(_MERGED[field]): entry for entry in entries or ()}
+    return found if len(found) == len(entries or ()) else None  # CoreDNS has port 53 twice
+
+
+def _flags(words: Any) -> dict[str, list[str]]:
+    found: dict[str, list[str]] = {}
+    for name, _sign, value in (str(word).partition("=") for word in words or ()):
+        found.setdefault(name if name.startswith("--") else "", []).append(value or name)
+    return found
+
+
+def differences(present: Any, written: Any, path: str = "", field: str = "") -> Iterator[tuple[str, str, str]]:
+    """The path, the present value and kubeadm's value of each difference, without values that can be secret."""
+    if present == written:
+        return
+    ours, theirs, step = _by_key(field, present), _by_key(field, written), "{}[{}]"
+    if field == "command":
+        ours, theirs, step = _flags(present), _flags(written), "{} {}"
+    elif isinstance(present, dict) and isinstance(written, dict):
+        ours, theirs, step = present, written, "{}.{}"
+    if ours is None or theirs is None:
+        yield path.strip(". "), _shown(path, present, "a value"), _shown(path, written, "another one")
+        return
+    for key in sorted({*ours, *theirs}, key=str):
+        yield from differences(ours.get(key), theirs.get(key), step.format(path, key), str(key))
+
+
+def _shown(path: str, value: Any, hidden: str) -> str:
+    text = value if isinstance(value, str) else json.dumps(value)
+    return "none" if value is None else hidden if _MAY_BE_SECRET.search(f"{path} {text}") or len(text) > 200 else text
+
+
+def patch(present: Any, written: Any, field: str = "") -> Any:
+    """The strategic merge patch that turns kubeadm's object into the present one."""
+    if isinstance(present, dict) and isinstance(written, dict):
+        keys = [key for key in {**present, **written} if present.get(key) != written.get(key)]
+        return {key: patch(present.get(key), written.get(key), key) for key in keys}
+    if field not in _MERGED or not isinstance(present, list) or not written:
+        return present
+    ours, theirs = _by_key(field, present), _by_key(field, written)
+    if ours is None or theirs is None:
+        return [*present, {"$patch": "replace"}]
+    # All entries are named, because new ones would otherwise come first.
+    kept = [{_MERGED[field]: key, **patch(one, theirs.get(key))} for key, one in ours.items()]
+    return kept + [{_MERGED[field]: key, "$patch": "delete"} for key in theirs if key not in ours]
+
+
+def is_printable(made: Document) -> bool:
+    return not _MAY_BE_SECRET.search(json.dumps(made))

@@ -1,0 +1,142 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Start a probe pod on each of some nodes, and find what it should reach. This runs on a control plane."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import time
+from collections.abc import Collection
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from .._common import versions
+from .._common.https_json import Document, RequestFailed, url
+from .._common.problems import Problem
+from .._host import facts
+from .._inspection import stuck_pods
+from .._kubernetes import dns
+from .._kubernetes import pods as pod_state
+from .._kubernetes.client import KubeApi, is_ready
+from . import temporary
+from .verdict import FAIL, UNKNOWN, Record, record
+
+_PEERS = 2
+_POLICIES = (
+    "networking.k8s.io/v1/namespaces/kube-system/networkpolicies",
+    "policy.networking.k8s.io/v1alpha1/adminnetworkpolicies",
+    "policy.networking.k8s.io/v1alpha1/baselineadminnetworkpolicies",
+    "policy.networking.k8s.io/v1alpha2/clusternetworkpolicies",
+    "crd.projectcalico.org/v1/globalnetworkpolicies",
+    "crd.projectcalico.org/v1/namespaces/kube-system/networkpolicies",
+    "cilium.io/v2/ciliumclusterwidenetworkpolicies",
+    "cilium.io/v2/namespaces/kube-system/ciliumnetworkpolicies",
+)
+
+
+def _spec(image: str) -> Document:
+    """It meets the Pod Security Standard restricted, and requests nothing, so that it fits on a busy node."""
+    limited = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
+    return {
+        "securityContext": {"runAsNonRoot": True, "runAsUser": 65535, "seccompProfile": {"type": "RuntimeDefault"}},
+        "containers": [
+            {"name": "probe", "image": image, "imagePullPolicy": "IfNotPresent", "securityContext": limited}
+        ],
+    }
+
+
+def image_of(node: Document, repository: str | None) -> str:
+    """The image of its sandboxes. A node lists only its 50 largest images."""
+    version = versions.parse(re.split("[-+]", node["status"]["nodeInfo"]["kubeletVersion"])[0])
+    names = [name for image in node["status"].get("images") or () for name in image.get("names") or ()]
+    usual = versions.sandbox_image(version, repository)
+    return usual if usual in names else next((name for name in names if "/pause:" in name), usual)
+
+
+def not_possible(node: str, why: str) -> Record:
+    action = "Nothing is known about this part of the node. Allow the probe in kube-system, or accept this finding."
+    return record(UNKNOWN, Problem(node, "probe pod", why, "a probe", action, "ProbeNotPossible"))
+
+
+def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds: int) -> dict[str, dict[str, Any]]:
+    """By Ready node, the ``findings`` of the start, and the ``uid`` and the ``addresses`` of a pod that runs."""
+    configured = re.search(r"""imageRepository"?: "?([\w.:/-]+)""", "\n".join(_top_level(api)))
+    specs = {
+        node["metadata"]["name"]: _spec(image_of(node, configured[1] if configured else None))
+        for node in api.each("/api/v1/nodes")
+        if node["metadata"]["name"] in nodes and is_ready(node)
+    }
+    found: dict[str, dict[str, Any]] = {}
+
+    def create(number: int, node: str) -> None:
+        try:
+            group.start(number, node, specs[node])
+        except RequestFailed as error:
+            found[node] = {"findings": [not_possible(node, error.reason)]}
+
+    if specs:
+        group.begin(specs[min(specs)], 2 * seconds + 30 + 2 * len(specs))
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(create, range(len(specs)), specs))
+    deadline = time.monotonic() + seconds
+    waiting: dict[str, stuck_pods.Sign] = {}
+    while specs.keys() - found.keys() and time.monotonic() < deadline:
+        time.sleep(0.3 + len(specs) / 200)
+        with contextlib.suppress(RequestFailed):
+            for pod in group.pods():
+                if outcome := _outcome(pod):
+                    found[pod["spec"]["nodeName"]] = outcome
+                elif sign := stuck_pods.sign(pod):
+                    waiting[pod["metadata"]["uid"]] = sign
+    waiting = {uid: sign for uid, sign in waiting.items() if sign.node not in found}
+    events = stuck_pods.last_events(api.each(f"{temporary.NAMESPACE}/events"), waiting) if waiting else {}
+    for uid, sign in waiting.items():
+        cause = stuck_pods.judge(sign, events.get(uid, ("", "")))[1]
+        action = "See `journalctl --unit kubelet` on this node, and the findings of health.yml."
+        problem = Problem(
+            sign.node, "probe pod", f"no start in {seconds} s ({cause})", "a running pod", action, "PodsNotStarting"
+        )
+        found[sign.node] = {
+            "findings": [not_possible(sign.node, cause) if cause.startswith("Pulling") else record(FAIL, problem)]
+        }
+    return {node: found.get(node) or {"findings": [not_possible(node, "a pod that was deleted")]} for node in specs}
+
+
+def _top_level(api: KubeApi) -> list[str]:
+    """The lines of the ClusterConfiguration, without those of etcd and DNS, which have their own repositories."""
+    return re.findall(r"""(?m)^(?:\w|  ").*""", facts.cluster_configuration(api))
+
+
+def _outcome(pod: Document) -> dict[str, Any]:
+    status, reason = pod["status"], pod_state.reason(pod)
+    if any("running" in one["state"] for one in status.get("containerStatuses") or ()) and status.get("podIPs"):
+        return {"findings": [], "uid": pod["metadata"]["uid"], "addresses": [one["ip"] for one in status["podIPs"]]}
+    # The kubelet rejects it if the node is full. A policy can demand a pull that an air gap prevents.
+    if status.get("phase") == "Failed" or "ImagePull" in reason:
+        return {"findings": [not_possible(pod["spec"]["nodeName"], status.get("message") or reason)]}
+    return {}
+
+
+def add_targets(api: KubeApi, pods: dict[str, dict[str, Any]]) -> None:
+    """Give each running pod the keys that ``probe_traffic.send`` reads."""
+    up = {node["metadata"]["name"] for node in api.each("/api/v1/nodes") if is_ready(node)}
+    servers = {
+        pod["spec"]["nodeName"]: [one["ip"] for one in pod["status"].get("podIPs", ())]
+        for pod in api.each(dns.PODS)
+        if is_ready(pod) and pod_state.is_active(pod) and pod["spec"]["nodeName"] in up
+    }
+    service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
+    subsets = api.get("/api/v1/namespaces/default/endpoints/kubernetes").get("subsets") or ()
+    common = {
+        "has_dns": bool(servers),
+        "service": url(service["clusterIP"], service["ports"][0]["port"]),
+        "api_servers": [url(one["ip"], part["ports"][0]["port"]) for part in subsets for one in part["addresses"]],
+        "policy": next((one["metadata"]["name"] for path in _POLICIES for one in api.each(f"/apis/{path}")), ""),
+    }
+    ring = sorted(node for node, pod in pods.items() if "uid" in pod)
+    for index, node in enumerate(ring):
+        peers = {other: pods[other]["addresses"] for other in (ring[index + 1 :] + ring[:index])[:_PEERS]}
+        more = [pair for pair in servers.items() if pair[0] not in (node, *peers)]
+        pods[node] |= {**common, "node": node, "peers": dict([*peers.items(), *more][:_PEERS])}

@@ -1,0 +1,35 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Findings as the return value of a module."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import asdict, replace
+
+from .._common.problems import Problem, without_secrets
+
+FAIL, UNKNOWN, WARN = "fail", "unknown", "warn"
+Record = dict[str, str]
+
+
+def record(status: str, problem: Problem) -> Record:
+    return {"status": status, **{name: without_secrets(text) for name, text in asdict(problem).items()}}
+
+
+def problem_of(found: Mapping[str, str]) -> Problem:
+    return Problem(**{name: text for name, text in found.items() if name != "status"})
+
+
+def sort_out(records: Iterable[Mapping[str, str]], ignored: Collection[str]) -> tuple[list[Problem], list[Problem]]:
+    """Errors and warnings. An error that the user ignores is a warning, and an ignored warning is hidden."""
+    errors, warnings = [], []
+    for one in records:
+        problem, is_ignored = problem_of(one), {code.lower() for code in ignored} & {"all", one["code"].lower()}
+        if one["status"] == FAIL and not is_ignored:
+            hint = f"To ignore this check, add {problem.code} to cluster_kubeadm_ignore_preflight_errors."
+            errors.append(replace(problem, action=f"{problem.action} {hint}"))
+        elif one["status"] == FAIL or not is_ignored:
+            warnings.append(problem)
+    return errors, warnings
