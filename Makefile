@@ -126,6 +126,10 @@ variants: $(VENV)/installed ## test a second cluster with other settings
 systems: $(VENV)/installed age ## test the first run on hosts and networks like those of users, also with IPv6
 	pytest tests/systems
 
+.PHONY: applications
+applications: $(VENV)/installed ## test probe pods, drains and hooks; KUBERNETES_VERSION=1.33:1.34 adds the upgrade
+	pytest tests/applications
+
 .PHONY: backup
 backup: $(VENV)/installed age ## test the timer for backups, with a bucket and with a folder
 	pytest tests/backup

@@ -27,6 +27,7 @@ action_groups:
     - control_plane_files
     - control_plane_pods
     - control_plane_settings
+    - drain_plan
     - encryption_keys
     - encryption_plan
     - etcd_authority
@@ -76,6 +77,7 @@ action_groups:
     - operation
     - pki_export
     - pki_import
+    - pod_probe
     - reboot_info
     - reboot_plan
     - recover_plan
@@ -89,6 +91,7 @@ action_groups:
     - static_pod_restart
     - support_bundle
     - upgrade_plan
+    - upgrade_settings
     - user_access
     - verified_binaries
     - virtual_ip_info

@@ -4,8 +4,7 @@
   vars:
     __operation: reboot
 
-# The pods of the next drained node may need these nodes.
-- name: Uncordon nodes that an interrupted run left cordoned
+- name: Wait for the hosts of an interrupted run
   hosts: reboot_end
   gather_facts: false
   any_errors_fatal: true
@@ -20,6 +19,17 @@
       delegate_to: "{{ reboot_made.api_host }}"
       when: reboot_made.cordoned | length > 0
 
+- name: Finish what an earlier run has begun
+  ansible.builtin.import_playbook: phases/resume.yml
+  vars:
+    __made: "{{ reboot_made }}"
+
+# The pods of the next drained node may need these nodes.
+- name: Uncordon nodes that an interrupted run left cordoned
+  hosts: reboot_end
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
     - name: Uncordon the node
       kubeadm.ha.node_drain:
         name: "{{ item }}"
@@ -28,11 +38,21 @@
       loop: "{{ reboot_made.cordoned }}"
       delegate_to: "{{ reboot_made.api_host }}"
 
+- name: Let the next run find the hosts that this one leaves
+  hosts: reboot_postponed
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Create a file that the reboot deletes
+      ansible.builtin.file:
+        path: /run/kubeadm.ha-reboot
+        state: touch
+        mode: "0644"
+
 - name: Reboot etcd hosts and control planes, one at a time
-  hosts: reboot_one_by_one
+  hosts: "{{ lookup('kubeadm.ha.operation', turns='servers') }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
-  order: sorted # after an interruption, the next run continues with the same host
   serial: 1
   max_fail_percentage: 0
   tasks: &host
@@ -44,13 +64,30 @@
           {{ dict(reboot_made, owner='reboot', healthy=reboot_made.nodes, seconds=reboot_drain_timeout_seconds | default(300)) }}
 
 - name: Reboot the workers in batches
-  hosts: reboot_workers
+  hosts: "{{ lookup('kubeadm.ha.operation', turns='workers') }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
-  order: sorted
-  serial: "{{ (groups.reboot_workers | default([]) | map('extract', hostvars, 'reboot_made') | first | default({'batch': 1})).batch }}"
+  serial: "{{ lookup('kubeadm.ha.operation', turns='sizes') }}"
   any_errors_fatal: true
   tasks: *host
+
+- name: Reboot the load balancers, one at a time, the holder of the virtual IP last
+  hosts: "{{ lookup('kubeadm.ha.operation', turns='load_balancers') }}"
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  serial: 1
+  max_fail_percentage: 0
+  tasks:
+    - name: End a run that has lost a host or its lease
+      kubeadm.ha.operation:
+        step: gate
+
+    - name: Wait until the endpoint and the cluster are healthy
+      kubeadm.ha.cluster_health: *health
+      delegate_to: "{{ reboot_made.api_host }}"
+
+    - name: Reboot the host
+      ansible.builtin.import_tasks: tasks/reboot_node.yml
 
 - name: Verify
   hosts: reboot_end
@@ -74,7 +111,7 @@
           {{ 'The cluster is as healthy as before.' if reboot_made.hosts }}
 
 - name: Return the plan and the duration
-  hosts: etcd:control_plane:workers:!cluster_dead
+  hosts: "{{ lookup('kubeadm.ha.operation', 'reboot') }}"
   gather_facts: false
   tasks:
     - name: Return them to AWX and other programs

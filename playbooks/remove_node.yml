@@ -4,6 +4,21 @@
   vars:
     __operation: remove_node
 
+- name: Run the user's tasks before the drain
+  hosts: remove_node_before_drain
+  gather_facts: false
+  tasks:
+    - name: Run the hook
+      ansible.builtin.include_tasks: tasks/hook.yml
+      loop: [before_drain]
+      loop_control:
+        loop_var: __hook
+      vars: &hook
+        __hook_files: "{{ remove_node_made.hooks }}"
+        hook_operation: remove_node
+        hook_node: "{{ remove_node_made.node }}"
+        hook_control_plane: "{{ groups.remove_node_api_host[0] }}"
+
 - name: Remove the control plane from the load balancers
   hosts: remove_node_load_balancers
   gather_facts: false
@@ -116,6 +131,18 @@
     - role: kubeadm.ha.reset
       reset_cluster_id: "{{ remove_node_made.cluster_id }}"
       reset_load_balancer: "{{ remove_node_made.balances }}"
+
+# The Node object still records the hook, so that the next run repeats it.
+- name: Run the user's tasks after the host has left
+  hosts: remove_node_after_node
+  gather_facts: false
+  tasks:
+    - name: Run the hook
+      ansible.builtin.include_tasks: tasks/hook.yml
+      loop: [after_node]
+      loop_control:
+        loop_var: __hook
+      vars: *hook
 
 - name: Delete the node
   hosts: remove_node_delete

@@ -4,6 +4,11 @@
   vars:
     __operation: upgrade
 
+- name: Finish what an earlier run has begun
+  ansible.builtin.import_playbook: phases/resume.yml
+  vars:
+    __made: "{{ upgrade_made }}"
+
 - name: Check the new container runtime on all hosts before the first change
   hosts: upgrade_runtime
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
@@ -28,6 +33,18 @@
       kubeadm.ha.bundle_images: &images
         files: "{{ upgrade_made.images[inventory_hostname] }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
+
+- name: Check the settings before the first restart
+  hosts: upgrade_round_1:upgrade_round_2:upgrade_round_3
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Ask the new programs about the flags, and keep changes by hand
+      kubeadm.ha.upgrade_settings:
+        questions: "{{ upgrade_made.questions[inventory_hostname] | default([]) }}"
+        patches: "{{ cluster_patches | to_json if cluster_patches | default({}, true) else omit }}"
+        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+      throttle: 1 # they write the same ConfigMap
 
 - name: Take a snapshot
   hosts: upgrade_snapshot
@@ -166,11 +183,19 @@
     upgrade_version: "{{ upgrade_made.path[2] }}"
   tasks: *round
 
+- name: Keep changes by hand of CoreDNS and kube-proxy
+  hosts: upgrade_end
+  gather_facts: false
+  tasks:
+    - name: Apply them a last time
+      kubeadm.ha.upgrade_settings:
+        step: end
+      delegate_to: "{{ upgrade_made.api_host }}"
+
 - name: Upgrade the kubelets of the control planes, one host at a time
-  hosts: upgrade_control_plane
+  hosts: "{{ lookup('kubeadm.ha.operation', turns='servers') }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
-  order: sorted
   serial: 1
   max_fail_percentage: 0
   tasks: &kubelet
@@ -185,11 +210,10 @@
       rescue: *advice
 
 - name: Upgrade the workers in batches
-  hosts: upgrade_workers
+  hosts: "{{ lookup('kubeadm.ha.operation', turns='workers') }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
-  order: sorted
-  serial: "{{ (groups.upgrade_workers | default([]) | map('extract', hostvars, 'upgrade_made') | first | default({'batch': 1})).batch }}"
+  serial: "{{ lookup('kubeadm.ha.operation', turns='sizes') }}"
   any_errors_fatal: true
   tasks: *kubelet
 

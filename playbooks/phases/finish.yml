@@ -118,18 +118,6 @@
       kubeadm.ha.kubespray_node:
         step: proxy
 
-- name: Record which hosts are prepared
-  hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
-  gather_facts: false
-  tasks:
-    - name: Record the settings and the state of each host
-      kubeadm.ha.host_prepared:
-        settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
-        plan: "{{ cluster_plan_made.given }}"
-      vars:
-        ansible_pipelining: true # the settings have passwords
-      changed_when: false # the record is for the next run, and changes nothing on the host
-
 - name: Verify
   hosts: control_plane:workers:!cluster_dead
   gather_facts: false
@@ -144,6 +132,32 @@
         cluster_verify_members: "{{ cluster_plan_made.members }}"
         cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
       run_once: true
+
+# Before the record, so that the next run tries a node again that fails here.
+- name: Try the nodes that this run has joined, restored or prepared
+  hosts: plan_initialise:plan_join:plan_prepare:plan_node_endpoint:plan_node_address:restore_hosts:!cluster_dead:!cluster_kept
+  gather_facts: false
+  tasks:
+    - name: Run a pod on each of them
+      ansible.builtin.include_tasks: ../tasks/probe.yml
+      vars:
+        __probe_node: "{{ cluster_plan_made.node_labels[inventory_hostname].name }}"
+        __probe:
+          api_host: "{{ cluster_plan_made.api_host }}"
+          nodes: "{{ ansible_play_batch | select('in', cluster_plan_made.node_labels) | map('extract', cluster_plan_made.node_labels, 'name') | list }}"
+      when: not ansible_check_mode and inventory_hostname in cluster_plan_made.node_labels
+
+- name: Record which hosts are prepared
+  hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
+  gather_facts: false
+  tasks:
+    - name: Record the settings and the state of each host
+      kubeadm.ha.host_prepared:
+        settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
+        plan: "{{ cluster_plan_made.given }}"
+      vars:
+        ansible_pipelining: true # the settings have passwords
+      changed_when: false # the record is for the next run, and changes nothing on the host
 
 - name: Schedule the backups
   hosts: plan_backup:!cluster_dead

@@ -73,6 +73,16 @@
         patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 
+    - name: Run a pod with it
+      ansible.builtin.include_tasks: ../tasks/probe.yml
+      vars:
+        __probe_node: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+        __probe:
+          api_host: "{{ cluster_plan_made.api_host }}"
+          nodes: ["{{ __probe_node }}"]
+          traffic: false # this run may still have to change cluster DNS or kube-proxy
+      when: not ansible_check_mode and recover_made is not defined
+
 - name: Check the certificates of all kubelets
   hosts: plan_kubelets_first
   gather_facts: false

@@ -81,3 +81,12 @@
   loop_control:
     label: "{{ item.name }}"
   changed_when: false # only the inventory in memory changes
+
+- name: Find out what the removal would do to applications
+  kubeadm.ha.drain_plan:
+    operation: remove_node
+    batches: [["{{ remove_node_planned.node }}"]]
+    timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
+    ignored: "{{ hostvars[groups.remove_node_api_host[0]].cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+  delegate_to: "{{ groups.remove_node_api_host[0] }}"
+  when: groups.remove_node_delete is defined

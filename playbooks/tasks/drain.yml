@@ -23,6 +23,18 @@
   run_once: true
   register: __drain_before
 
+- name: Run the user's tasks before the drain
+  ansible.builtin.include_tasks: hook.yml
+  loop: [before_drain]
+  loop_control: &name
+    loop_var: __hook
+  vars: &hook
+    __hook_files: "{{ __drain.hooks[inventory_hostname] | default({}) }}"
+    hook_operation: "{{ __drain.owner }}"
+    hook_node: "{{ __drain.names[inventory_hostname] }}"
+    hook_control_plane: "{{ __drain.api_host }}"
+  when: __drain_work is defined and inventory_hostname in __drain.hooks and inventory_hostname not in __drain.turns.begun
+
 - name: Let cluster DNS survive the drain
   kubeadm.ha.cluster_dns:
     nodes: "{{ __drain.nodes }}"
@@ -31,7 +43,7 @@
   run_once: true
   when: __drain_work is defined
 
-- name: Work on the empty node, and uncordon it in any case
+- name: Work on the empty node, and uncordon it unless pods do not work there
   block:
     - name: Drain the node
       kubeadm.ha.node_drain:
@@ -45,6 +57,15 @@
     - name: Work on the host
       ansible.builtin.include_tasks: "{{ __drain_work }}_node.yml"
       when: __drain_work is defined
+
+    - name: Try the node before it gets pods again
+      ansible.builtin.include_tasks: probe.yml
+      vars:
+        __probe_node: "{{ __drain.names[inventory_hostname] }}"
+        __probe:
+          api_host: "{{ __drain.api_host }}"
+          nodes: "{{ ansible_play_batch | map('extract', __drain.names) | list }}"
+      when: __drain_work is defined and inventory_hostname in __drain.names
   always:
     - name: Uncordon the node, unless it was cordoned before
       kubeadm.ha.node_drain:
@@ -52,7 +73,7 @@
         owner: "{{ __drain.owner }}"
         state: schedulable
       delegate_to: "{{ __drain.api_host }}"
-      when: __drain_work is defined and inventory_hostname in __drain.names
+      when: __drain_work is defined and inventory_hostname in __drain.names and __probe_tried.errors | default('') is falsy
 
 - name: Wait until the workloads of the evicted pods are available again
   kubeadm.ha.cluster_health:
@@ -63,3 +84,10 @@
   delegate_to: "{{ __drain.api_host }}"
   run_once: true
   when: __drain_before.workloads is truthy
+
+- name: Run the user's tasks after the node is back
+  ansible.builtin.include_tasks: hook.yml
+  loop: [after_node]
+  loop_control: *name
+  vars: *hook
+  when: __drain_work is defined and (inventory_hostname in __drain.hooks or inventory_hostname in __drain.turns.begun)

@@ -8,3 +8,9 @@
   kubeadm.ha.node_ready:
     endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
   when: reboot_made.names[inventory_hostname] | default('') in reboot_made.nodes
+
+- name: Wait until the load balancer can take over
+  ansible.builtin.include_role:
+    name: kubeadm.ha.load_balancer
+    tasks_from: _serving
+  when: reboot_include_load_balancers | default(false) | bool and 'load_balancers' in group_names

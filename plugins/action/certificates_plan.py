@@ -75,7 +75,10 @@ class ActionModule(PlanAction):
         return {
             "summary": plan.summary(),
             "certificates": [{"host": host, **one.as_dict()} for host, one in plan.listed],
-            "hosts": {host: _host(plan, host, checked=host in checked) for host in plan.looks},
+            "hosts": {
+                host: _host(plan, host, checked=host in checked) | {"node": results[host].get("node", "")}
+                for host in plan.looks
+            },
             "stage": plan.rotation.stage,
             "ca_id": plan.rotation.id,
             "ca_host": plan.rotation.creator,

@@ -9,6 +9,7 @@ import datetime
 import os
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -17,7 +18,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups, checks, formats, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups, checks, formats, outcomes, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import (
     FAIL,
     UNKNOWN,
@@ -28,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, known_faults, notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
 
@@ -41,6 +42,8 @@ class ActionModule(action.PlanAction):
         "observation": {"type": "str", "required": True},
         "directory": {"type": "path"},
         "snapshot_directory": {"type": "path"},
+        "probes": {"type": "str"},
+        "probes_end": {"type": "list", "elements": "dict", "default": []},
         "waivers": {"type": "dict", "default": {}},
         "fail_on": {"type": "str", "choices": [*report.FAILS_ON], "default": "fail"},
     }
@@ -55,9 +58,18 @@ class ActionModule(action.PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         action.refuse(action.input_problems(inventory, first=False))
         seconds = time.time() - (options["looked_since"] or time.time())
-        state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
+        wanted = action.wanted_of(options, inventory)
+        state = State(
+            replace(wanted, details=replace(wanted.details, nodes=inventory.nodes)),
+            action.gather(options, task_vars),
+            seconds,
+        )
         failed = action.module_errors(action.registered(options, task_vars))
         findings = [*checks.run(state), *each(UNKNOWN, failed)]
+        findings += [*known_faults.findings(state, findings)]
+        if options["probes"]:
+            results = action.registered({**options, "observation": options["probes"]}, task_vars)
+            findings += outcomes.of_probes(state, results, options["probes_end"])
         backup = settings.of(inventory).get("digest", "")
         timers = {host: look.backup for host, look in state.looks.items() if host in state.wanted.control_plane}
         findings += backups.findings(backup, timers, time.time())

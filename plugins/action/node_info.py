@@ -10,6 +10,7 @@ again. That takes longer than the module's call. It loads this file only once, b
 from __future__ import annotations
 
 import gc
+import json
 from collections.abc import Mapping
 from typing import Any
 
@@ -44,6 +45,8 @@ class ActionModule(Normal):
         check, host = given[given[CHECK]], given["inventory_hostname"]
         own = {option: value(_VARIABLES.get(option, f"cluster_{option}")) for option in _OF_HOST}
         rolling = value("__cluster_plan_rolling") is not False
+        if rolling and host in check["look"]["control_plane"] and (patches := value("cluster_patches")):
+            own["patches"] = json.dumps(patches, default=str)
         self._task.args = {
             **{option: one for option, one in own.items() if one},
             **options(check, host),

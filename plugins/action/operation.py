@@ -66,6 +66,7 @@ class ActionModule(PlanAction):
         # --skip-tags or a condition of the user can leave out the first play.
         if options["step"] == "open" or self.noted.get("operation") != self.name:
             self._begin(is_first=options["step"] == "open")
+        self.record = self.record.widened(self.noted.get("widened", False))
         return getattr(self, f"_{options['step']}")() or {}
 
     def _begin(self, *, is_first: bool) -> None:
@@ -78,6 +79,9 @@ class ActionModule(PlanAction):
         own = lease.of_this_run(self.name, f"{user} {place}")
         early = {} if "lease" in self.noted or is_first else self.noted
         notes.write(**early | {"operation": self.name, "lease": own, "began": time.time(), "status": "refused"})
+        notes.add(widened=bool(self.record.widened_by) and str(self._value(self.record.widened_by)).lower() not in _OFF)
+        if is_first:
+            notes.write("turns")
         self.noted = notes.read()
 
     def _open(self) -> None:
@@ -210,6 +214,9 @@ class ActionModule(PlanAction):
         is_used = self.noted.get("approved") or self.name == "reset"
         lease.order(self.noted["lease"], ends=True, approval="" if is_used else "keep")
         notes.add(status="planned" if self.noted["status"] == "planned" or self._task.check_mode else "done")
+        if later := notes.read("turns").get("later"):
+            Display().display(f"Left for the next run: {some(later)}. To continue, run the same command again.")
+            notes.add(next=asdict(advice.Command(self.name, repeat=True)))
         result = _result()
         notes.write()
         return result

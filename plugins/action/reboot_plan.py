@@ -11,9 +11,10 @@ from typing import Any
 
 from ansible.utils.display import Display
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, rolling
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, reboot, rolling
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -33,17 +34,25 @@ class ActionModule(PlanAction):
         "info": {"type": "str", "required": True},
         "force": {"type": "bool", "default": False},
         "batch": {"type": "str", "default": "1"},
+        "max_nodes": {"type": "str", "default": ""},
+        "include_load_balancers": {"type": "bool", "default": False},
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
         info = registered({**options, "observation": options["info"]}, task_vars)
-        wanted, seen = cluster_state(inventory, options, task_vars, module_errors(info, "reboot_info", "reasons"))
+        files, problems = hooks.read(inventory, options["scope"], self._loader)
+        wanted, seen = cluster_state(
+            inventory, options, task_vars, problems + module_errors(info, "reboot_info", "reasons")
+        )
         reasons, updates = ({host: one.get(key, []) for host, one in info.items()} for key in ("reasons", "updates"))
-        made = reboot.decide(wanted, seen, reboot.Ask(reasons, updates, options["force"], options["batch"]))
+        given = (options[name] for name in ("force", "batch", "max_nodes", "include_load_balancers"))
+        made = reboot.decide(wanted, seen, reboot.Ask(reasons, updates, *given))
         Display().display(reboot.text(made))
         refuse(made.refusals)
+        notes.write("turns", **({} if self._task.check_mode else made.order.answer(made.names)))
         return {
+            "hooks": {host: files[host] for host in files if host in made.names},
             **rolling.answer(wanted, seen, made),
             "began_at": time.time(),
             "hosts": made.hosts,
@@ -57,7 +66,9 @@ def groups(wanted: Wanted, made: reboot.Reboot, *, apply: bool) -> dict[str, lis
     """The groups of each host in scope, by which plays select it. Without reboots, there are none."""
     found: dict[str, list[str]] = {host: [] for host in sorted(wanted.scope)}
     if apply:
-        for host in made.hosts:
+        for host in made.hosts.keys() & (wanted.workers | wanted.control_plane | wanted.etcd):
             found[host].append("reboot_workers" if host in wanted.workers else "reboot_one_by_one")
+        for host in (*made.hosts, *made.order.later) if made.postpones else ():
+            found[host].append("reboot_postponed")
         found[min(found)].append("reboot_end")
     return found

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import virtual_ip
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, virtual_ip
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
@@ -70,8 +70,12 @@ class ActionModule(PlanAction):
             return {"look_at": [look(inventory, host) for host in hosts]}
         made = remove_node.decide(request, looks, api_host, target)
         Display().display(remove_node.text(request, made))
-        refuse(made.refusals)
-        return _answer(request, made, check_mode=self._task.check_mode)
+        files, problems = hooks.read(inventory, [target.host] * bool(made.resets and target.registered), self._loader)
+        refuse(made.refusals + problems)
+        result = _answer(request, made, check_mode=self._task.check_mode)
+        for host in () if self._task.check_mode else (one for one in result["hosts"] if one["name"] in files):
+            host["groups"] += [f"remove_node_{name}" for name in hooks.NAMES if name == hooks.AFTER or made.begins]
+        return {**result, "hooks": files.get(target.host, {})}
 
 
 def inventory_of(task_vars: Mapping[str, Any], templar: Templar) -> Inventory:

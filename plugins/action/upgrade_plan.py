@@ -13,10 +13,16 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import rolling, supplies, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
+    new_version,
+    notes,
+    rolling,
+    supplies,
+    upgrade,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -38,6 +44,7 @@ class ActionModule(PlanAction):
         "observation": {"type": "str", "required": True},
         "versions": {"type": "list", "elements": "str", "default": []},
         "batch": {"type": "str", "default": "1"},
+        "max_nodes": {"type": "str", "default": ""},
         "etcd_image": {"type": "str", "default": ""},
         "decide": {"type": "bool", "default": True},
     }
@@ -45,13 +52,16 @@ class ActionModule(PlanAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory(options, task_vars, self._templar)
         releases, problems = releases_of(options["versions"])
-        wanted, seen = cluster_state(inventory, options, task_vars, problems)
+        files, wrong = hooks.read(inventory, options["scope"], self._loader)
+        wanted, seen = cluster_state(inventory, options, task_vars, problems + wrong)
         if inventory.cluster["cluster_bundle"]:
             try:
                 releases = {one.minor: one for one in reversed(Store.of(inventory.cluster).releases())} | releases
             except Refusal as refusal:
                 refuse(refusal.problems)
-        made = upgrade.decide(wanted, seen, upgrade.Ask(releases, options["batch"], options["etcd_image"]))
+        made = upgrade.decide(
+            wanted, seen, upgrade.Ask(releases, options["batch"], options["etcd_image"], options["max_nodes"])
+        )
         if not options["decide"]:
             return {"api_host": made.api_host, "between": made.between}
         supplied = supplies.of_upgrade(inventory, wanted, seen, made)
@@ -70,8 +80,13 @@ class ActionModule(PlanAction):
         refuse(made.refusals)
         result = answer(wanted, seen, made, options["batch"], apply=not self._task.check_mode)
         result |= {"snapshot": back.snapshot, "snapshot_hosts": back.hosts, "rollback": back.advice}
+        result |= {"hooks": {host: files[host] for host in files if host in made.names}}
+        result |= {"questions": new_version.questions(looks, made.api_host, made.path, made.rounds)}
+        notes.write("turns", **({} if self._task.check_mode else result["turns"]))
         for host, names in () if self._task.check_mode else supplied.groups.items():
-            result["groups"][host] += [f"upgrade_{name}" for name in names]
+            result["groups"][host] += [
+                f"upgrade_{name}" for name in names if name != "old_images" or host not in made.order.later
+            ]
         return {**result, "images": supplied.images, "lasting_images": supplied.lasting}
 
 

@@ -12,9 +12,13 @@ description: Returns a host pattern. This plugin is internal, and can change in 
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 options:
+  turns:
+    description:
+      - Instead, return these hosts of the run in the order of its plan, or the V(sizes) of its batches of workers.
+    type: str
+    choices: [resumed, servers, workers, load_balancers, sizes]
   _terms:
     description: The name of the playbook.
-    required: true
 """
 
 EXAMPLES = r"""
@@ -27,11 +31,14 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
 
 
 class LookupModule(LookupBase):
     """See DOCUMENTATION."""
 
-    def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[str]:
-        return [OPERATIONS[name].hosts for name in terms]
+    def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[Any]:
+        if part := kwargs.get("turns"):
+            return [[*notes.read("turns").get(part, ())] or ([1] if part == "sizes" else ["all:!all"])]
+        return [OPERATIONS[name].widened(notes.read().get("widened", False)).hosts for name in terms]

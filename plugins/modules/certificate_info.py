@@ -71,6 +71,11 @@ self_hosted:
   description: Whether the host shows that the control plane is self-hosted; see M(kubeadm.ha.self_hosting).
   returned: success
   type: bool
+node:
+  description: The name of the host's node. Empty if the kubelet has no certificate.
+  returned: success
+  type: str
+  version_added: 1.1.0
 now:
   description: The time on this host's clock (UTC).
   returned: success
@@ -88,6 +93,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     certificates,
     cluster_ca,
+    facts,
     pod_restart,
     self_hosted,
     static_pods,
@@ -111,6 +117,7 @@ def main() -> None:
             served=[one.as_dict() for one in certificates.served()],
             authority_keys=certificates.authority_keys(),
             outdated_pods=pod_restart.outdated(),
+            node=facts.identity() or "",
             member=member(),
             cluster_ca=cluster_ca.look(),
             self_hosted=self_hosted.found(),

@@ -37,6 +37,16 @@ options:
   snapshot_directory:
     description: A folder on the controller. If it exists, the report has the age of its newest snapshot.
     type: path
+  probes:
+    description: Name of the variable in which each node registered the step V(try) of M(kubeadm.ha.pod_probe).
+    type: str
+    version_added: 1.1.0
+  probes_end:
+    description: The findings of its step V(end).
+    type: list
+    elements: dict
+    default: []
+    version_added: 1.1.0
   waivers:
     description: By code, the reason to accept its findings. They stay in the report, and change no status.
     type: dict

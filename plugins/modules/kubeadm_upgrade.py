@@ -58,6 +58,7 @@ reason:
   sample: kube-apiserver runs 1.35.6
 """
 
+import contextlib
 import os
 import re
 import socket
@@ -69,6 +70,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
@@ -85,7 +87,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone, flags
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, kept_changes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 _VERSION = re.compile(r"^kubernetesVersion: .*$", re.MULTILINE)
@@ -199,6 +201,8 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
         with guarded.turn(module.params["lock_timeout_seconds"], others_seconds=60):
             kubeadm.run(["upgrade", *command, *options])
+    with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
+        kept_changes.apply(api)
     return result
 
 

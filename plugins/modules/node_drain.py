@@ -14,6 +14,8 @@ description:
   - If the drain fails, the module uncordons the node, unless it was cordoned before.
   - Draining deletes the data in C(emptyDir) volumes, and pods that no controller recreates. The module warns of these
     pods.
+  - It does not wait for a pod that is 10 seconds past the end of its grace period, for example because of a finalizer.
+  - Then it waits until the volumes of the evicted pods are detached. After O(timeout_seconds), it warns and ends.
   - If the node is not Ready, the module only cordons it. Nothing could confirm that its pods have ended.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -31,9 +33,15 @@ options:
       - V(drained) cordons the node and evicts its pods.
       - V(schedulable) uncordons the node if this module has cordoned it, also in an earlier run that was interrupted.
         A node that was cordoned in another way stays cordoned.
+      - V(noted) only records O(hook). This value was added in version 1.1.0.
     type: str
-    choices: [drained, schedulable]
+    choices: [drained, schedulable, noted]
     default: drained
+  hook:
+    description: For O(state=noted), the text for the annotation C(kubeadm.ha/hook). An empty one removes it.
+    type: str
+    default: ''
+    version_added: 1.1.0
   owner:
     description:
       - Who drains the node. The module writes it to the annotation C(kubeadm.ha/drain), and does not uncordon a node
@@ -93,16 +101,22 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
     ADMIN_CONF,
     DRAINED,
+    OPEN_HOOK,
     PLAYBOOK_OWNERS,
     SUPER_ADMIN_CONF,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.proxy import without_proxy
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import seconds_since
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods as pod_state
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready, local_admin
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import attachments
 
 Object = dict[str, Any]
 USER = "user"
+OVERDUE_SECONDS = 10
 
 
 class Cluster:
@@ -122,10 +136,10 @@ class Cluster:
     def pods(self, node: str) -> dict[str, bool]:
         """The pods that a drain evicts, by namespace and name, and whether a controller recreates them."""
         found = {}
-        for metadata in (pod["metadata"] for pod in self._get("pods", f"spec.nodeName={node}")):
-            owner = next((one["kind"] for one in metadata.get("ownerReferences", ()) if one.get("controller")), "")
-            if owner not in ("DaemonSet", "Node"):  # a node owns its static pods
-                found[f"{metadata['namespace']}/{metadata['name']}"] = bool(owner)
+        for pod in filter(pod_state.is_evicted_by_drain, self._get("pods", f"spec.nodeName={node}")):
+            due = pod["metadata"].get("finalizers") and pod["metadata"].get("deletionTimestamp")
+            if not due or seconds_since(due) < OVERDUE_SECONDS:
+                found[pod_state.title(pod)] = bool(pod_state.controller(pod))
         return found
 
     def cordon(self, node: str, cordoned: bool, owner: str = USER) -> None:
@@ -134,11 +148,16 @@ class Cluster:
         patch = json.dumps({"metadata": {"annotations": annotations}, "spec": {"unschedulable": cordoned or None}})
         self._kubectl("patch", "node", node, "--type=merge", f"--patch={patch}")
 
+    def note(self, node: str, hook: str) -> None:
+        patch = json.dumps({"metadata": {"annotations": {OPEN_HOOK: hook or None}}})
+        self._kubectl("patch", "node", node, "--type=merge", f"--patch={patch}")
+
     def evict(self, node: str, seconds: int) -> None:
         """Evict a node's pods, and wait until they are gone."""
         # Without these options, kubectl refuses pods without a controller, pods with emptyDir volumes and DaemonSets.
         options = ("--force", "--delete-emptydir-data", "--ignore-daemonsets")
-        self._kubectl("drain", node, *options, f"--timeout={seconds}s", patience=seconds)
+        overdue = f"--skip-wait-for-delete-timeout={OVERDUE_SECONDS}"
+        self._kubectl("drain", node, *options, overdue, f"--timeout={seconds}s", patience=seconds)
 
     def _get(self, kind: str, selector: str) -> list[Object]:
         options = ("--all-namespaces", f"--field-selector={selector}", "--output=json")
@@ -212,6 +231,24 @@ def deleted(node: str, pods: list[str]) -> Problem:
     return Problem(f"node {node}", "pods without a controller", some(pods), "none", action, "UnmanagedPods")
 
 
+def still_attached(node: str, seconds: int) -> list[Problem]:
+    """Wait until the volumes of the evicted pods are detached, and return the warning if they are not."""
+    try:
+        left = wait.result(lambda: attachments.left(local_admin(), node), seconds, 2, done=lambda names: not names)
+    except RequestFailed as error:
+        left = [f"no list of them ({error.reason})"]
+    action = "The run goes on. Their pods cannot start on another node yet. See the log of the storage driver."
+    return [Problem(f"node {node}", "attached volumes", some(left), "none", action, "VolumeAttached")] if left else []
+
+
+def note(cluster: Cluster, name: str, hook: str, *, check_mode: bool) -> Object:
+    node = cluster.node(name)
+    before = node["metadata"].get("annotations", {}).get(OPEN_HOOK, "") if node else hook
+    if before != hook and not check_mode:
+        cluster.note(name, hook)
+    return {"changed": before != hook, "diff": [difference(name, {"hook": before}, {"hook": hook})]}
+
+
 def uncordon(cluster: Cluster, name: str, owner: str | None = None, *, check_mode: bool) -> Object:
     """Uncordon the node if this module has cordoned it, and return the module's result."""
     node = cluster.node(name)
@@ -231,7 +268,8 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "name": {"type": "str", "required": True},
-            "state": {"type": "str", "choices": ["drained", "schedulable"], "default": "drained"},
+            "state": {"type": "str", "choices": ["drained", "schedulable", "noted"], "default": "drained"},
+            "hook": {"type": "str", "default": ""},
             "owner": {"type": "str"},
             "timeout_seconds": {"type": "int", "default": 300},
         },
@@ -242,11 +280,16 @@ def main() -> None:
         cluster = Cluster(module)
         if options["state"] == "schedulable":
             result = uncordon(cluster, options["name"], options["owner"], check_mode=module.check_mode)
+        elif options["state"] == "noted":
+            result = note(cluster, options["name"], options["hook"], check_mode=module.check_mode)
         else:
             owner = options["owner"] or USER
             result = drain(cluster, options["name"], options["timeout_seconds"], owner, check_mode=module.check_mode)
             if result["unmanaged"]:
                 module.warn(str(deleted(options["name"], result["unmanaged"])))
+            if not module.check_mode and not result["left"]:
+                for problem in still_attached(options["name"], options["timeout_seconds"]):
+                    module.warn(str(problem))
     module.exit_json(**result)
 
 

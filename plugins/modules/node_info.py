@@ -89,6 +89,12 @@ options:
         kubelets, and asks the API to admit a pod in a dry run.
     type: bool
     default: false
+  patches:
+    description:
+      - The patches of kubeadm that the inventory has for this host, by file name, as JSON.
+      - With O(health), a change by hand that one of them keeps is not reported.
+    type: str
+    version_added: 1.1.0
   settings:
     description:
       - The host's settings, as M(kubeadm.ha.host_prepared) takes them. They are compared with those of the last run.
@@ -358,6 +364,8 @@ traces:
   elements: str
 """
 
+import contextlib
+import json
 import os
 import re
 import time
@@ -384,7 +392,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     programs,
     virtual_ip_probe,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
@@ -409,6 +417,7 @@ def main() -> None:
             "rolling": {"type": "bool", "default": False},
             "health": {"type": "bool", "default": False},
             "settings": {"type": "str", "no_log": True},
+            "patches": {"type": "str", "no_log": True},
             "packages": {"type": "dict", "default": {}},
             "programs": {"type": "dict", "default": {}},
             "bundle": {"type": "bool", "default": False},
@@ -450,7 +459,13 @@ def main() -> None:
         if answers and (options["releases"] or options["health"]):
             api = kube_api.local_admin(options["timeout_seconds"])
             found["releases"] = releases.look(api, options["releases"])
-        found["health"] = running and {**_cluster(found["api"], options["timeout_seconds"]), "host": running.result()}
+        found["health"] = running and {
+            **_cluster(found["api"], options["timeout_seconds"], version),
+            "host": running.result(),
+        }
+        if answers and running:
+            with contextlib.suppress(RequestFailed):  # the look at the cluster reports it
+                found["health"]["host"]["by_hand"] = rewrites.describe(api, json.loads(options["patches"] or "{}"))
     try:
         found["virtual_ip"] = probing.result()
     except OSError as error:
@@ -479,6 +494,7 @@ def main() -> None:
     # On a node, the plan does not need them, and the number of routes grows with the cluster.
     kind["networks"] = [] if found["kubeadm_files"] else machine.host_networks()
     kind["interface"] = node_address.name(links, address)
+    kind["link"] = node_address.link(links, address)
     ports = {*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, options["etcd_client_port"]}
     ports.update(map(int, re.findall(r":(\d+)$", options["endpoint"])))
     ports.update([proxy["balancer_port"]] if proxy else [])
@@ -498,10 +514,15 @@ def main() -> None:
     )
 
 
-def _cluster(api: dict[str, Any] | None, timeout: int) -> dict[str, Any]:
+def _cluster(api: dict[str, Any] | None, timeout: int, target: versions.Version) -> dict[str, Any]:
     """What this host's API server shows of the cluster's health, or why it does not."""
+    if not api or not api["answers"]:
+        return {"cluster": None, "error": ""}
+    is_older = any(
+        (versions.find(one) or target).minor < target.minor for one in api["versions"]["control_planes"].values()
+    )
     try:
-        return {"cluster": cluster.look(kube_api.local_admin(timeout)) if api and api["answers"] else None, "error": ""}
+        return {"cluster": cluster.look(kube_api.local_admin(timeout), before_upgrade=is_older), "error": ""}
     except RequestFailed as error:
         return {"cluster": None, "error": str(error)}
 

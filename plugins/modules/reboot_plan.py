@@ -41,6 +41,16 @@ options:
     description: How many workers are rebooted at once, a number or a percentage.
     type: str
     default: '1'
+  max_nodes:
+    description: After how many hosts the run ends. Empty for all of them.
+    type: str
+    default: ''
+    version_added: 1.1.0
+  include_load_balancers:
+    description: Whether to also reboot the hosts in O(scope) that are only load balancers.
+    type: bool
+    default: false
+    version_added: 1.1.0
 seealso:
   - module: kubeadm.ha.reboot_info
   - module: kubeadm.ha.node_drain
@@ -85,6 +95,16 @@ began_at:
   description: When the plan was made, in seconds since the epoch.
   returned: success
   type: float
+turns:
+  description: The order of the hosts. C(drains) has the batches of nodes, and C(later) the hosts for the next run.
+  returned: success
+  type: dict
+  version_added: 1.1.0
+hooks:
+  description: By host, the paths of its hooks.
+  returned: success
+  type: dict
+  version_added: 1.1.0
 names:
   description: The node name of each host.
   returned: success

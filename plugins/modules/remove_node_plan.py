@@ -95,6 +95,11 @@ contacted:
   description: Whether the run connects to this host.
   returned: when O(decide) is true
   type: bool
+hooks:
+  description: The paths of the hooks of the host to remove.
+  returned: when O(decide) is true
+  type: dict
+  version_added: 1.1.0
 hosts:
   description:
     - The hosts of the run, each with its C(name), C(package_manager) and C(groups).

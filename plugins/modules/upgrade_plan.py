@@ -40,6 +40,11 @@ options:
     description: How many workers are upgraded at once, a number or a percentage.
     type: str
     default: '1'
+  max_nodes:
+    description: After how many hosts the run ends. Empty for all of them.
+    type: str
+    default: ''
+    version_added: 1.1.0
   etcd_image:
     description:
       - The image with which etcd members restart if they are too old for the next minor version of etcd. Its tag is the
@@ -129,6 +134,21 @@ batch:
   description: How many workers are upgraded at once.
   returned: when O(decide) is true
   type: str
+turns:
+  description: The order of the hosts. C(drains) has the batches of nodes, and C(later) the hosts for the next run.
+  returned: success
+  type: dict
+  version_added: 1.1.0
+hooks:
+  description: By host, the paths of its hooks.
+  returned: success
+  type: dict
+  version_added: 1.1.0
+questions:
+  description: By control plane, the questions for M(kubeadm.ha.upgrade_settings).
+  returned: when O(decide) is true
+  type: dict
+  version_added: 1.1.0
 names:
   description: The node name of each host.
   returned: when O(decide) is true

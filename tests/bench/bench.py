@@ -30,6 +30,7 @@ from typing import Any
 
 import hosts as many_hosts
 import kubespray
+import pods as many_pods
 import sites
 from kubelab.artifacts.images import Image
 from kubelab.settings import TOPOLOGIES
@@ -63,6 +64,7 @@ if b'"rewritten"' in done.stdout:
 sys.stdout.buffer.write(done.stdout)
 sys.exit(done.returncode)
 """
+EACH_MODULE = MEASURED_PYTHON.replace("""b'"rewritten"' in""", "").replace('"w"', '"a"')
 
 # Values of 20 kB, outside of the API server's keys. Three caches of 1 GB would measure the API servers instead.
 # It sends gRPC, because etcd needs minutes to read so much JSON.
@@ -233,10 +235,6 @@ def without_changes(topology: str) -> list[Figure]:
     counts, idle = executions(TOPOLOGIES[topology], site), seconds(site)
     ping = min(seconds(lambda: run("ansible", "all", "-m", "ping", "-i", INVENTORY)) for _round in range(3))
     say(f"  {idle:.1f} s, ping {ping:.1f} s, {max(counts.values())} executions")
-    plan, health = (
-        seconds(lambda book=book: run("ansible-playbook", f"playbooks/{book}.yml", "-i", INVENTORY))
-        for book in ("plan", "health")
-    )
     by_kind: dict[str, int] = {}
     for name, count in counts.items():
         kind = name.rstrip("0123456789")
@@ -245,8 +243,42 @@ def without_changes(topology: str) -> list[Figure]:
     return [
         Figure("noop_executions_per_host", 2, max(counts.values()), f"by its sshd's journal; {most}"),
         Figure("noop_over_ping", 15, idle / ping, f"{idle:.1f} s over {ping:.1f} s"),
-        Figure("health_over_plan", 1.5, health / plan, f"{health:.1f} s over {plan:.1f} s"),
+        *reports(),
     ]
+
+
+def play(book, *argv):
+    return seconds(lambda: run("ansible-playbook", f"playbooks/{book}.yml", "-i", INVENTORY, *argv))
+
+
+def reports():
+    rounds = [(play("plan"), play("health"), play("health", "-e", "health_probe_pods=true")) for _round in range(3)]
+    plan, health, probed = map(statistics.median, zip(*rounds, strict=True))
+    return [ratio("health_over_plan", 1.5, health, plan), ratio("health_with_probes_over_plan", 2.5, probed, plan)]
+
+
+def pods():
+    """The report and the plan of reboots, with ten times as many pods."""
+    new_lab("single")
+    site()
+    host("cp1").check_output("printf %s %s >/opt/measured && chmod +x /opt/measured", "%s", EACH_MODULE)
+    given = json.dumps(
+        {
+            "ansible_python_interpreter": "{{ '/opt/measured' if inventory_hostname == 'cp1' else 'python3' }}",
+            "health_fail_on": "never",
+            "reboot_force": True,
+        }
+    )
+    took = []
+    with many_pods.standing_still():
+        for present, wanted in ((0, 500), (500, 5000)):
+            say(f"the report and the plan with {wanted} pods ...")
+            many_pods.add(present, wanted)
+            took.append([play("health", "-e", given), play("reboot", "--check", "-e", given)])
+    memory = max(map(float, host("cp1").check_output("cat /run/rewrite").split()[1::2])) * 2**20 / 1e6
+    times = zip(("health", "drain_plan"), *took, strict=True)
+    figures = [ratio(f"{name}_5000_over_500_pods", 10, many, few) for name, few, many in times]
+    return [*figures, Figure("module_mb_with_5000_pods", 150, memory, "the largest process of any module")]
 
 
 def unchanged() -> list[Figure]:
@@ -489,6 +521,7 @@ PARTS = {
     "restore": restore,
     "bundle": bundle,
     "hosts": growth,
+    "pods": pods,
     "kubespray": over_kubespray,
 }
 

@@ -152,7 +152,10 @@ def build_and_upgrade(tree: Path, folder: Path) -> SimpleNamespace:
         seen.again, seen.after = succeed(run(NEWER, "playbooks/upgrade.yml")), observe()
         if HARDENED:
             seen.rotation = run(NEWER, "playbooks/encryption.yml", "--diff", "-e", "encryption_action=rotate")
-        seen.rotated_keys, seen.health = keys_in_etcd(), run(NEWER, "playbooks/health.yml", state="absent")
+        seen.rotated_keys, seen.health = (
+            keys_in_etcd(),
+            run(NEWER, "playbooks/health.yml", "-e", "health_probe_pods=true", state="absent"),
+        )
     seen.lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
     seen.watch = watch_through_a_pause()
     # The hosts stay for the search for secrets. Their programs would take processor time from the other tests.

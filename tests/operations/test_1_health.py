@@ -224,12 +224,17 @@ def test_member_with_a_damaged_database_is_replaced(tmp_path):
 
 
 @pytest.mark.on_demand
-def test_reboot_stops_if_an_evicted_pod_does_not_start_again(undo):
+def test_reboot_stops_if_an_evicted_pod_does_not_start_again(undo, tmp_path):
     create(undo, WORKLOAD)
     eventually(ready_replicas, "a pod runs")
-    create(undo, "{apiVersion: v1, kind: ResourceQuota, metadata: {name: none}, spec: {hard: {pods: 0}}}")
-    kubectl("delete pods --selector app=db --field-selector status.phase=Pending")
-    given = "reboot_force=true reboot_drain_timeout_seconds=15"
+    # The plan would refuse a quota that exists already.
+    client = f"{STATE}/kubectl --kubeconfig {KUBECONFIG}"
+    script = (
+        f"{client} create quota none --hard pods=0; sleep 3; {client} delete pods --field-selector status.phase=Pending"
+    )
+    (tmp_path / "hook.yml").write_text(json.dumps([{"ansible.builtin.shell": script, "delegate_to": "localhost"}]))
+    undo(kubectl, "delete quota none")
+    given = f"reboot_force=true reboot_drain_timeout_seconds=15 cluster_hook_before_drain={tmp_path}/hook.yml"
     run = playbook("--limit", "w1,w2", "-e", given, book="playbooks/reboot.yml")
     assert run.code != 0
     assert re.search(

@@ -46,7 +46,8 @@ def complaints(report):
     assert findings, str(report)
     usual = {"DiskSpace", "ComponentRestarts"}
     usual |= {"UnfinishedCA"} if report.cluster.has_two_cas else set()
-    usual |= {"EtcdVoters"} if len(report.cluster.planes) == 2 else set()
+    usual |= {"EtcdVoters", "EtcdMemberCount"} if len(report.cluster.planes) == 2 else set()
+    usual |= {"NoRedundancy"}  # a lane has one load balancer
     return [
         one for one in findings if one["status"] != "pass" and (one["status"] != "warn" or one["code"] not in usual)
     ]

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._state import unfinished
-from . import charts, drift, reserves, restarts, running, security, working
+from . import charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
@@ -38,6 +38,12 @@ ALL: Sequence[Check] = (
     working.names,
     working.plugins,
     working.kubelets,
+    outcomes.pods,
+    outcomes.reserves,
+    outcomes.places,
+    outcomes.packet_sizes,
+    outcomes.keys,
+    reserves.zones,
     reserves.etcd,
     reserves.etcd_space,
     reserves.load_balancers,
@@ -57,7 +63,10 @@ ALL: Sequence[Check] = (
     drift.kubeconfigs,
     drift.cgroup_drivers,
     *restarts.OF_HOSTS,
+    restarts.next_start,
     restarts.permissions,
+    next_upgrade.rewritten,
+    next_upgrade.removed_apis,
     security.parts,
     security.hosts,
     security.files,

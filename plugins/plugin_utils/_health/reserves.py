@@ -9,8 +9,8 @@ import datetime
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external, maintenance, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
@@ -49,6 +49,22 @@ def etcd(state: State) -> Iterator[Finding]:
         yield Finding(WARN, Problem(CLUSTER, "etcd", found, "more than the quorum", action, "EtcdVoters"))
     else:
         yield Finding(PASS, Problem(CLUSTER, "etcd", f"{found}, {spare} may fail", "", "", "EtcdQuorum"))
+
+
+@check("ZoneQuorum", "zones of etcd's members", "none whose loss costs the quorum")
+def zones(state: State) -> Iterator[Finding]:
+    """An etcd host has no node, so its zone is only in the inventory."""
+    nodes, voters = state.api.nodes if state.control_planes else {}, membership.voters(state.members)
+
+    def zone_of(name: str) -> str:
+        labels = state.wanted.details.nodes.get(state.host_of(name), {}).get("labels", {})
+        return str(nodes.get(name, {}).get("zone") or labels.get(constants.ZONE, ""))
+
+    for zone, names in by_value({one.name: zone_of(one.name) for one in voters}).items():
+        if zone and len(voters) > 1 and 2 * len(names) >= len(voters):
+            found = f"{len(names)} of {len(voters)} etcd voters ({some(names)})"
+            action = "If this zone fails, the API stops. Spread the members over three zones."
+            yield Finding(WARN, Problem(CLUSTER, f"zone {zone}", found, "less than half", action, "ZoneQuorum"))
 
 
 @check("EtcdQuota", "etcd's database", "enough space, and no alarm")
@@ -129,7 +145,10 @@ def machines(state: State) -> Iterator[Finding]:
     yield from machine_checks.check_clocks(known, state.seconds)
     for host, found in state.hosts.items():
         if found.reboot:
-            yield Finding(WARN, Problem(host, "reboot", some(found.reboot), "none due", "Run reboot.yml.", "RebootDue"))
+            option = " -e reboot_include_load_balancers=true" * (host in state.wanted.load_balancers)
+            yield Finding(
+                WARN, Problem(host, "reboot", some(found.reboot), "none due", f"Run reboot.yml{option}.", "RebootDue")
+            )
 
 
 @check("VersionSkew", "versions", "kubelets that the control planes support")

@@ -60,6 +60,13 @@ def services(state: State) -> Iterator[Finding]:
         yield from each(FAIL, (Problem(host, *one) for one in found.obstacles if ours or one[0] not in _BALANCERS))
 
 
+@check("RestartChanges", "programs, their files, and settings at boot", "the same after a restart")
+def next_start(state: State) -> Iterator[Finding]:
+    for host, found in state.hosts.items():
+        for problem in (Problem(host, *one) for one in found.next_start):
+            yield Finding(FAIL if problem.code in ("MissingFiles", "DamagedFile") else WARN, problem)
+
+
 @check("MissingPermissions", "permissions that kubeadm gives", "all present")
 def permissions(state: State) -> Iterator[Finding]:
     for need in (subjects.NEEDS[name] for name in state.cluster.forbidden):

@@ -173,6 +173,8 @@ VARIABLES: dict[str, Variable] = {
     "cluster_firewall": Variable(str, "keep", ("keep", "open")),
     "cluster_helm_url": Variable(str, "https://get.helm.sh", form=_SERVER, shared=True),
     "cluster_helm_version": Variable(str, "v4.2.0", form=_HELM, shared=True),
+    "cluster_hook_after_node": Variable(str),
+    "cluster_hook_before_drain": Variable(str),
     "cluster_hosts_entries": Variable(bool, False),
     "cluster_image_repository": Variable(str, form=TYPES["images"], shared=True),
     "cluster_init_configuration": Variable(dict, groups=_CONTROL_PLANE),

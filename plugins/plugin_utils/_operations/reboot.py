@@ -9,16 +9,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.reboot import POSTPONED_REASON
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, restarts
+from .._health import drift, reserves, restarts, running
 from .._health.finding import State
 from .._input.wanted import Wanted
 from .._state import conflicts
 from .._state.findings import FAIL, each
 from .._state.observation import Observation
-from . import rolling
+from . import rolling, turns
 
 
 @dataclass(frozen=True)
@@ -30,12 +31,16 @@ class Ask:
         updates: by host, the packages to update before its reboot.
         force: reboot all hosts.
         batch: how many workers are rebooted at once, a number or a percentage.
+        max_nodes: after how many hosts the run ends; empty for all.
+        balancers: also reboot the hosts that are only load balancers.
     """
 
     reasons: Mapping[str, Sequence[str]] = field(default_factory=dict)
     updates: Mapping[str, Sequence[str]] = field(default_factory=dict)
     force: bool = False
     batch: str = "1"
+    max_nodes: str = ""
+    balancers: bool = False
 
 
 @dataclass
@@ -44,9 +49,11 @@ class Reboot(rolling.Rolling):
 
     Attributes:
         hosts: the hosts to reboot, and why.
+        postpones: the run marks all its hosts first, so that the next run finds those that are left.
     """
 
     hosts: dict[str, str] = field(default_factory=dict)
+    postpones: bool = False
 
 
 def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> Reboot:
@@ -58,17 +65,23 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         ask: the needs of the hosts, and the user's options.
     """
     made, nodes = Reboot(), wanted.control_plane | wanted.workers
-    scope = wanted.scope & (nodes | wanted.etcd)
-    made.refusals += rolling.check_batch(ask.batch, "reboot_batch")
+    scope = wanted.scope & (nodes | wanted.etcd | (wanted.load_balancers if ask.balancers else frozenset()))
+    made.refusals += turns.check("reboot", ask.batch, ask.max_nodes)
     state = State(wanted, seen)
     looks, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
+    # Otherwise, each run with max_nodes would reboot the same hosts.
+    force = ask.force and not any(POSTPONED_REASON in reasons for reasons in ask.reasons.values())
     for host in sorted(scope & looks.keys()):
         updates = ask.updates.get(host, ())
         why = [*ask.reasons.get(host, ()), *([f"updates of {some(updates)}"] if updates else [])]
-        if why or ask.force:
+        if why or force:
             made.hosts[host] = "; ".join(why) or "forced"
+    made.postpones = force and bool(ask.max_nodes)
+    rolling.take_turns(made, state, made.hosts, ask.batch, ask.max_nodes)
+    if ask.balancers and (made.hosts.keys() & wanted.load_balancers or scope - looks.keys()):
+        _check_balancers(made, state)
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
     rebooted = (host for host in made.names if not ask.reasons.get(host) and not state.is_empty(host))
     starting = {made.names[host] for host in rebooted} & {*made.cordoned}
@@ -86,11 +99,29 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     rolling.check_budgets(made, cluster, drained, wanted.needs)
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
     found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
-    rolling.look_first(made, state, found, drained & cluster.nodes.keys())
-    if made.hosts.keys() - wanted.workers:
+    surprises = (one for one in restarts.next_start.function(state) if one.problem.host in made.hosts)
+    rolling.look_first(made, state, [*found, *surprises], drained & cluster.nodes.keys())
+    if made.hosts.keys() & (wanted.control_plane | wanted.etcd) - wanted.workers:
         made.refusals += rolling.unhealthy_members(state, starting)
         made.refusals += rolling.missing_control_planes(made, state)
     return made
+
+
+def _check_balancers(made: Reboot, state: State) -> None:
+    """Another load balancer has to take over."""
+    wanted, rebooted = state.wanted, made.hosts.keys() & state.wanted.load_balancers
+    made.refusals += map(conflicts.silent, wanted.load_balancers & wanted.scope - state.looks.keys())
+    for host in rebooted:
+        others = wanted.load_balancers - {host}
+        made.add(each(FAIL, health.problems(state, [running.programs, reserves.load_balancers], others)), wanted.needs)
+        if not others or not wanted.virtual_ip:
+            action = "Its clients do not reach the API during its reboot."
+            made.warnings.append(Problem(host, "load balancer", "none that takes over", "one", action, "NoRedundancy"))
+        elif not others & state.looks.keys() and state.looks[host].virtual_ip.get("has_address"):
+            expected, action = "one that takes over the virtual IP", "Start it, and include it in --limit."
+            made.refusals.append(
+                Problem(host, "other load balancers", "none in this run", expected, action, "LoadBalancerLeftOut")
+            )
 
 
 def _lost_quorum(made: Reboot) -> list[Problem]:

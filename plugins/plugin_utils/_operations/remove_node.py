@@ -26,6 +26,7 @@ from .._input import advice
 from .._input.wanted import VirtualIp, Wanted
 from .._state import conflicts, sides
 from .._state.observation import Observation
+from .._state.unfinished import open_hook, open_hooks
 from .._subjects.network import endpoint as endpoint_checks
 from . import rolling
 
@@ -160,6 +161,7 @@ class Removal:
     backends_before: dict[str, str] = field(default_factory=dict)
     balances: bool = False
     drains: bool = False
+    begins: bool = False  # the hook before the drain has to run
     resets: bool = False
     followers: list[str] = field(default_factory=list)
     endpoints: list[str] = field(default_factory=list)
@@ -404,6 +406,10 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
         rolling.look_first(drains, State(request.wanted, {api_host: source}), [], [target.node])
         removal.refusals += drains.refusals
         removal.warnings += drains.warnings
+        hooks = open_hooks(source)
+        is_past_hook = hooks.pop(target.node, None) == ("remove_node", "after_node")
+        removal.begins = not (is_past_hook and source.nodes[target.node].get("drained"))
+        removal.refusals += [open_hook(name, *one) for name, one in hooks.items()]
     _check_endpoint(removal, request, source)
     _plan_load_balancers(removal, request, source, looks)
     _plan_etcd_endpoints(removal, request, source, members)

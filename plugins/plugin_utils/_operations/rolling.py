@@ -5,12 +5,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, listed, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -24,6 +23,7 @@ from .._state.findings import FAIL, Finding, each
 from .._state.observation import Observation
 from .._state.unfinished import cordoned
 from .._subjects.hosts.machine_checks import sort_out
+from . import turns
 
 _DEAD_WORKER = " If it stays down, put it into the group cluster_dead."
 _DEAD_SERVER = "Start the host, or replace it with recover.yml. Until then, only workers can be taken down."
@@ -42,6 +42,7 @@ class Rolling:
         cordoned: names of the nodes that an interrupted run left cordoned.
         nodes: names of the nodes that are Ready, and must be so afterwards.
         members: likewise the healthy voters of etcd, unless it is outside of the inventory.
+        order: of the hosts that the run takes down.
         refusals: reasons to change nothing.
         warnings: problems that do not stop the run.
     """
@@ -54,6 +55,7 @@ class Rolling:
     cordoned: list[str] = field(default_factory=list)
     nodes: list[str] = field(default_factory=list)
     members: list[str] = field(default_factory=list)
+    order: turns.Turns = field(default_factory=turns.Turns)
     refusals: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
 
@@ -118,7 +120,7 @@ def missing_control_planes(made: Rolling, state: State, awaited: Collection[str]
 
 def closing_lines(made: Rolling) -> list[str]:
     """The end of the printed plan: nodes that the run uncordons, also outside of --limit, and the warnings."""
-    return [*([] if made.refusals else uncordon_lines(made.cordoned)), *report(made.warnings)]
+    return [*([] if made.refusals else made.order.lines() + uncordon_lines(made.cordoned)), *report(made.warnings)]
 
 
 def uncordon_lines(names: Collection[str]) -> list[str]:
@@ -134,6 +136,7 @@ def answer(wanted: Wanted, seen: Mapping[str, Observation | None], made: Rolling
         "cluster_id": pki.cluster_id(made.ca),
         "api_host": made.api_host,
         "names": made.names,
+        "turns": made.order.answer(made.names),
         "control_planes": made.control_planes,
         "cordoned": made.cordoned,
         "nodes": made.nodes,
@@ -144,12 +147,16 @@ def answer(wanted: Wanted, seen: Mapping[str, Observation | None], made: Rolling
     }
 
 
-def check_batch(batch: str, variable: str) -> list[Problem]:
-    """What is wrong with the number of workers that are taken down at once."""
-    if re.fullmatch(r"[1-9][0-9]*|([1-9][0-9]?|100)%", batch):
-        return []
-    expected = "a number from 1 on, or a percentage such as 20%"
-    return [Problem(CLUSTER, variable, repr(batch), expected, "Correct it.", "InvalidVariable")]
+def take_turns(
+    made: Rolling, state: State, hosts: dict[str, str], batch: str, most: str, *, begins_here: bool = True
+) -> None:
+    """Order these hosts, and remove those from them that wait for the next run."""
+    if not turns.check("", batch, most):
+        made.order = turns.decide(state, hosts, batch, most, begins_here=begins_here)
+    made.refusals += made.order.refusals
+    made.warnings += made.order.warnings
+    for host in made.order.later:
+        del hosts[host]
 
 
 def unhealthy_members(state: State, awaited: Collection[str] = ()) -> list[Problem]:

@@ -166,7 +166,7 @@ def of_upgrade(
     between: list[Version] = [one for one in plan.path if one != wanted.version]
     etcd_images = {host: [image] for host, image in plan.etcd_images.items()}
     ask = needs.Ask({}, [wanted.version], between, steps.kept(wanted.charts, found), etcd_images=etcd_images)
-    changing = {*plan.kubelets, *plan.etcd, *(host for hosts in plan.rounds for host in hosts)}
+    changing = {*plan.kubelets, *plan.order.later, *plan.etcd, *(host for hosts in plan.rounds for host in hosts)}
     _bundle(made, inventory, wanted, seen, store, changing, ask, source)
     if plan.path and (others := sorted(wanted.workers - wanted.scope)):
         expected = "all nodes in the run, because each needs the new image of kube-proxy"

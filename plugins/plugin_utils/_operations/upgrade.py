@@ -39,7 +39,7 @@ from .._state.observation import Observation
 from .._subjects.bundle import downloads, software
 from .._subjects.control_plane import etcd_hosts, removed_settings, settings
 from .._subjects.hosts import machine_checks
-from . import rolling
+from . import new_version, rolling, turns
 
 MOST_ROUNDS = 3
 """How many minor versions one run can cross: as many as a kubelet may be older than its API server."""
@@ -62,11 +62,13 @@ class Ask:
         batch: how many workers are upgraded at once, a number or a percentage.
         etcd_image: with which members restart if they are too old for the next minor version of etcd; empty for that
             of etcd's own releases.
+        max_nodes: after how many drained nodes the run ends; empty for all.
     """
 
     releases: Mapping[int, Version] = field(default_factory=dict)
     batch: str = "1"
     etcd_image: str = ""
+    max_nodes: str = ""
 
 
 @dataclass
@@ -107,7 +109,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         seen: the state of each checked host; None if it did not answer.
         ask: the user's options.
     """
-    made, state = Upgrade(refusals=rolling.check_batch(ask.batch, "upgrade_batch")), State(wanted, seen)
+    made, state = Upgrade(refusals=turns.check("upgrade", ask.batch, ask.max_nodes)), State(wanted, seen)
     everyone, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
@@ -115,6 +117,10 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     _plan_etcd_hosts(made, wanted, everyone, members)
     _plan_control_planes(made, wanted, cluster, ask)
     _plan_kubelets(made, state, cluster)
+    rolling.take_turns(
+        made, state, made.kubelets, ask.batch, ask.max_nodes, begins_here=not made.path and not made.etcd
+    )
+    made.runtimes = {host: release for host, release in made.runtimes.items() if host not in made.order.later}
     made.refusals += _foreign(made, wanted)
     if made.path or made.kubelets or made.etcd:
         _check_cluster(made, state)
@@ -287,6 +293,7 @@ def _look_first(made: Upgrade, state: State) -> None:
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])
         findings.append(Finding(FAIL, problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))
     findings += each(FAIL, health.problems(state, [drift.kubelets_by_hand], {*rewritten, *made.kubelets}))
+    findings += each(WARN, new_version.surprises(state, rewritten))
     rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 
 

@@ -24,6 +24,7 @@ from .sides import Looks
 
 RESTORE, SELF_HOSTED, CA_ROTATION, TAKEOVER = "restore", "self_hosted", "ca_rotation", "takeover"
 UPGRADE, ENDPOINT, KEY_ROTATION, DRAIN = "upgrade", "endpoint", "key_rotation", "drain"
+HOOK = "hook"
 _KUBESPRAY_ETCD = "/etc/ssl/etcd/"
 
 
@@ -54,6 +55,7 @@ def unfinished(looks: Looks, endpoint: str = "") -> list[Unfinished]:
         *_upgrade(looks, cluster),
         *_endpoint(looks, cluster, endpoint),
         *_key_rotation(looks),
+        *_hooks(cluster),
         *_drain(looks, cluster),
     ]
 
@@ -146,6 +148,27 @@ def _key_rotation(looks: Looks) -> Iterator[Unfinished]:
         shown = (KEY_ROTATION, "change of the encryption key", f"the keys {some(labels)}", "EncryptionIncomplete")
         lacks_flag = any(ring.configuration == "" for ring in rings)
         yield _work(*shown, "site") if lacks_flag else _work(*shown, "encryption", encryption_action="rewrite")
+
+
+def _hooks(cluster: Observation) -> Iterator[Unfinished]:
+    if found := open_hooks(cluster):
+        name, problems = min(found), tuple(open_hook(name, *one) for name, one in found.items())
+        playbook = found[name][0]
+        yield Unfinished(HOOK, problems, playbook, {"remove_node_name": name} if playbook == "remove_node" else {})
+
+
+def open_hooks(cluster: Observation) -> dict[str, tuple[str, str]]:
+    """By node, the operation and its next hook."""
+    found = {name: node.get("hook", "").partition(":")[::2] for name, node in sorted(cluster.nodes.items())}
+    return {name: one for name, one in found.items() if one[0] in ("upgrade", "reboot", "remove_node")}
+
+
+def open_hook(name: str, operation: str, hook: str) -> Problem:
+    action = (
+        f"Run {operation}.yml for this node, which repeats it. "
+        f"To give the hook up, run `kubectl annotate node {name} {constants.OPEN_HOOK}-`."
+    )
+    return Problem(f"node {name}", f"hook {hook}", "one that has not succeeded", "none", action, "OpenHook")
 
 
 def _drain(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:

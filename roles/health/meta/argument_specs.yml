@@ -50,6 +50,11 @@ argument_specs:
         description: Whether to also write an archive with logs and configurations into C(health_directory).
         type: bool
         default: false
+      health_probe_pods:
+        description: Whether to start a small pod on each node, and to send requests from it. Not in check mode.
+        type: bool
+        default: false
+        version_added: 1.1.0
       health_fail_on:
         description:
           - With V(fail), the role fails if a check has failed or could not be done. With V(warn), it also fails after a

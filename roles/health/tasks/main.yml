@@ -1,4 +1,8 @@
 ---
+- name: Run a pod on each node
+  ansible.builtin.include_tasks: probe.yml
+  when: health_probe_pods | bool and not ansible_check_mode
+
 - name: Judge the cluster, and write the report
   kubeadm.ha.health_report:
     control_plane: "{{ health_control_plane }}"
@@ -11,6 +15,8 @@
     looked_since: "{{ health_looked_since }}"
     directory: "{{ health_directory | default(omit, true) }}"
     snapshot_directory: "{{ health_snapshot_directory | default(omit, true) }}"
+    probes: "{{ '__health_tried' if health_probe_pods | bool and not ansible_check_mode else omit }}"
+    probes_end: "{{ __health_ended.findings | default([]) }}"
     waivers: "{{ health_waivers }}"
     fail_on: "{{ health_fail_on | default('fail', true) }}"
   run_once: true

@@ -54,6 +54,16 @@ argument_specs:
         description: How many workers are rebooted at once, a number or a percentage such as V(20%).
         type: str
         default: "1"
+      reboot_max_nodes:
+        description: After how many hosts the run ends, so that the next run continues. Empty for all of them.
+        type: str
+        default: ""
+        version_added: 1.1.0
+      reboot_include_load_balancers:
+        description: Whether to also reboot the hosts that are only load balancers, the holder of the virtual IP last.
+        type: bool
+        default: false
+        version_added: 1.1.0
       reboot_timeout_seconds:
         description: How long to wait until a host is up again.
         type: int

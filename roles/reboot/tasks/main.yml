@@ -19,6 +19,8 @@
     info: __reboot_info
     force: "{{ reboot_force }}"
     batch: "{{ '1' if reboot_batch in ('', none) else reboot_batch }}"
+    max_nodes: "{{ '' if reboot_max_nodes is none else reboot_max_nodes }}"
+    include_load_balancers: "{{ reboot_include_load_balancers }}"
   run_once: true
   register: reboot_made
 
@@ -32,15 +34,15 @@
   check_mode: false # it changes nothing
   when: reboot_made.hosts | length > 0
 
-- name: Warn of pods that nothing creates again after the drain
-  kubeadm.ha.node_drain:
-    name: "{{ reboot_made.names[inventory_hostname] }}"
-    timeout_seconds: "{{ reboot_drain_timeout_seconds | default(omit) }}" # so that a wrong value stops the run here
+- name: Find out what the drains would do to applications
+  kubeadm.ha.drain_plan:
+    operation: reboot
+    batches: "{{ reboot_made.turns.drains }}"
+    timeout_seconds: "{{ reboot_drain_timeout_seconds | default(omit) }}"
+    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
   delegate_to: "{{ reboot_made.api_host }}"
-  throttle: 5 # all hosts run kubectl on one control plane
-  check_mode: true
-  changed_when: false
-  when: inventory_hostname in reboot_made.hosts and inventory_hostname in reboot_made.names
+  run_once: true
+  when: reboot_made.turns.drains | length > 0
 
 - name: Put each host into the groups of its steps
   ansible.builtin.group_by:

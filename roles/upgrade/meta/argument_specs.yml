@@ -56,6 +56,11 @@ argument_specs:
         description: How many workers are upgraded at once, a number or a percentage such as V(20%).
         type: str
         default: "1"
+      upgrade_max_nodes:
+        description: After how many hosts the run ends, so that the next run continues. Empty for all of them.
+        type: str
+        default: ""
+        version_added: 1.1.0
       upgrade_etcd_image:
         description:
           - The image with which etcd members restart if they are too old for the next minor version of etcd. Its tag is

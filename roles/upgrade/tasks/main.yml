@@ -10,6 +10,7 @@
     outside_scope: "{{ upgrade_outside }}"
     versions: "{{ upgrade_versions + __upgrade_releases }}"
     batch: "{{ '1' if upgrade_batch in ('', none) else upgrade_batch }}"
+    max_nodes: "{{ '' if upgrade_max_nodes is none else upgrade_max_nodes }}"
     etcd_image: "{{ upgrade_etcd_image }}"
     decide: "{{ __upgrade_newest is defined }}"
   run_once: true
@@ -45,15 +46,15 @@
   check_mode: false # it changes nothing
   when: upgrade_made.kubelets | length > 0
 
-- name: Warn of pods that nothing creates again after the drain
-  kubeadm.ha.node_drain:
-    name: "{{ upgrade_made.names[inventory_hostname] }}"
-    timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}" # so that a wrong value stops the run here
+- name: Find out what the drains would do to applications
+  kubeadm.ha.drain_plan:
+    operation: upgrade
+    batches: "{{ upgrade_made.turns.drains }}"
+    timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}"
+    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
   delegate_to: "{{ upgrade_made.api_host }}"
-  throttle: 5 # all hosts run kubectl on one control plane
-  check_mode: true
-  changed_when: false
-  when: inventory_hostname in upgrade_made.kubelets
+  run_once: true
+  when: upgrade_made.turns.drains | length > 0
 
 - name: Put each host into the groups of its steps
   ansible.builtin.group_by:

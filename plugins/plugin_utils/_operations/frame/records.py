@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 
@@ -39,6 +39,7 @@ class Operation:
         repairs: it works on a cluster without a quorum, where it waits for no other run.
         names_misspelt: the opening warns of misspelt variables. The plan of site.yml does that itself.
         options: the variables that the approval of its plan covers, without the name of the playbook.
+        widened_by: the variable with which it also runs on the load balancers.
     """
 
     groups: tuple[str, ...] = GROUPS
@@ -54,6 +55,10 @@ class Operation:
     repairs: bool = False
     names_misspelt: bool = True
     options: tuple[str, ...] = ()
+    widened_by: str = ""
+
+    def widened(self, is_on: bool) -> Operation:
+        return replace(self, groups=GROUPS) if is_on else self
 
     @property
     def hosts(self) -> str:
@@ -68,10 +73,15 @@ OPERATIONS = {
         changes=ALWAYS,
         result="upgrade_made",
         uses_endpoint=True,
-        options=("batch", "versions", "etcd_image"),
+        options=("batch", "versions", "etcd_image", "max_nodes"),
     ),
     "reboot": Operation(
-        WITH_KUBELET, changes=ALWAYS, result="reboot_made", uses_endpoint=True, options=("batch", "force", "update")
+        WITH_KUBELET,
+        changes=ALWAYS,
+        result="reboot_made",
+        uses_endpoint=True,
+        options=("batch", "force", "update", "max_nodes"),
+        widened_by="reboot_include_load_balancers",
     ),
     "remove_node": Operation(
         PLANES,

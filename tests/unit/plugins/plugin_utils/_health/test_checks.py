@@ -35,6 +35,7 @@ PODS = {"arguments": {}, "mounts": {}, "patched": {}, "names": [], "missing": {}
 NO_KEY = {"control_plane": {**PODS, "missing": {"kube-apiserver": ["/etc/kubernetes/pki/sa.key"]}}}
 HOOK = {"name": "a.example.com", "configuration": "c", "service": "a/b", "rejects": True, "pods": True}
 BUDGET = {"name": "shop/db", "nodes": ["w1"], "others": {"db-1": "CrashLoopBackOff"}, "stuck": True}
+STUCK = {"node": "w1", "ends": False, "blame": "node", "cause": "no address", "count": 1, "pods": ["shop/cart"]}
 KUBELET = "kind: KubeletConfiguration\ncgroupDriver: systemd\n"
 NOW = datetime.datetime(2030, 1, 2, tzinfo=datetime.timezone.utc)
 
@@ -56,6 +57,10 @@ def state(cluster=None, planes=None, **hosts):
     common = {"health": HOST, "endpoint_answers": True, "machine": {"time": 0.0}}
     seen = {name: Observation(name, name, **common, **(shown if name in PLANES else {})) for name in NODES}
     return State(WANTED, seen | {name: one and replace(seen[name], **one) for name, one in hosts.items()})
+
+
+def in_zones(zones):
+    return {"nodes": {name: {**node, "zone": zone} for (name, node), zone in zip(NODES.items(), zones, strict=True)}}
 
 
 def kubelet(more="", **others):
@@ -95,6 +100,19 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         (state({"pods": OTHERS, "conditions": {"w1": {"Ready": ""}}}), "fail w1 NodeNotReady"),
         (state({"forbidden": ["coredns"]}), "fail cluster MissingPermissions"),
         (state({"forbidden": ["rotation"]}), "warn cluster MissingPermissions"),
+        (state({"stuck": [STUCK]}), "fail w1 PodsNotStarting"),
+        (state({"stuck": [{**STUCK, "blame": "application"}]}), ""),
+        (state({"full": {"w1": 110}}), "warn w1 UsedUp"),
+        (state(w1={"health": replace(HOST, used_up=[["inodes", 9, 9, ""]])}), "fail w1 UsedUp"),
+        (state(cp3={"cluster_health": replace(CLUSTER, old_apis={"a": 34})}), "warn cluster RemovedAPI"),
+        (state({"old_apis": {"a": 35}}), ""),
+        (
+            state({"token_keys": ["a"]}, cp3={"cluster_health": replace(CLUSTER, token_keys=["b"])}),
+            "fail cp3 TokenRejected",
+        ),
+        (state({"token_keys": ["a"]}, cp3={"cluster_health": replace(CLUSTER, token_keys=["a", "b"])}), ""),
+        (state(planes=in_zones("abba")), "warn cluster ZoneQuorum"),
+        (state(planes=in_zones("abca")), ""),
         (state({"dns_service": "none"}), "fail cluster ClusterDNS"),
         (
             state(w1={"has_run": True, "health": replace(HOST, obstacles=[[*"abcd", "ChangedHost"]])}),

@@ -1,0 +1,20 @@
+---
+# The hook __hook of this host, from the paths in __hook_files. The node records which one has to succeed next.
+- name: Record the open hook
+  kubeadm.ha.node_drain:
+    name: "{{ hook_node }}"
+    state: noted
+    hook: "{{ hook_operation }}:{{ __hook }}"
+  delegate_to: "{{ hook_control_plane }}"
+  when: __hook == 'before_drain'
+
+- name: Run the hook {{ __hook }}
+  ansible.builtin.include_tasks: "{{ __hook_files[__hook] }}"
+  when: __hook in __hook_files
+
+- name: Record that the hook has succeeded
+  kubeadm.ha.node_drain:
+    name: "{{ hook_node }}"
+    state: noted
+    hook: "{{ hook_operation ~ ':after_node' if __hook == 'before_drain' and 'after_node' in __hook_files else '' }}"
+  delegate_to: "{{ hook_control_plane }}"

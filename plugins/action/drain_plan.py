@@ -1,0 +1,29 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the module drain_plan, and prints its findings as a part of the plan."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.module_utils.common.validation import check_type_list
+from ansible.plugins.action.normal import ActionModule as Normal
+from ansible.utils.display import Display
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import refuse
+
+
+class ActionModule(Normal):
+    """See plugins/modules/drain_plan.py for options and return values."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result = dict(super().run(tmp, task_vars))
+        ignored = check_type_list(self._task.args.get("ignored") or [])
+        errors, warnings = verdict.sort_out(result.get("findings", ()), ignored)
+        if warnings:
+            Display().display("\n".join(["What the drains mean for applications:", *report(warnings)]))
+        refuse(errors)
+        return result

@@ -1,0 +1,87 @@
+#!/usr/bin/python
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: drain_plan
+short_description: Find out what drains would do to applications
+version_added: 1.1.0
+description:
+  - Asks the API in dry runs whether each pod can be evicted, and whether its replacement would be admitted. Then it
+    looks for another node for it, and for data that is lost or left behind.
+  - Prints its warnings, and fails if a drain would certainly fail. Run it on a control plane.
+author:
+  - The kubeadm.ha developers (@kubeadm-ha)
+extends_documentation_fragment:
+  - kubeadm.ha._attributes
+  - kubeadm.ha._attributes.reader
+options:
+  batches:
+    description: Lists with the names of the nodes that are drained at the same time.
+    type: list
+    elements: list
+    required: true
+  operation:
+    description: Why they are drained. With V(remove_node), they do not come back.
+    type: str
+    choices: [reboot, upgrade, remove_node]
+    default: reboot
+  timeout_seconds:
+    description: How long a drain waits for its pods. At least 1.
+    type: int
+    default: 300
+  ignored:
+    description: Codes whose errors are only warnings, and whose warnings are not shown.
+    type: list
+    elements: str
+    default: []
+"""
+
+EXAMPLES = r"""
+- name: Check that two workers can be drained one after the other
+  kubeadm.ha.drain_plan:
+    batches: [[w1], [w2]]
+"""
+
+RETURN = r"""
+findings:
+  description: Each has C(status), C(host), C(subject), C(found), C(expected), C(action) and C(code).
+  returned: success
+  type: list
+  elements: dict
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import census, forecast
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "batches": {"type": "list", "elements": "list", "required": True},
+            "operation": {"type": "str", "choices": ["reboot", "upgrade", "remove_node"], "default": "reboot"},
+            "timeout_seconds": {"type": "int", "default": 300},
+            "ignored": {"type": "list", "elements": "str", "default": []},
+        },
+        supports_check_mode=True,
+    )
+    batches, seconds = module.params["batches"], module.params["timeout_seconds"]
+    with reported(module):
+        if seconds < 1:
+            raise Refusal(
+                [Problem(CLUSTER, "drain timeout", f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")]
+            )
+        found = census.take(kube_api.local_admin(30), {name for batch in batches for name in batch})
+        findings = [*forecast.Forecast(found, batches, seconds, module.params["operation"]).findings()]
+    module.exit_json(changed=False, findings=findings)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,126 @@
+#!/usr/bin/python
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: upgrade_settings
+short_description: Carry the settings of a cluster through an upgrade
+version_added: 1.1.0
+description:
+  - Before the upgrade, it asks the new programs whether they accept the present flags and feature gates. Each runs in a
+    pod on this control plane, which ends at once. In check mode, no pod runs.
+  - It stores changes by hand of CoreDNS and kube-proxy. M(kubeadm.ha.kubeadm_upgrade) applies them again.
+  - Run it on each control plane, before the new kubeadm is installed.
+author:
+  - The kubeadm.ha developers (@kubeadm-ha)
+extends_documentation_fragment:
+  - kubeadm.ha._attributes
+  - kubeadm.ha._attributes.actor
+options:
+  step:
+    description: V(end) applies the stored changes a last time, and deletes their record.
+    type: str
+    choices: [begin, end]
+    default: begin
+  questions:
+    description: Each has an C(image), a C(command) with flags, and the C(place) of these flags for messages.
+    type: list
+    elements: dict
+    default: []
+  patches:
+    description:
+      - Patches of kubeadm by file name, as JSON.
+      - The host gets those that keep a change by hand, and change nothing else.
+    type: str
+  ignored:
+    description: Codes whose errors are only warnings, and whose warnings are not shown.
+    type: list
+    elements: str
+    default: []
+"""
+
+EXAMPLES = r"""
+- name: Ask the next API server about a flag
+  kubeadm.ha.upgrade_settings:
+    questions:
+      - image: registry.k8s.io/kube-apiserver:v1.33.4
+        command: [kube-apiserver, --cloud-provider=external]
+        place: flags of kube-apiserver
+"""
+
+RETURN = r"""
+kept:
+  description: The add-ons whose changes by hand are stored.
+  returned: success
+  type: list
+  elements: str
+  sample: [coredns]
+"""
+
+import json
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import rewrites
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kept_changes
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import new_programs, verdict
+
+
+def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
+    """Return the paths of what changes."""
+    options = module.params
+    if options["questions"] and not module.check_mode:
+        found = new_programs.ask(api, facts.identity() or "", options["questions"])
+        errors, warnings = verdict.sort_out(found, options["ignored"])
+        refuse(errors)
+        for problem in warnings:
+            module.warn(str(problem))
+    changes = rewrites.look(api, json.loads(options["patches"] or "{}"))
+    files = [file for one in changes.values() for file in patches.added(one.files)]
+    kept = {name: one.patch for name, one in changes.items() if name in kept_changes.ADDONS and one.patch}
+    stores = bool(kept) and kept != kept_changes.stored(api)
+    if not module.check_mode:
+        for file in files:
+            file.apply()
+        if stores:
+            kept_changes.store(api, kept)
+    return [*(file.subject for file in files), *[kept_changes.PATH] * stores]
+
+
+def end(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
+    if not kept_changes.stored(api):
+        return []
+    if not module.check_mode:
+        kept_changes.apply(api)
+        api.delete(kept_changes.PATH)
+    return [kept_changes.PATH]
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "step": {"type": "str", "choices": ["begin", "end"], "default": "begin"},
+            "questions": {"type": "list", "elements": "dict", "default": []},
+            "patches": {"type": "str", "no_log": True},
+            "ignored": {"type": "list", "elements": "str", "default": []},
+        },
+        supports_check_mode=True,
+    )
+    with reported(module):
+        api, begins = kube_api.local_admin(), module.params["step"] == "begin"
+        changed = begin(module, api) if begins else end(module, api)
+        diff = [difference(path, "", "written" if begins else "deleted") for path in changed]
+        module.exit_json(changed=bool(changed), diff=diff, kept=sorted(kept_changes.stored(api)))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,69 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of what an upgrade would take away: APIs, and changes by hand of what kubeadm writes. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.rewrites import TARGETS
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
+
+from . import drift
+from .finding import PASS, WARN, Finding, State, check
+
+
+@check("RemovedAPI", "APIs that clients request", "none that the inventory's version lacks")
+def removed_apis(state: State) -> Iterator[Finding]:
+    asked: dict[tuple[str, int], list[str]] = {}
+    for host, look in state.control_planes.items():
+        for api in look.cluster_health.old_apis.items() if look.cluster_health else ():
+            asked.setdefault(api, []).append(host)
+    for (name, minor), hosts in asked.items():
+        if minor <= state.wanted.version.minor:
+            found, expected = f"requests to the API server on {some(hosts)}", f"none, because 1.{minor} removes it"
+            action = "Update its clients. The audit log marks their requests with k8s.io/removed-release."
+            yield Finding(WARN, Problem(CLUSTER, f"API {name}", found, expected, action, "RemovedAPI"))
+
+
+@check("ChangedByHand", "static pods, CoreDNS and kube-proxy", "what kubeadm would write")
+def rewritten(state: State) -> Iterator[Finding]:
+    """A finding passes if the user can do nothing about it. The plan of an upgrade still names it."""
+    if not any(shown.by_hand for shown in state.hosts.values()):
+        return
+    known = {(one.problem.host, one.problem.subject) for one in drift.changed_by_hand(state)}
+    known |= {(one.problem.host, one.problem.subject) for one in drift.missing_settings(state)}
+    for host, shown in state.hosts.items():
+        for name, change in shown.by_hand.items():
+            if name in TARGETS and state.wanted.skips(f"addon/{name}"):
+                continue
+            place = CLUSTER if name in TARGETS else host
+            if change["error"]:
+                action = "An upgrade can undo changes by hand other than flags and volumes."
+                found = f"no comparison ({change['error']})"
+                yield Finding(PASS, Problem(place, name, found, "one", action, "NotCompared"))
+            for path, found, written in change["differences"]:
+                subject = f"{name} {re.sub(r'.*[.]command (?=--)|^spec[.](template[.](spec[.])?)?', '', path)}"
+                status, action = _advice(name, subject, change, state.wanted.version.minor)
+                if (host, subject) not in known:
+                    expected = f"{written}, as kubeadm writes it"
+                    yield Finding(status, Problem(place, subject, found, expected, action, "ChangedByHand"))
+
+
+def _advice(name: str, subject: str, change: Mapping[str, Any], minor: int) -> tuple[str, str]:
+    undone, target = "An upgrade would undo it. To keep it,", TARGETS.get(name, name)
+    if subject.endswith(f"[{name}].image"):
+        fields = "dns.imageRepository and dns.imageTag" if name == "coredns" else "imageRepository"
+        return WARN, f"{undone} set {fields} in the ConfigMap kubeadm-config and in cluster_configuration."
+    if " --" in subject and name not in TARGETS:
+        return WARN, f"{undone} set it in {SECTIONS.get(name, 'etcd.local')}.extraArgs of cluster_configuration."
+    patch = f"add the patch {target}-kept.json to cluster_patches{': ' + change['patch'] if change['patch'] else '.'}"
+    if name not in TARGETS:
+        return WARN, f"{undone} {patch}"
+    kept = "In an upgrade, kubeadm undoes it, and upgrade.yml sets it again at once."
+    return (WARN, f"{kept} To keep it throughout, {patch}") if minor >= patches.TARGETS[target] else (PASS, kept)

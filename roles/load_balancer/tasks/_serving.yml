@@ -1,0 +1,25 @@
+---
+- name: Wait until HAProxy listens
+  kubeadm.ha.service_config:
+    name: haproxy.service
+    files: []
+    started: true
+    listens_on: "{{ load_balancer_probe }}"
+
+- name: Wait for the parts of the virtual IP
+  when: load_balancer_monitor_port | int > 0
+  block:
+    - name: Wait until HAProxy has an API server
+      ansible.builtin.uri:
+        url: http://127.0.0.1:{{ load_balancer_monitor_port }}/
+        use_proxy: false
+      register: __load_balancer_answer
+      until: __load_balancer_answer.status == 200
+      retries: 30
+      delay: 2
+
+    - name: Wait until keepalived runs
+      kubeadm.ha.service_config:
+        name: keepalived.service
+        files: []
+        started: true

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A plan refuses only the drains that are certain to fail. tests/applications asks a real API server."""
+
+from collections import Counter
+
+import pytest
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import placement
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.census import Answer, Census, Pod, Volume, Workload
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.forecast import Forecast
+
+ON_W1 = {"nodeSelector": {"name": "w1"}}
+QUOTA = "403 exceeded quota: a, requested: memory=1Gi, used: memory={}, limited: memory=2Gi"
+TERM = {"topologyKey": "name", "labelSelector": {"matchLabels": {"app": "a"}}}
+APART = {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [TERM]}}}
+LOCAL = Volume(
+    "pv", "a/data", {"nodeSelectorTerms": [{"matchExpressions": [{"key": "name", "operator": "In", "values": ["w1"]}]}]}
+)
+
+
+def node(name, ready="True", **spec):
+    status = {"conditions": [{"type": "Ready", "status": ready}], "allocatable": {"pods": "110", "cpu": "2"}}
+    return {"metadata": {"name": name, "labels": {"name": name}}, "spec": spec, "status": status}
+
+
+def found(
+    operation, *, spec=(), other=(), count=1, cpu=100, elsewhere=1, admission=None, volumes=(), spare=None, **pod
+):
+    workload = Workload("ReplicaSet a/a", Counter(w1=count, w2=elsewhere), dict(spec), Counter(cpu=cpu), admission)
+    pods = [Pod(f"a/a-{number}", "w1", workload, {"app": "a"}, **pod) for number in range(count)]
+    budgets = [{"name": "a/a", "selector": {}, "expectedPods": 9, "desiredHealthy": 9 - spare}] if spare else []
+    census = Census({"w1": node("w1"), "w2": node("w2", **dict(other))}, pods, {}, [*volumes], {"a": budgets})
+    return " ".join(
+        sorted(f"{one['status']}:{one['code']}" for one in Forecast(census, [["w1"]], 300, operation).findings())
+    )
+
+
+@pytest.mark.parametrize(
+    ("given", "of_reboot", "of_removal"),
+    [
+        ({}, "", ""),
+        ({"spec": ON_W1}, "warn:Interruption", "fail:WorkloadUnavailable"),
+        ({"spec": ON_W1, "ready": False}, "", ""),
+        ({"spec": {"nodeSelector": {"lost": "label"}}}, "fail:WorkloadUnavailable", None),
+        (
+            {"other": {"taints": [{"key": "gpu", "effect": "NoSchedule"}]}},
+            "warn:Interruption",
+            "fail:WorkloadUnavailable",
+        ),
+        (
+            {"other": {"taints": [{"key": "gpu", "effect": "NoSchedule"}]}, "spec": {"tolerations": [{"key": "gpu"}]}},
+            "",
+            "",
+        ),
+        ({"other": {"unschedulable": True}}, "warn:Interruption", "fail:WorkloadUnavailable"),
+        ({"other": {"ready": "Unknown"}}, "warn:Interruption", "warn:WorkloadUnavailable"),
+        ({"count": 3, "cpu": 1000}, "warn:Interruption", "warn:WorkloadUnavailable"),
+        ({"count": 2, "cpu": 1000}, "", ""),
+        ({"spec": APART}, "warn:Interruption", "warn:WorkloadUnavailable"),
+        ({"elsewhere": 0, "count": 3}, "warn:Interruption", None),
+        ({"elsewhere": 0, "count": 3, "spare": 1}, "", ""),
+        (
+            {"spec": ON_W1, "count": 2, "spare": 1},
+            "fail:PodDisruptionBudget warn:Interruption",
+            "fail:PodDisruptionBudget fail:WorkloadUnavailable",
+        ),
+        ({"spec": {"tolerations": [{"operator": "Exists"}]}}, "warn:Interruption", None),
+        ({"volumes": [LOCAL], "count": 0}, "warn:LocalData", None),
+        (
+            {"volumes": [LOCAL], "claims": ["a/data"]},
+            "warn:Interruption warn:LocalData",
+            "fail:WorkloadUnavailable warn:LocalData",
+        ),
+        ({"empty_dirs": ["cache"], "grace": 1800}, "warn:GracePeriod warn:LocalData", None),
+        ({"held": "finalizer a", "spec": ON_W1}, "warn:PodsNotEnding", None),
+        ({"refusal": Answer(500, "This pod has more than one PodDisruptionBudget")}, "fail:EvictionRefused", None),
+        ({"refusal": Answer(500, "webhook denied the request: the operator moves it")}, "warn:EvictionRefused", None),
+        ({"admission": Answer(403, QUOTA.format("2048Mi"))}, "", ""),
+        ({"admission": Answer(403, QUOTA.format("3Gi"))}, "fail:WorkloadUnavailable", None),
+        ({"admission": Answer(0, "timed out")}, "warn:WorkloadUnavailable", None),
+    ],
+)
+def test_forecast(given, of_reboot, of_removal):
+    assert found("reboot", **given) == of_reboot
+    assert found("remove_node", **given) == (of_reboot if of_removal is None else of_removal)
+
+
+def test_pod_needs_its_containers_and_sidecars_or_its_largest_init_container():
+    def container(cpu, memory, **more):
+        return {"resources": {"requests": {"cpu": cpu, "memory": memory}}, **more}
+
+    first = [container("2", "1"), container("100m", "1Ki", restartPolicy="Always")]
+    spec = {"containers": [container("0.5", "1e3")], "initContainers": first}
+    assert placement.needs(spec) == {"pods": 1000, "cpu": 2000, "memory": 2024000}
