@@ -94,7 +94,9 @@
   gather_facts: false
   tasks:
     - name: Wait until everything is healthy that was healthy before
-      kubeadm.ha.cluster_health: *health
+      kubeadm.ha.cluster_health:
+        <<: *health
+        leaders: "{{ reboot_made.turns.servers is truthy }}" # the last host may have had them
       delegate_to: "{{ reboot_made.api_host }}"
 
     - name: Spread cluster DNS over several nodes

@@ -75,7 +75,9 @@ class Visitor(threading.Thread):
 
     def run(self):
         while not self.ends.wait(0.1):
-            with contextlib.closing(http.client.HTTPConnection(HOSTS[self.node], 30080, timeout=5)) as connection:
+            with contextlib.closing(
+                http.client.HTTPConnection(HOSTS[self.node].address, 30080, timeout=5)
+            ) as connection:
                 try:
                     connection.request("GET", "/hostname")
                     assert connection.getresponse().read().startswith(b"shop-")

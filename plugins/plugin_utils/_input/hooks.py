@@ -39,7 +39,7 @@ def read(
 
     found: dict[str, dict[str, str]] = {}
     problems = []
-    for name, variable in ((name, f"cluster_hook_{name}") for name in NAMES):
+    for name, variable in ((BEFORE, "cluster_hook_before_drain"), (AFTER, "cluster_hook_after_node")):
         for host in (host for host in hosts if inventory.value(host, variable)):
             path = os.path.abspath(os.path.join(inventory.folder, os.path.expanduser(inventory.value(host, variable))))
             found.setdefault(host, {})[name] = path

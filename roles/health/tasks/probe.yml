@@ -13,7 +13,7 @@
     - name: probe | Start a pod on each node
       kubeadm.ha.pod_probe:
         step: start
-        nodes: "{{ ansible_play_hosts | map('extract', hostvars, health_observation) | map(attribute='node_name', default='') | list }}"
+        nodes: "{{ ansible_play_hosts | map('extract', hostvars) | map(attribute=health_observation ~ '.node_name', default='') | list }}"
         timeout_seconds: 45
       delegate_to: "{{ __health_api_host or 'localhost' }}"
       run_once: true

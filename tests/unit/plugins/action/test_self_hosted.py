@@ -42,6 +42,6 @@ def test_plan_refuses_and_names_the_way_back(plugin, more):
     options = {name: option.get("default") for name, option in plugin.ActionModule.OPTIONS.items()}
     options |= {**groups, "scope": ["cp1"], "observation": "look", **more}
     variables = task_vars({"cp1": {**cluster, "look": RESULT}, "w1": cluster}, groups={**groups, "all": ["cp1", "w1"]})
-    running = SimpleNamespace(_templar=Templar(None), _task=SimpleNamespace(check_mode=False))
+    running = SimpleNamespace(_loader=None, _templar=Templar(None), _task=SimpleNamespace(check_mode=False))
     with pytest.raises(AnsibleActionFail, match=r"\[SelfHosted].*self_hosting_state=static_pods"):
         plugin.ActionModule.plan(running, options, variables)

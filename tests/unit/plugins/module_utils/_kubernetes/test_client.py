@@ -242,3 +242,13 @@ def test_missing_certificate_of_the_kubelet_is_an_error_with_its_name(host: Path
     (host / name).unlink()
     with pytest.raises(RequestFailed, match=name.replace(".", r"\.")):
         kube_api.kubelet_api("192.0.2.10:6443")
+
+
+def test_lists_are_read_in_pages():
+    pages = {
+        "/pods?a=b&limit=250": {"items": [1], "metadata": {"continue": "x="}},
+        "/pods?a=b&limit=250&continue=x%3D": {"items": [2], "metadata": {}},
+    }
+    api = object.__new__(kube_api.KubeApi)
+    api.get = pages.get
+    assert ([*api.each("/pods?a=b")], [*api.each("/unknown")]) == ([1, 2], [])

@@ -27,9 +27,8 @@ class Api:
     def __init__(self, *budgets: dict[str, Any], pods: tuple[dict[str, Any], ...] = ()) -> None:
         self.budgets, self.pods = budgets, pods or (pod("w2"), pod("w1", owner=""), pod(""))
 
-    def find(self, path: str) -> dict[str, Any] | None:
-        assert path == disruptions.BUDGETS
-        return {"items": list(self.budgets)} if self.budgets else None
+    def each(self, path):
+        return self.budgets if path == disruptions.BUDGETS else self.get(path)["items"]
 
     def get(self, path: str) -> dict[str, Any]:
         assert path == "/api/v1/namespaces/shop/pods?labelSelector=app%3Dcart"

@@ -55,6 +55,9 @@ class Api:
             "/api/v1/pods": {"items": []},
         }
 
+    def each(self, path):
+        return self.get(path)["items"]
+
     def get(self, path: str) -> Any:
         if path == "/apis/apps/v1/daemonsets":
             return {"items": [self.objects[PROXY], workload("agent", "")]}

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, approval, records, rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.approval import Step
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
@@ -58,6 +59,12 @@ def test_upgrade_names_the_settings_that_it_would_apply_but_not_its_sources():
     ]
     assert [one.subject for one in found] == ["cluster_containerd_settings"]
     assert advice.after("upgrade", found, []) == advice.Command("site", {"cluster_kubernetes_version": "1.33.4"})
+
+
+def test_due_reboot_is_the_next_command_when_nothing_else_is_wrong():
+    due = Problem("w1", "", "", "", "Run reboot.yml.", "RebootDue")
+    assert advice.after("health", [due], []) == advice.Command("reboot")
+    assert advice.after("health", [due, replace(due, action="Run site.yml.", code="PodRoutes")], []).playbook == "site"
 
 
 def test_advice_keeps_a_snapshot_with_a_space_in_its_path(monkeypatch):
