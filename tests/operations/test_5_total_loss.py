@@ -18,6 +18,8 @@ def test_snapshot_brings_the_cluster_back_and_applications_keep_running(tmp_path
     assert "etcd: total loss" in run.output
     cluster.expect_working()
     assert all(before) and containers() == before
+    # Otherwise, no upgrade would replace CoreDNS and kube-proxy.
+    assert "disabled" not in str(former_user.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-config")["data"])
     for pod in former_user.get(PODS)["items"]:
         if pod["metadata"]["name"].startswith("application-"):
             former_user.delete(f"{PODS}/{pod['metadata']['name']}")

@@ -117,6 +117,7 @@ class Steps:
     def finish(self) -> Result:
         if self._own["is_first"]:
             _end_former_runs(kube_api.local_admin(30.0))
+            _enable_addons(kube_api.local_admin(30.0), self._plan["addons"])
         return {"changed": self._record(unfinished=False)}
 
 
@@ -125,6 +126,17 @@ def _give_keys(active: keys.Keys, retired: keys.Keys, provider: str, used: list[
     if not keys.read() and not active and provider in keys.PROVIDERS:
         active = {f"{provider}:key1-{secrets.token_hex(4)}": keys.new_secret()}
     keys.add([*([] if keys.read() else [*active][:1] or [keys.IDENTITY]), *used], retired | active)
+
+
+def _enable_addons(api: kube_api.KubeApi, sections: list[str]) -> None:
+    """kubeadm records an add-on as disabled if its phase is skipped, and then never upgrades it."""
+    if not (found := api.find(constants.KUBEADM_CONFIG)):
+        return
+    text = found["data"]["ClusterConfiguration"]
+    for section in sections:
+        text = text.replace(f"\n{section}:\n  disabled: true\n", f"\n{section}:\n")
+        text = re.sub(rf"(?m)^{section}:\n(?! )", f"{section}: {{}}\n", text)
+    api.replace(constants.KUBEADM_CONFIG, {**found, "data": {**found["data"], "ClusterConfiguration": text}})
 
 
 def _end_former_runs(api: kube_api.KubeApi) -> None:

@@ -152,6 +152,14 @@ class Configuration:
             ),
         }
 
+    def managed_addons(self) -> list[str]:
+        """The sections of the ClusterConfiguration whose add-ons upgrades have to go on replacing."""
+        has = {
+            ("dns", "coredns"): self.source.has_dns,
+            ("proxy", "kube-proxy"): self.source.kube_proxy_image is not None,
+        }
+        return [section for (section, name), exists in has.items() if exists and not self.given.skips(f"addon/{name}")]
+
     def _fields(self, kind: str, text: str) -> dict[str, Any]:
         """As with site.yml, fields that the inventory does not name stay. Running nodes have them, too."""
         return {
