@@ -31,8 +31,9 @@ from .._kubernetes.kept_changes import ADDONS
 
 TARGETS = {"coredns": "corednsdeployment", "kube-proxy": "kubeproxydaemonset"}
 _FIRST_MINOR = 27  # older phases lack --dry-run or --print-manifest
-# kubeadm's init and join set other values, and an upgrade chooses etcd's image.
-_EXPECTED = re.compile(r"\[etcd]\.(command --initial-cluster(-state)?|image)$")
+_VARYING_FOR_ETCD = re.compile(
+    r"--(initial-cluster|experimental-|watch-progress-|feature-gates=InitialCorruptCheck=true$)"
+)
 
 
 class Change(NamedTuple):
@@ -113,12 +114,25 @@ def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, f
         convert = ("kubectl", "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json")
         present, written = (json.loads(_run(*convert, given=text)) for text in texts)
     present, written = map(object_diff.essence, (present, written))
-    differences = [one for one in object_diff.differences(present, written) if not _EXPECTED.search(one[0])]
     ours, theirs = (one["spec"].get("template", one)["spec"]["containers"] for one in (present, written))
+    if name == "etcd":
+        _without_history(ours[0], theirs[0])
+    differences = [*object_diff.differences(present, written)]
     for container in (one for one in ours if one["name"] == name):
         # A patch with these would keep them at this version.
         container |= {key: theirs[0][key] for key in (["image"] if name in ADDONS else ["image", "command"])}
     return Change(differences, object_diff.patch(present, written) if differences else {}, files)
+
+
+def _without_history(present: Document, written: Document) -> None:
+    """A join sets other flags than init. And etcd keeps the manifest of an older kubeadm until its image changes."""
+    if "readinessProbe" not in present:
+        written.pop("readinessProbe", None)
+    for container in (present, written):
+        flags = [word for word in container["command"] if not _VARYING_FOR_ETCD.match(word)]
+        container |= {"image": "", "ports": [], "command": flags}
+        for probe in ("livenessProbe", "readinessProbe", "startupProbe"):
+            container.get(probe, {}).pop("httpGet", None)
 
 
 def _written(name: str, cluster: str, version: versions.Version, files: Mapping[str, Any]) -> str:
