@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import re
 import urllib.parse
 from collections.abc import Collection, Iterator
@@ -64,6 +65,7 @@ class Cluster:
             why the ``others`` are not Ready, and whether one of these is ``stuck``.
         forbidden: see ``permissions.forbidden``.
         dns_service: what is wrong with the Service of cluster DNS, or empty.
+        kubelet_settings: by node, the configuration with which its kubelet runs, as JSON; empty if unknown.
         stuck, full: see ``stuck_pods.look``.
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
@@ -82,6 +84,7 @@ class Cluster:
     missing_config_maps: list[str]
     forbidden: list[str]
     dns_service: str
+    kubelet_settings: dict[str, str] = field(default_factory=dict)
     stuck: list[dict[str, Any]] = field(default_factory=list)
     full: dict[str, int] = field(default_factory=dict)
     token_keys: list[str] = field(default_factory=list)
@@ -103,10 +106,11 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
     up = sorted(name for name, node in nodes.items() if kube_api.is_ready(node))
     sample = up[:: -(-len(up) // ASKED_KUBELETS) or 1]
     hooks = [*_webhooks(api)]
-    with ThreadPoolExecutor(ASKED_KUBELETS + _NAMESPACES + 1) as pool:
+    with ThreadPoolExecutor(2 * ASKED_KUBELETS + _NAMESPACES + 1) as pool:
         admitted = [pool.submit(_admit, api, name) for name in _namespaces(api, hooks)]
         leaders = pool.submit(components.without_leader, api)
         kubelets = {name: pool.submit(_ask_kubelet, api, name) for name in sample}
+        settings = {name: pool.submit(_settings_of_kubelet, api, name) for name in sample}
         critical = components.pods(api, {*up})
         needed = sorted({name for pod in critical for name in pod.config_maps})
         stuck, full = stuck_pods.look(api, {name: nodes[name] for name in up})
@@ -128,6 +132,7 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
             requests=_requests(api),
             budgets=[*_budgets(api, {*up})],
             kubelets={name: one.result() for name, one in kubelets.items()},
+            kubelet_settings={name: one.result() for name, one in settings.items()},
             without_leader=leaders.result(),
             pod_error=max(one.result() for one in admitted),
         )
@@ -187,6 +192,13 @@ def _ask_kubelet(api: KubeApi, node: str) -> str:
         api.request("GET", f"/api/v1/nodes/{node}/proxy/healthz")
     except RequestFailed as error:
         return str(error).partition("/proxy/healthz: ")[2]
+    return ""
+
+
+def _settings_of_kubelet(api: KubeApi, node: str) -> str:
+    with contextlib.suppress(RequestFailed, KeyError):
+        found = api.request("GET", f"/api/v1/nodes/{node}/proxy/configz")["kubeletconfig"]
+        return json.dumps({**found, "staticPodURL": None, "staticPodURLHeader": None})  # they can have a password
     return ""
 
 

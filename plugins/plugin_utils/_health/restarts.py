@@ -5,7 +5,10 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
@@ -64,7 +67,36 @@ def services(state: State) -> Iterator[Finding]:
 def next_start(state: State) -> Iterator[Finding]:
     for host, found in state.hosts.items():
         for problem in (Problem(host, *one) for one in found.next_start):
-            yield Finding(FAIL if problem.code in ("MissingFiles", "DamagedFile") else WARN, problem)
+            names = _unread_fields(state, host) if problem.subject == constants.KUBELET_CONFIGURATION else None
+            if names is None:
+                yield Finding(FAIL if problem.code in ("MissingFiles", "DamagedFile") else WARN, problem)
+            elif names:
+                yield Finding(WARN, replace(problem, found=f"other values of {some(names)}"))
+
+
+def _unread_fields(state: State, host: str) -> list[str] | None:
+    """Those in a kubelet's file that it does not run with; None if unknown. kubeadm also writes an equal file again."""
+    look, views = state.looks[host], (one.cluster_health for one in state.control_planes.values())
+    running = next((view.kubelet_settings.get(look.node_name) for view in views if view), None)
+    text = look.kubelet.get("configuration")
+    if not running or not text or settings.damage(text):
+        return None
+    effective = json.loads(running)
+    return sorted(
+        name
+        for name, one in settings.load(text).items()
+        if name not in ("apiVersion", "kind") and _differs(one, effective.get(name))
+    )
+
+
+def _differs(written: Any, effective: Any) -> bool:
+    if isinstance(written, dict):
+        return any(
+            _differs(one, effective.get(key) if isinstance(effective, dict) else None) for key, one in written.items()
+        )
+    if isinstance(written, bool):
+        return written != bool(effective)
+    return written not in (None, 0, "", "0", "0s", [], effective)  # kubeadm writes these for the default
 
 
 @check("MissingPermissions", "permissions that kubeadm gives", "all present")

@@ -35,6 +35,7 @@ PODS = {"arguments": {}, "mounts": {}, "patched": {}, "names": [], "missing": {}
 NO_KEY = {"control_plane": {**PODS, "missing": {"kube-apiserver": ["/etc/kubernetes/pki/sa.key"]}}}
 HOOK = {"name": "a.example.com", "configuration": "c", "service": "a/b", "rejects": True, "pods": True}
 BUDGET = {"name": "shop/db", "nodes": ["w1"], "others": {"db-1": "CrashLoopBackOff"}, "stuck": True}
+REWRITTEN = replace(HOST, next_start=[["/var/lib/kubelet/config.yaml", *"abc", "RestartChanges"]])
 STUCK = {"node": "w1", "ends": False, "blame": "node", "cause": "no address", "count": 1, "pods": ["shop/cart"]}
 KUBELET = "kind: KubeletConfiguration\ncgroupDriver: systemd\n"
 NOW = datetime.datetime(2030, 1, 2, tzinfo=datetime.timezone.utc)
@@ -102,6 +103,11 @@ def test_without_any_answer_nothing_that_needs_one_passes():
         (state({"forbidden": ["rotation"]}), "warn cluster MissingPermissions"),
         (state({"stuck": [STUCK]}), "fail w1 PodsNotStarting"),
         (state({"stuck": [{**STUCK, "blame": "application"}]}), ""),
+        (state({"kubelet_settings": {"w1": '{"cgroupDriver": "systemd"}'}}, w1={**kubelet(), "health": REWRITTEN}), ""),
+        (
+            state({"kubelet_settings": {"w1": '{"cgroupDriver": "cgroupfs"}'}}, w1={**kubelet(), "health": REWRITTEN}),
+            "warn w1 RestartChanges",
+        ),
         (state({"full": {"w1": 110}}), "warn w1 UsedUp"),
         (state(w1={"health": replace(HOST, used_up=[["inodes", 9, 9, ""]])}), "fail w1 UsedUp"),
         (state(cp3={"cluster_health": replace(CLUSTER, old_apis={"a": 34})}), "warn cluster RemovedAPI"),
