@@ -100,6 +100,7 @@ def endpoint(cluster, pick):
     if memory.endpoint == "virtual_ip" and "load_balancers" not in memory.groups:
         cluster.install(cluster.lane.balancer)
         memory.groups["load_balancers"] = [cluster.lane.balancer]
+    fill_bundle(cluster)  # the other endpoint needs other packages
 
     def moved():
         return all(cluster.endpoint in cluster.read(name, "/etc/kubernetes/kubelet.conf") for name in cluster.workers)
