@@ -67,6 +67,14 @@
           nodes: "{{ ansible_play_batch | map('extract', __drain.names) | list }}"
       when: __drain_work is defined and inventory_hostname in __drain.names
   always:
+    - name: Record that the node has to pass the probe first
+      kubeadm.ha.node_drain:
+        name: "{{ __drain.names[inventory_hostname] }}"
+        state: noted
+        hook: "{{ __drain.owner }}:probe"
+      delegate_to: "{{ __drain.api_host }}"
+      when: __probe_tried.errors | default('') is truthy
+
     - name: Uncordon the node, unless it was cordoned before
       kubeadm.ha.node_drain:
         name: "{{ __drain.names[inventory_hostname] }}"

@@ -86,8 +86,10 @@ def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
             module.warn(str(problem))
     changes = rewrites.look(api, json.loads(options["patches"] or "{}"))
     files = [file for one in changes.values() for file in patches.added(one.files)]
-    kept = {name: one.patch for name, one in changes.items() if name in kept_changes.ADDONS and one.patch}
-    stores = bool(kept) and kept != kept_changes.stored(api)
+    stored = kept_changes.stored(api)
+    found_now = {name: one.patch for name, one in changes.items() if name in kept_changes.ADDONS and not one.error}
+    kept = {name: patch for name, patch in {**stored, **found_now}.items() if patch}
+    stores = kept != stored
     if not module.check_mode:
         for file in files:
             file.apply()
@@ -97,7 +99,7 @@ def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
 
 
 def end(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
-    if not kept_changes.stored(api):
+    if not api.find(kept_changes.PATH):
         return []
     if not module.check_mode:
         kept_changes.apply(api)

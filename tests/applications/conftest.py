@@ -4,13 +4,13 @@
 import contextlib
 
 import pytest
-from support import answers, playbook, succeed
+from support import KUBECONFIG, answers, playbook, succeed
 
 
 @pytest.fixture(scope="session", autouse=True)
 def cluster(boot, keeps_lab):
-    boot()
-    if not (keeps_lab and answers()):
+    if not (keeps_lab and KUBECONFIG.exists() and answers()):
+        boot()
         succeed(playbook())
 
 

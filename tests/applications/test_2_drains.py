@@ -108,6 +108,7 @@ def test_node_that_returns_broken_stays_cordoned_and_stops_the_run(undo):
     assert (stopped.code, rebooted(stopped)) == (2, ["w1"])
     assert re.search(r"w1: probe pod: .*no IP addresses.*\[PodsNotStarting]", stopped.output)
     assert kubectl("get node w1 -o jsonpath={.spec.unschedulable}") == "true"
+    assert "[OpenHook]" in lines(play("reboot", "--limit", "w2", reboot_force=True), "Error")
     host("w1").check_output("grep -rl leaked /var/lib/cni/networks | xargs rm")
     assert rebooted(succeed(play("reboot", "--limit", "workers"))) == []
     assert kubectl("get node w1 -o jsonpath={.spec.unschedulable}") == ""

@@ -117,8 +117,8 @@ def dead_worker(cluster: None, dead: list[str]) -> str:
     return DEAD_WORKER
 
 
-def ignore(code):
-    return "-e", json.dumps({"cluster_kubeadm_ignore_preflight_errors": [code]})
+def ignore(*codes):
+    return "-e", json.dumps({"cluster_kubeadm_ignore_preflight_errors": codes})
 
 
 def test_disruption_budget_stops_the_removal_and_the_worker_stays_schedulable(inventory: Path) -> None:
@@ -136,7 +136,13 @@ def test_disruption_budget_stops_the_removal_and_the_worker_stays_schedulable(in
     before = guarded_pod()
     assert before
 
-    run = remove(NEW, inventory, "-e", "remove_node_drain_timeout_seconds=5", *ignore("PodDisruptionBudget"))
+    run = remove(
+        NEW,
+        inventory,
+        "-e",
+        "remove_node_drain_timeout_seconds=5",
+        *ignore("PodDisruptionBudget", "WorkloadUnavailable"),
+    )
     assert "Warning: cluster: PodDisruptionBudget default/guarded: found no eviction allowed" in run.output
     assert run.code != 0
     assert f'pods/"{before["metadata"]["name"]}"' in run.output.replace("\\", "")
@@ -153,7 +159,8 @@ def test_disruption_budget_stops_the_removal_and_the_worker_stays_schedulable(in
 
 def test_drains_resets_and_removes_a_running_worker(inventory: Path) -> None:
     api().delete(f"{RELEASE.budgets}/guarded")
-    checked = succeed(remove(NEW, inventory, "--check", "--diff"))
+    checked = succeed(remove(NEW, inventory, "--check", "--diff", *ignore("WorkloadUnavailable")))
+    assert "ReplicaSet default/guarded: found no other node" in checked.output
     assert nodes().keys() >= {NEW}
     run = succeed(remove(NEW, inventory, "--diff", *ignore("WorkloadUnavailable")))  # its pod fits on no other node
     assert "default/guarded: found 0 Ready pods" in flat(run)

@@ -40,7 +40,7 @@ class RequestFailed(Failure):
     @property
     def reason(self) -> str:
         """The message without the request."""
-        return _REQUEST.sub(r"\2", str(self))
+        return _REQUEST.sub(r"\2", str(self)).rstrip(".")
 
     def explained(self) -> str:
         # The plain text has no code, because other messages quote it as their reason.

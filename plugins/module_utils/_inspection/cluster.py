@@ -146,7 +146,9 @@ def _token_keys(api: KubeApi) -> list[str]:
 
 
 def _old_apis(api: KubeApi) -> dict[str, int]:
-    return deprecated_apis(api.request("GET", "/metrics", accept="text/plain", timeout=30).get("text", ""))
+    with contextlib.suppress(RequestFailed):
+        return deprecated_apis(api.request("GET", "/metrics", accept="text/plain", timeout=30).get("text", ""))
+    return {}
 
 
 def deprecated_apis(metrics: str) -> dict[str, int]:

@@ -80,7 +80,7 @@ def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
 
     names = [*static_pods.NAMES, *ADDONS]
     with ThreadPoolExecutor(3) as pool:
-        return {name: change for name, change in zip(names, pool.map(compare, names)) if any(change)}
+        return dict(zip(names, pool.map(compare, names)))
 
 
 def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
@@ -92,6 +92,7 @@ def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
             "patch": json.dumps(one.patch) if object_diff.is_printable(one.patch) else "",
         }
         for name, one in look(api, wanted_patches).items()
+        if one.differences or one.error
     }
 
 

@@ -21,7 +21,7 @@ from .components import seconds_since
 NODE, UNCLEAR, APPLICATION = "node", "unclear", "application"
 EVENTS = "/api/v1/events?fieldSelector=involvedObject.kind%3DPod"
 
-_START_SECONDS, _END_SECONDS = 300, 60
+_START_SECONDS, _END_SECONDS, _SETTLE_SECONDS = 300, 60, 20
 _NAMED_PODS, _CAUSES_OF_A_NODE = 5, 5
 _BEFORE_START = ("ContainerCreating", "PodInitializing")
 _ASIDE = ("Scheduled", "SandboxChanged", "DNSConfigForming", "TaintManagerEviction", "BackOff", "MissingClusterDNS")
@@ -39,7 +39,9 @@ _OF_SPECIFICATION = re.compile(
     re.IGNORECASE,
 )
 _MISSING_DRIVER = re.compile(r"registered CSI drivers|helper program|unknown filesystem type|kube-api-access-")
-_NOISE = re.compile(r'rpc error: code = \w+ desc = | ?\\?"?\b[0-9a-f][0-9a-f_-]{31,}\\?"?|\(combined from [\w ]+\): ')
+_NOISE = re.compile(
+    r'rpc error: code = \w+ desc = | ?\\?"?(?:\b|(?<=pod))[0-9a-f][0-9a-f_-]{31,}\\?"?|\(combined from [\w ]+\): '
+)
 
 
 class Sign(NamedTuple):
@@ -141,7 +143,7 @@ def look(api: KubeApi, nodes: Mapping[str, Document]) -> tuple[list[dict[str, An
     groups: dict[tuple[str, bool, str], dict[str, list[str]]] = {}
     for uid, one in signs.items():
         blame, cause = judge(one, events.get(uid, ("", "")))
-        if blame:
+        if blame and ready[one.node] > _SETTLE_SECONDS:
             cause = re.sub(rf"(?<![\w ]){re.escape(one.name.partition('/')[2])}(?![a-z0-9])", "POD", cause)
             groups.setdefault((one.node, one.ends, blame), {}).setdefault(cause, []).append(one.name)
     stuck = [

@@ -96,7 +96,11 @@ def _attempt(pod: Mapping[str, Any], process: str) -> Iterator[Record]:
             )
     status = FAIL if all(any(one.result()) for one in peers.values()) else WARN
     for peer, (reason, size) in ((peer, one.result()) for peer, one in peers.items()):
-        silent += ((status, one) for one in probes.problems(node, probes.POD, {peer: reason}))
+        # A single peer may be the broken one, or may have ended.
+        silent += (
+            (status if len(pod["peers"]) > 1 else WARN, one)
+            for one in probes.problems(node, probes.POD, {peer: reason})
+        )
         if size:
             found = f"an answer to small packets, and none to those of {size} bytes"
             action = "Compare the MTU of both hosts, of the network between them, and of the pod network."

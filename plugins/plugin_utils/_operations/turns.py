@@ -94,7 +94,7 @@ def decide(state: State, hosts: Collection[str], batch: str, most: str, *, begin
         step = size if KINDS[kind] == _WORKERS else 1
         made.batches[KINDS[kind]] += (alike[start : start + step] for start in range(0, len(alike), step))
     continued = {host for host in order[:count] if begins_here and host in begun and rank(host)[0] == rank(order[0])[0]}
-    made.begun = sorted(host for host in continued & hooks.keys() if hooks[host][1] == AFTER)
+    made.begun = sorted(host for host in continued & hooks.keys() if hooks[host][1] != BEFORE)
     for host in sorted({*hooks, *down - {*order}}):
         operation, hook = hooks.get(host, ("", ""))
         # The hooks of a removal can destroy what a node that stays still needs.
@@ -102,7 +102,7 @@ def decide(state: State, hosts: Collection[str], batch: str, most: str, *, begin
             if host not in continued:
                 made.resumed[host] = {
                     "operation": operation,
-                    "hooks": {BEFORE: [BEFORE, AFTER], AFTER: [AFTER]}.get(hook, []),
+                    "hooks": [BEFORE] * (hook == BEFORE) + [AFTER] * bool(hook),
                 }
         elif operation:
             waits = order and (host in wanted.workers or host in wanted.control_plane)

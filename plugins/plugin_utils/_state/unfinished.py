@@ -164,6 +164,12 @@ def open_hooks(cluster: Observation) -> dict[str, tuple[str, str]]:
 
 
 def open_hook(name: str, operation: str, hook: str) -> Problem:
+    if hook == "probe":
+        action = (
+            f"Repair the node, and run {operation}.yml for it. To leave it cordoned and go on without it, run "
+            f"`kubectl annotate node {name} {constants.OPEN_HOOK}- {constants.DRAINED}-`."
+        )
+        return Problem(f"node {name}", "probe pod", "a failure in the last run", "a working pod", action, "OpenHook")
     action = (
         f"Run {operation}.yml for this node, which repeats it. "
         f"To give the hook up, run `kubectl annotate node {name} {constants.OPEN_HOOK}-`."
