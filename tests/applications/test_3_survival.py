@@ -20,12 +20,13 @@ from objects import (
     play,
     pod_spec,
     report,
+    run_on,
     temporary_objects,
     wait_for,
     workload,
 )
-from release import upgrade_target
-from support import api, host, succeed
+from release import upgrade_target, variables
+from support import api, eventually, host, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
@@ -40,7 +41,7 @@ def configure(text):
     api().request("PATCH", CONFIGURATION, {"data": {"ClusterConfiguration": text}}, "application/merge-patch+json")
 
 
-def test_new_programs_refuse_flags_before_the_first_restart(undo):
+def test_new_programs_refuse_flags_and_removed_apis_are_named_before_the_first_restart(undo):
     if not upgrade_target().startswith("1.34."):
         pytest.skip("these flags are chosen for 1.34")
     before = api().get(CONFIGURATION)["data"]["ClusterConfiguration"]
@@ -53,7 +54,17 @@ def test_new_programs_refuse_flags_before_the_first_restart(undo):
     for section, (name, value) in flags.items():
         changed[section].setdefault("extraArgs", []).append({"name": name, "value": value})
     configure(yaml.safe_dump(changed))
-    run = play("upgrade", cluster_kubernetes_version=upgrade_target())
+    # Only one API server serves this API, and so only its metrics show the request.
+    group, path = "admissionregistration.k8s.io/v1beta1", SCHEDULER.replace("scheduler", "apiserver")
+    read = f"kubectl --kubeconfig /etc/kubernetes/admin.conf -s https://{HOSTS['cp3'].address}:6443 get --raw"
+    request = f"{read} /readyz && {read} /apis/{group}/validatingadmissionpolicies"
+    undo(eventually, lambda: "NotFound" in host("cp3").run(request).stderr, "the former API server")
+    change = f"sed 's,- kube-apiserver$,&\\n    - --runtime-config={group}=true,' {path} >/root/new"
+    run_on(undo, "cp3", f"cp -p {path} /root/old && {change} && mv /root/new {path}", f"mv /root/old {path}")
+    eventually(lambda: host("cp3").run(request).rc == 0, "the deprecated API")
+    ignored = [*variables()["cluster_kubeadm_ignore_preflight_errors"], "ChangedByHand"]
+    run = play("upgrade", cluster_kubernetes_version=upgrade_target(), cluster_kubeadm_ignore_preflight_errors=ignored)
+    assert f"validatingadmissionpolicies of {group}: found requests to the API server on cp3," in run.output
     assert (run.code, run.changes, temporary_objects()) == (2, set(), [])
     assert "flags of kube-apiserver: found unknown flag: --cloud-provider" in run.output
     assert "cannot set feature gate JobPodReplacementPolicy to false" in run.output
