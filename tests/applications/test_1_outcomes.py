@@ -83,7 +83,7 @@ def test_ready_nodes_on_which_pods_do_not_work_fail(undo):
     # Without an ICMP message, as in a switch. Connections of SSH and of the kubelet keep working.
     drop = "FORWARD -m length --length 1401:65535 -j DROP"
     run_on(undo, "w1", f"iptables -I {drop}", f"iptables -D {drop}")
-    run_on(undo, "cp2", "ip link set host0 mtu 1600", "ip link set host0 mtu 1500")
+    run_on(undo, "cp1", "ip link set host0 mtu 1600", "ip link set host0 mtu 1500")
     undo(restart_api_server, "cp3")
     new_keys = "openssl genrsa -traditional -out sa.key 2048 && openssl pkey -in sa.key -pubout -out sa.pub"
     run_on(
@@ -96,7 +96,7 @@ def test_ready_nodes_on_which_pods_do_not_work_fail(undo):
     assert "probe pod: no start" in found["fail w2 PodsNotStarting"]
     assert "253 of 253" in found["fail w2 UsedUp"]
     assert "none to those of 1500 bytes" in found["fail w1 MTU"]
-    assert "1600, expected 1500" in found["warn cp2 MTU"]
+    assert "1600, expected 1500" in found["warn cp1 MTU"]
     assert "sa.key" in found["fail cluster DifferentKeys"]
     assert "running API server" in found["fail cp3 TokenRejected"]
     assert "token rejected" in found["fail cp1 TokenRejected"]

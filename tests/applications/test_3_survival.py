@@ -26,7 +26,7 @@ from objects import (
     workload,
 )
 from release import upgrade_target, variables
-from support import api, eventually, host, succeed
+from support import api, eventually, host, node_is_ready, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
@@ -58,10 +58,11 @@ def test_new_programs_refuse_flags_and_removed_apis_are_named_before_the_first_r
     group, path = "admissionregistration.k8s.io/v1beta1", SCHEDULER.replace("scheduler", "apiserver")
     read = f"kubectl --kubeconfig /etc/kubernetes/admin.conf -s https://{HOSTS['cp3'].address}:6443 get --raw"
     request = f"{read} /readyz && {read} /apis/{group}/validatingadmissionpolicies"
+    undo(eventually, lambda: node_is_ready("cp3"), "its kubelet")
     undo(eventually, lambda: "NotFound" in host("cp3").run(request).stderr, "the former API server")
     change = f"sed 's,- kube-apiserver$,&\\n    - --runtime-config={group}=true,' {path} >/root/new"
     run_on(undo, "cp3", f"cp -p {path} /root/old && {change} && mv /root/new {path}", f"mv /root/old {path}")
-    eventually(lambda: host("cp3").run(request).rc == 0, "the deprecated API")
+    eventually(lambda: host("cp3").run(request).rc == 0 and node_is_ready("cp3"), "the deprecated API")
     ignored = [*variables()["cluster_kubeadm_ignore_preflight_errors"], "ChangedByHand"]
     run = play("upgrade", cluster_kubernetes_version=upgrade_target(), cluster_kubeadm_ignore_preflight_errors=ignored)
     assert f"validatingadmissionpolicies of {group}: found requests to the API server on cp3," in run.output
