@@ -24,7 +24,7 @@ def look(run: systemd.Runner) -> dict[str, Any]:
     Returns:
         ``settings``: those in its file that are not its defaults; None if containerd cannot read the file.
         ``withheld``: the names of those that can be secrets. ``mirrors``: as in ``cluster_registry_mirrors``, from the
-        files of this collection. ``has_proxy``: a run has set one.
+        files of this collection. ``other_mirrors``: the paths of other such files. ``has_proxy``: a run has set one.
     """
     program, text = find_program(runtime_releases.containerd()), read_text(runtime_files.CONTAINERD_CONFIG)
     if not program or text is None:
@@ -41,6 +41,7 @@ def look(run: systemd.Runner) -> dict[str, Any]:
         "settings": found,
         "withheld": withheld,
         "mirrors": _mirrors(),
+        "other_mirrors": sorted(filter(_has_other_mirror, glob.glob(f"{runtime_files.CONTAINERD_HOSTS}/*/hosts.toml"))),
         "has_proxy": os.path.exists(runtime_files.proxy_file("containerd.service", {}).path),
     }
 
@@ -59,6 +60,14 @@ def _named(table: Mapping[str, Any], default: Any, words: set[str], withheld: li
         elif name in words:
             found[name] = value
     return found
+
+
+def _has_other_mirror(path: str) -> bool:
+    """kubespray's default file names only Docker Hub itself."""
+    text = read_text(path) or ""
+    servers = {*re.findall(r"""(?m)^\s*(?:\[host\.|server\s*=\s*)["']([^"']+)""", text)}
+    is_default = servers <= {"https://docker.io", "https://registry-1.docker.io"}
+    return not (is_default or text.startswith(runtime_files.HEADER))
 
 
 def _mirrors() -> dict[str, list[dict[str, Any]]]:

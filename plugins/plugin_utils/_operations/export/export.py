@@ -137,6 +137,8 @@ def _objects(made: Export, recorded: Mapping[str, Any], api: Found) -> None:
     made.variables["cluster_kubeadm_skip_phases"] = [phase for phase in _ADDONS if phase not in managed]
     for name in sorted({*api["workloads"]} - {_ADDONS[phase] for phase in managed}):
         made.note(UNMANAGED, f"The {name} in kube-system")
+    if "addon/coredns" in managed and recorded.get("certificatesDir") == constants.KUBESPRAY_CERTIFICATES:
+        made.note(SUPPLY, "An upgrade replaces kubespray's CoreDNS with kubeadm's. Read docs/kubespray.md before it")
     if api["users"]:
         made.note(SUPPLY, "Set cluster_users. Otherwise site.yml removes the rights of these users", api["users"])
 
@@ -149,8 +151,10 @@ def _share(made: Export, seen: Mapping[str, Found]) -> None:
         values = [made.hosts[host].get(name) for host in (made.hosts if is_of_all else with_kubelet)]
         others = [own[name] for own in made.hosts.values() if name in own]
         if values[0] is not None and all(one == values[0] for one in (*values, *others)):
-            made.variables[name] = values[0]
-            for own in made.hosts.values():
-                own.pop(name, None)
+            is_cri = name == "cluster_containerd_cri_settings"
+            made.variables[name] = machines.without_files(values[0])[0] if is_cri else values[0]
+            if made.variables[name] == values[0]:
+                for own in made.hosts.values():
+                    own.pop(name, None)
     if any("kubespray" in found["kubelet_unit"] for found in seen.values()):
         made.note(SUPPLY, "kubespray built this cluster. docs/kubespray.md describes its takeover, also that of etcd")

@@ -94,12 +94,28 @@ def _containerd(made: Export, host: str, found: Found) -> None:
         cluster_containerd_settings=fields.pruned({**others, "version": {}, "imports": {}}, ({},)),
         cluster_registry_mirrors=found["mirrors"],
     )
+    if paths := without_files(cri)[1]:
+        text = f"containerd's settings name {', '.join(paths)}, which no run installs. Only the present hosts keep them"
+        made.note(SUPPLY, f"{text}. Read docs/operations/export.md before you add or reinstall a host", [host])
+    for path in found["other_mirrors"]:
+        made.note(SUPPLY, f"Add the mirrors in {path} to cluster_registry_mirrors, or new hosts lack them", [host])
     for name in found["withheld"]:
         variable = "cluster_registry_credentials" if name in ("configs", "auths") else "it in containerd's settings"
         text = f"The setting `{name}` in containerd's file can have a secret. Set {variable}, or site.yml removes it"
         made.note(SUPPLY, text, [host])
     if found["has_proxy"]:
         made.note(SUPPLY, "Set cluster_proxy, which can have a password. Otherwise site.yml removes the proxy", [host])
+
+
+def without_files(cri: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    """The CRI settings with which a new host starts pods, and the paths that are left out for this."""
+    rest = json.loads(json.dumps(cri))
+    runtimes = find(rest, "containerd.runtimes") or {}
+    paths = {one.pop("base_runtime_spec", "") for one in runtimes.values()}
+    options = find(runtimes, "runc.options") or {}
+    if options.get("BinaryName", "").endswith("/runc"):  # runc must not take the place of another program
+        paths.add(options.pop("BinaryName"))
+    return fields.pruned(rest, ({},)), sorted(paths - {""})
 
 
 def load_balancer(made: Export, host: str, found: Found) -> None:

@@ -240,3 +240,47 @@ def test_our_proxies_keep_their_port_and_their_load_balancer():
     assert with_endpoint(usual, usual, local_proxy=True) == ["local", None, None]
     assert with_endpoint(other, other, local_proxy=True) == ["local", other, None]
     assert with_endpoint(usual, usual, ["lb", "127.0.0.1"], local_proxy=True, haproxy=haproxy)[2] == "lb:8443"
+
+
+def with_containerd(runtimes, **more):
+    table = {"plugins": {"io.containerd.grpc.v1.cri": {"containerd": {"runtimes": runtimes}}}}
+    read = {"program": "", "settings": table, "withheld": [], "mirrors": {}, "other_mirrors": [], "has_proxy": False}
+    return made_of({host: {**one, "containerd": read | more} for host, one in cluster().items()})
+
+
+@pytest.mark.parametrize("others", [{}, {"crun": {"options": {"BinaryName": "/usr/bin/crun"}}}])
+def test_new_hosts_get_no_paths_of_files_that_only_the_old_ones_have(others):
+    runc = {"base_runtime_spec": "/etc/containerd/cri-base.json", "options": {"BinaryName": "/usr/local/bin/runc"}}
+    made, name = with_containerd({"runc": runc, **others}), "cluster_containerd_cri_settings"
+    assert made.variables.get(name) == ({"containerd": {"runtimes": others}} if others else None)
+    assert [own[name]["containerd"]["runtimes"] for own in made.hosts.values()] == [{"runc": runc, **others}] * 2
+    assert "cri-base.json" in writing.report(made)
+    assert name not in with_containerd(others).hosts["w1"]
+
+
+def test_mirrors_in_the_files_of_others_are_named(tmp_path, monkeypatch):
+    texts = {
+        "docker.io": 'server = "https://docker.io"\n[host."https://registry-1.docker.io"]\n  skip_verify = false\n',
+        "ghcr.io": f'{containerd.runtime_files.HEADER}[host."https://mirror.example.com"]\n',
+        "quay.io": f'[host."https://mirror.example.com".header]\n  authorization = "{SECRET}"\n',
+    }
+    for registry, text in texts.items():
+        (tmp_path / registry).mkdir()
+        (tmp_path / registry / "hosts.toml").write_text(text)
+    monkeypatch.setattr(containerd.runtime_files, "CONTAINERD_HOSTS", str(tmp_path))
+    monkeypatch.setattr(containerd.runtime_files, "CONTAINERD_CONFIG", __file__)
+    monkeypatch.setattr(containerd, "find_program", str)
+    read = containerd.look(lambda _argv: (0, "", ""))
+    report = writing.report(with_containerd({}, **read))
+    assert [registry for registry in texts if f"{registry}/hosts.toml" in report] == ["quay.io"]
+    assert SECRET not in str(read)
+
+
+@pytest.mark.parametrize(
+    ("folder", "dns", "is_named"), [("ssl", "{}", True), ("ssl", "{disabled: true}", False), ("pki", "{}", False)]
+)
+def test_coredns_of_kubespray_is_named_if_kubeadm_will_replace_it(folder, dns, is_named):
+    seen = cluster()
+    seen["cp1"]["api"]["finished_phases"] = ["addon/coredns"]
+    seen["cp1"]["api"]["settings"]["cluster"] += f"certificatesDir: /etc/kubernetes/{folder}\ndns: {dns}\n"
+    assert ("CoreDNS" in writing.report(made_of(seen))) == is_named
