@@ -21,7 +21,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import WRITTEN, read_text, write_atomic
-from .._host import runtime_releases, systemd
+from .._host import platforms, runtime_releases, systemd
 
 FOLDER = "/var/lib/kubeadm.ha/images"
 """It has KEY.tar for each image, and KEY.names with its names. The last name has the digest."""
@@ -36,7 +36,7 @@ images() {{ {ctr} images "$@"; }}
 present=$(images list --quiet) || exit
 for names in {folder}/*.names; do
     [ -e "$names" ] && printf '%s\\n' "$present" | grep -qvxFf - "$names" || continue
-    images import "${{names%.names}}.tar" || failed=1
+    images import "${{names%.names}}.tar" || images import {platform} "${{names%.names}}.tar" || failed=1
     while read -r name; do images label "$name" {pin}=pinned >/dev/null || failed=1; done <"$names"
 done
 exit "${{failed:-0}}"
@@ -91,6 +91,9 @@ class Images:
     def __init__(self, module: AnsibleModule, socket: str) -> None:
         self._module = module
         self._ctr = ["ctr", f"--address={socket}", "--namespace=k8s.io"]
+        # Without it, containerd 1 also wants 386 on amd64, and arm on arm64. It is the second attempt, because it
+        # excludes other variants of the processor.
+        self._platform = f"--platform=linux/{platforms.architecture()}"
 
     def keep(self, image: Mapping[str, Any]) -> bool:
         """Keep an image from its archive, or from containerd if it has it. Return False without both."""
@@ -106,7 +109,8 @@ class Images:
                 )
             self._module.atomic_move(image["archive"], archive)
             os.chown(archive, 0, 0)
-            self._images("import", archive)
+            if self._run(*self._ctr, "images", "import", archive)[0] != 0:
+                self._images("import", self._platform, archive)
         elif self._has(names):
             if self._run(*self._ctr, "images", "export", archive, *names)[0] != 0:  # its layers were discarded
                 return False
@@ -136,7 +140,9 @@ class Images:
 
     def guard(self) -> Iterator[Change]:
         """The changes that start the timer."""
-        program = _RESTORE.format(written=WRITTEN, ctr=shlex.join(self._ctr), folder=FOLDER, pin=_PIN)
+        program = _RESTORE.format(
+            written=WRITTEN, ctr=shlex.join(self._ctr), folder=FOLDER, pin=_PIN, platform=self._platform
+        )
         files = [one for path, text in {PROGRAM: program, **_FILES}.items() for one in file_change(path, text, 0o644)]
         yield from files
         if files or not is_guarded(self._module):
