@@ -23,12 +23,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 
 from .._input import variables
 from .._input.inventory import Inventory
-from .._subjects.bundle import artifacts, needs
+from .._subjects.bundle import artifacts, debs, needs
 from .._subjects.bundle.artifacts import Artifact, Platform
 from .._subjects.hosts import machine_checks
 from . import upgrade
 
-SYSTEMS = tuple(f"{name}-{number}" for name, numbers in machine_checks.SYSTEMS.items() for number in numbers)
+_SUPPORTED = tuple(f"{name}-{number}" for name, numbers in machine_checks.SYSTEMS.items() for number in numbers)
+SYSTEMS = tuple(dict.fromkeys((*debs.SUITES, *_SUPPORTED)))
 
 
 def _wrong(variable: str, found: Any, expected: str) -> Problem:

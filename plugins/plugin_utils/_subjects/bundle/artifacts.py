@@ -126,14 +126,16 @@ class Reference(NamedTuple):
 
 
 def containers(value: Any) -> Iterator[Mapping[str, Any]]:
-    """The containers with an image in objects of any kind."""
+    """The containers with an image in objects of any kind. Istio's webhook replaces the placeholder ``auto``."""
     if isinstance(value, Mapping):
         for name, inner in value.items():
             if name in ("containers", "initContainers") and isinstance(inner, list):
                 yield from (
                     one
                     for one in inner
-                    if isinstance(one, Mapping) and isinstance(one.get("image"), str) and one["image"]
+                    if isinstance(one, Mapping)
+                    and isinstance(one.get("image"), str)
+                    and one["image"] not in ("", "auto")
                 )
             else:
                 yield from containers(inner)

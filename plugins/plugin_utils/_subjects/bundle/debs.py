@@ -20,7 +20,13 @@ from . import tools
 from .artifacts import PACKAGE, Artifact, Platform
 from .store import Store, sha256
 
-SUITES = {"debian-12": "bookworm", "debian-13": "trixie", "ubuntu-22.04": "jammy", "ubuntu-24.04": "noble"}
+SUITES = {
+    "debian-12": "bookworm",
+    "debian-13": "trixie",
+    "ubuntu-22.04": "jammy",
+    "ubuntu-24.04": "noble",
+    "ubuntu-26.04": "resolute",
+}
 _OF_DEBIAN = {"arm": "armhf", "ppc64le": "ppc64el"}
 
 

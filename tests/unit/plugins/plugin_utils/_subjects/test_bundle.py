@@ -11,8 +11,15 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import making
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts, registries, verification
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
+    artifacts,
+    debs,
+    registries,
+    verification,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import (
     IMAGE,
     PACKAGE,
@@ -159,3 +166,14 @@ def test_image_for_an_architecture_is_the_one_for_linux_that_all_processors_run(
         "linux/arm64/v8",
         "",
     ]
+
+
+def test_placeholder_that_a_webhook_replaces_is_no_image():
+    pod = {"containers": [{"image": "auto"}, {"image": "example.com/auto"}]}
+    assert [*artifacts.containers(pod)] == [{"image": "example.com/auto"}]
+
+
+def test_bundle_can_have_the_packages_of_ubuntu_26_04():
+    options = {"systems": ["ubuntu-26.04"], "architectures": [], "upgrade_from": "", "versions": [], "sources": {}}
+    assert [*making.check(options, Version(34, 3))] == []
+    assert " resolute " in debs.sources(artifacts.Platform("ubuntu-26.04", "amd64"))[0]
