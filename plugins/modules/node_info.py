@@ -498,7 +498,7 @@ def main() -> None:
     ports = {*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, options["etcd_client_port"]}
     ports.update(map(int, re.findall(r":(\d+)$", options["endpoint"])))
     ports.update([proxy["balancer_port"]] if proxy else [])
-    needed = [*(f"{port}/tcp" for port in sorted(ports)), "8472/udp"]
+    needed = [*(f"{port}/tcp" for port in sorted(ports)), "8472/udp", "7946/tcp", "7946/udp"]
     kind["blocked"] = firewall.blocked(needed, kind["interface"], (found["virtual_ip"] or {}).get("interface", ""))
     kind["opened"] = opening.applied(module.run_command) if options["settings"] else None
     prepared = preparation.look(options["settings"]) if options["settings"] else None

@@ -35,6 +35,7 @@ class Needs:
         pods: the subnets of pods, separated by commas.
         balancer_port: the port of HAProxy; None for the port of the endpoint.
         ignored: codes of the problems that the user ignores, in lower case.
+        metallb: the nodes run MetalLB.
     """
 
     node_ports: tuple[int, int] = constants.NODE_PORTS
@@ -46,6 +47,7 @@ class Needs:
     pods: str = ""
     balancer_port: int | None = None
     ignored: frozenset[str] = frozenset()
+    metallb: bool = False
 
     @classmethod
     def of(cls, variables: Mapping[str, Any], *, external_etcd: bool) -> Needs:
@@ -62,6 +64,7 @@ class Needs:
             pods=str(variables.get("cluster_pod_subnet") or ""),
             balancer_port=variables.get("cluster_load_balancer_port"),
             ignored=frozenset(str(name).lower() for name in variables.get(IGNORE_VARIABLE) or ()),
+            metallb=bool(variables.get("cluster_metallb_addresses")),
         )
 
     def ignores(self, code: str) -> bool:

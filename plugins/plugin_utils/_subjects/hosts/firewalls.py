@@ -29,6 +29,7 @@ _OF_NETWORKS: Mapping[str, Mapping[str, int]] = {
     pod_network.CALICO: dict.fromkeys(("179/tcp", _IP_IN_IP), UNCHECKED),
     pod_network.CILIUM: dict.fromkeys(("4240/tcp", "8472/udp"), UNCHECKED),
 }
+_OF_METALLB = ("7946/tcp", "7946/udp")
 _KNOWN = (pod_network.BRIDGE, pod_network.FLANNEL)
 _UNKNOWN = "the ports of the pod network"
 # What Calico's own manifest needs. The rules of a firewall are not checked for it.
@@ -46,6 +47,7 @@ class Duties(NamedTuple):
         node_ports: first and last port for Services of type NodePort.
         balancer_port: the port of its HAProxy.
         vrrp: it shares a virtual IP with another load balancer.
+        metallb: it has a speaker of MetalLB, which announces every address if it sees no other one.
     """
 
     api_server: bool = False
@@ -55,6 +57,7 @@ class Duties(NamedTuple):
     node_ports: tuple[int, int] = constants.NODE_PORTS
     balancer_port: int = 0
     vrrp: bool = False
+    metallb: bool = False
 
 
 def needed(duties: Duties) -> dict[str, int]:
@@ -69,6 +72,8 @@ def needed(duties: Duties) -> dict[str, int]:
         found[POD_TRAFFIC] = ESSENTIAL if duties.network == pod_network.BRIDGE else USEFUL
         node_ports = "-".join(map(str, sorted({max(port, 1) for port in duties.node_ports})))
         found |= {f"{node_ports}/{protocol}": UNCHECKED for protocol in ("tcp", "udp")}
+    if duties.metallb:
+        found |= dict.fromkeys(_OF_METALLB, USEFUL)
     if duties.balancer_port:
         found[f"{duties.balancer_port}/tcp"] = ESSENTIAL
     if duties.vrrp:
@@ -83,7 +88,7 @@ def checked(duties: Duties, *, is_new: bool = True) -> list[str]:
         return [
             one
             for one, level in levels.items()
-            if level == ESSENTIAL or (one == POD_TRAFFIC and duties.network in _KNOWN)
+            if level == ESSENTIAL or one in _OF_METALLB or (one == POD_TRAFFIC and duties.network in _KNOWN)
         ]
     unknown = [] if is_known else [_CALICO if duties.network == pod_network.CALICO else _UNKNOWN]
     return [*(one for one, level in levels.items() if level != UNCHECKED), *unknown]

@@ -384,6 +384,7 @@ def duties(candidate: Candidate, needs: Needs) -> firewalls.Duties:
         etcd_ports=constants.ETCD_PORTS[:2] if candidate.control_plane and needs.etcd_data else (),
         network=needs.network,
         node_ports=needs.node_ports,
+        metallb=needs.metallb,
     )
 
 

@@ -117,3 +117,14 @@ def test_workers_get_the_node_ports_of_the_control_planes() -> None:
     applied = {"cluster_configuration": {"apiServer": {"extraArgs": {"service-node-port-range": "30000-30099"}}}}
     found = open_firewalls.decide(cluster.wanted(details=opening("w1", applied=applied)), behind(cluster))
     assert found["w1"].ports == ["10250/tcp", "30000-30099/tcp", "30000-30099/udp"]
+
+
+def test_ports_of_metallb_are_opened_and_otherwise_only_cause_a_warning() -> None:
+    cluster, ports = SimulatedCluster(1, 1), ["7946/tcp", "7946/udp"]
+    needs = Needs.of({"cluster_metallb_addresses": ["192.0.2.100"]}, external_etcd=False)
+    opened = open_firewalls.decide(cluster.wanted(needs=needs, details=opening("w1")), behind(cluster))
+    assert {*ports} <= {*opened["w1"].ports}
+    for one in (cluster, SimulatedCluster(1, 1).converge()):
+        made = site.make(one.wanted(needs=needs), behind(one, blocked=ports))
+        assert (made.refusals, hosts_with(made.warnings)) == ([], {"cp1", "w1"})
+        assert not hosts_with(site.make(one.wanted(), behind(one, blocked=ports)).warnings)
