@@ -193,7 +193,8 @@ def _ask_kubelet(api: KubeApi, node: str) -> str:
     try:
         api.request("GET", f"/api/v1/nodes/{node}/proxy/healthz")
     except RequestFailed as error:
-        return str(error).partition("/proxy/healthz: ")[2]
+        if error.status != 404:  # a virtual kubelet lacks this page
+            return str(error).partition("/proxy/healthz: ")[2]
     return ""
 
 

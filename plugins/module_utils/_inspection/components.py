@@ -91,13 +91,14 @@ def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
     # The runtime reports 255 for the containers that a reboot has ended.
     ends = [one.get("lastState", {}).get("terminated") or {} for one in containers]
     crashes = [seconds_since(one["finishedAt"]) for one in ends if one.get("exitCode", 0) % 255 and one["finishedAt"]]
-    static = metadata.get("labels", {}).get("tier") == "control-plane"
+    owners = {owner["kind"] for owner in metadata.get("ownerReferences", ())}
+    static = "Node" in owners and metadata.get("labels", {}).get("tier") == "control-plane"
     mounted = [volume["configMap"] for volume in pod["spec"].get("volumes", ()) if "configMap" in volume]
     return Pod(
         name=f"{metadata['namespace']}/{metadata['name']}",
         node=pod["spec"].get("nodeName", ""),
         static=static,
-        daemon=static or any(owner["kind"] == "DaemonSet" for owner in metadata.get("ownerReferences", ())),
+        daemon=static or "DaemonSet" in owners,
         reason=reason,
         log=log,
         restarts=sum(one["restartCount"] for one in containers),

@@ -19,6 +19,7 @@ from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 
 SERVICE, DNS, POD, PROXY = "service", "dns", "pod", "proxy"
+WRONG_ANSWER = "the answer"
 
 _ATTEMPTS = 3  # a packet can get lost, or go to a pod that has just ended
 _PODS = 3
@@ -131,5 +132,5 @@ def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:
             continue
         if not code:
             return ""
-        error = f"the answer {dict(zip((2, 3, 5), ('SERVFAIL', 'NXDOMAIN', 'REFUSED'))).get(code, code)}"
+        error = f"{WRONG_ANSWER} {dict(zip((2, 3, 5), ('SERVFAIL', 'NXDOMAIN', 'REFUSED'))).get(code, code)}"
     return error

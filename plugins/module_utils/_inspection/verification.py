@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
+import urllib.parse
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from typing import Any
 
-from .._common.problems import CLUSTER, Problem
+from .._common.problems import CLUSTER, Problem, some
 from .._host import facts
-from .._kubernetes import leaders
+from .._kubernetes import disruptions, dns, leaders
 from .._kubernetes.client import KubeApi
 from . import cluster, components, probes
 
@@ -32,11 +34,28 @@ def check(
     # A new static pod works long before its first probe. Of the pods that users can add, none stops a run.
     crashed = [pod for pod in pods if pod.crashed_seconds is not None]
     needed = [*filter(components.is_kube_proxy, pods), *(pod for pod in crashed if pod.static)]
-    others = [pod for pod in crashed if pod not in needed]
+    warnings = [*components.not_ready(pod for pod in pods if not pod.static and pod not in needed)]
     errors = [*leaders.missing(components.without_leader(api)), *components.not_ready(needed)]
     errors += cluster.without_dns_service(cluster.dns_service(api))
     sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
     for kind, results in sent.items():
         ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}
-        errors += probes.problems(facts.identity() or CLUSTER, kind, ours)
-    return errors, [*components.not_ready(others)]
+        for problem in probes.problems(facts.identity() or CLUSTER, kind, ours):
+            is_silence = kind in (probes.DNS, probes.POD) and not problem.found.startswith(probes.WRONG_ANSWER)
+            if is_silence and (policies := _policies_for_dns(api)):
+                action = f"A network policy ({some(policies)}) may keep hosts from cluster DNS. Try it from a pod."
+                warnings.append(replace(problem, action=action))
+            else:
+                errors.append(problem)
+    return errors, warnings
+
+
+def _policies_for_dns(api: KubeApi) -> list[str]:
+    """Those that limit who reaches its pods. A rule for all namespaces does not admit other nodes."""
+    names = []
+    for policy in api.each("/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"):
+        selector = disruptions.selector_of(policy["spec"].get("podSelector") or {})
+        selected = dns.PODS + urllib.parse.quote(f",{selector}" if selector else "")
+        if "Ingress" in policy["spec"]["policyTypes"] and any(api.each(selected)):
+            names.append(f"kube-system/{policy['metadata']['name']}")
+    return names
