@@ -9,7 +9,6 @@ import datetime
 import os
 import time
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -58,9 +57,8 @@ class ActionModule(action.PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         action.refuse(action.input_problems(inventory, first=False))
         seconds = time.time() - (options["looked_since"] or time.time())
-        wanted = action.wanted_of(options, inventory)
         state = State(
-            replace(wanted, details=replace(wanted.details, nodes=inventory.nodes)),
+            action.wanted_of(options, inventory),
             action.gather(options, task_vars),
             seconds,
         )
@@ -77,6 +75,8 @@ class ActionModule(action.PlanAction):
         now = datetime.datetime.now(datetime.timezone.utc)
         made = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
         Display().display(formats.text(made))
+        for problem in (one.problem for one in findings if one.problem.subject == "probe pods"):
+            Display().display(f"Probe pods: {problem.found}")
         for problem in codes.unknown_waivers(options["waivers"]):
             Display().warning(str(problem))
         wrong = [

@@ -66,6 +66,7 @@ class Cluster:
         forbidden: see ``permissions.forbidden``.
         dns_service: what is wrong with the Service of cluster DNS, or empty.
         kubelet_settings: by node, the configuration with which its kubelet runs, as JSON; empty if unknown.
+        dns_policies: see ``policies_for_dns``.
         stuck, full: see ``stuck_pods.look``.
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
@@ -85,6 +86,7 @@ class Cluster:
     forbidden: list[str]
     dns_service: str
     kubelet_settings: dict[str, str] = field(default_factory=dict)
+    dns_policies: list[str] = field(default_factory=list)
     stuck: list[dict[str, Any]] = field(default_factory=list)
     full: dict[str, int] = field(default_factory=dict)
     token_keys: list[str] = field(default_factory=list)
@@ -115,6 +117,7 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
         needed = sorted({name for pod in critical for name in pod.config_maps})
         stuck, full = stuck_pods.look(api, {name: nodes[name] for name in up})
         found = Cluster(
+            dns_policies=policies_for_dns(api),
             stuck=stuck,
             full=full,
             token_keys=_token_keys(api),
@@ -172,6 +175,17 @@ def dns_service(api: KubeApi) -> str:
     if not names:
         return "none"
     return "" if any(_has_backend(api, "kube-system", name) for name in names) else "one that selects no Ready pod"
+
+
+def policies_for_dns(api: KubeApi) -> list[str]:
+    """Those that limit who reaches its pods. A rule for all namespaces does not admit other nodes."""
+    names = []
+    for policy in api.each("/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"):
+        selector = disruptions.selector_of(policy["spec"].get("podSelector") or {})
+        selected = dns.PODS + urllib.parse.quote(f",{selector}" if selector else "")
+        if "Ingress" in policy["spec"]["policyTypes"] and any(api.each(selected)):
+            names.append(f"kube-system/{policy['metadata']['name']}")
+    return names
 
 
 def without_dns_service(found: str) -> list[Problem]:

@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-import urllib.parse
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
 from .._common.problems import CLUSTER, Problem, some
 from .._host import facts
-from .._kubernetes import disruptions, dns, leaders
+from .._kubernetes import leaders
 from .._kubernetes.client import KubeApi
 from . import cluster, components, probes
 
@@ -42,20 +41,9 @@ def check(
         ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}
         for problem in probes.problems(facts.identity() or CLUSTER, kind, ours):
             is_silence = kind in (probes.DNS, probes.POD) and not problem.found.startswith(probes.WRONG_ANSWER)
-            if is_silence and (policies := _policies_for_dns(api)):
+            if is_silence and (policies := cluster.policies_for_dns(api)):
                 action = f"A network policy ({some(policies)}) may keep hosts from cluster DNS. Try it from a pod."
                 warnings.append(replace(problem, action=action))
             else:
                 errors.append(problem)
     return errors, warnings
-
-
-def _policies_for_dns(api: KubeApi) -> list[str]:
-    """Those that limit who reaches its pods. A rule for all namespaces does not admit other nodes."""
-    names = []
-    for policy in api.each("/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"):
-        selector = disruptions.selector_of(policy["spec"].get("podSelector") or {})
-        selected = dns.PODS + urllib.parse.quote(f",{selector}" if selector else "")
-        if "Ingress" in policy["spec"]["policyTypes"] and any(api.each(selected)):
-            names.append(f"kube-system/{policy['metadata']['name']}")
-    return names

@@ -135,7 +135,7 @@ class Forecast:
                         FAIL if lost else WARN, Problem(place, workload.title, found, "one", action, _UNAVAILABLE)
                     )
                 else:
-                    action = "The pods do not run until this node is back."
+                    action = "The pods do not run until their node is back."
                     yield record(WARN, Problem(place, workload.title, found, "one", action, "Interruption"))
             # Runs move cluster DNS before a drain.
             elif is_alone and group[0].labels.get("k8s-app") != "kube-dns" and not self._budgets(group[0]):

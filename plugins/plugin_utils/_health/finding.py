@@ -11,6 +11,7 @@ from functools import cached_property
 
 import yaml
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.maintenance import despite_alarm
@@ -129,6 +130,13 @@ class State:
     def is_empty(self, host: str) -> bool:
         """Whether it lacks the cluster's files, as after a reset or a new installation."""
         return bool(self.api.ca) and not self.looks[host].ca
+
+    def zones_of(self, host: str) -> tuple[str, ...]:
+        """That of its node, and that of the inventory if it differs. An etcd host has only the second."""
+        name = self.looks[host].node_name if host in self.looks else self.wanted.node_name(host)
+        node = self.api.nodes.get(name, {}) if self.control_planes else {}
+        named = self.wanted.details.nodes.get(host, {}).get("labels", {}).get(constants.ZONE)
+        return tuple(dict.fromkeys(str(zone) for zone in (node.get("zone"), named) if zone))
 
     def host_of(self, node: str) -> str:
         """The inventory name for the name of a node or an etcd member."""

@@ -62,7 +62,9 @@ def _advice(name: str, subject: str, change: Mapping[str, Any], minor: int) -> t
         return WARN, f"{undone} set {fields} in the ConfigMap kubeadm-config and in cluster_configuration."
     if " --" in subject and name not in TARGETS:
         return WARN, f"{undone} set it in {SECTIONS.get(name, 'etcd.local')}.extraArgs of cluster_configuration."
-    patch = f"add the patch {target}-kept.json to cluster_patches{': ' + change['patch'] if change['patch'] else '.'}"
+    patch = f"add the patch {target}-kept.json to cluster_patches: {change['patch']}"
+    if not change["patch"]:
+        patch = f"write a patch {target}-kept.json in cluster_patches. It is not printed, because it can have secrets."
     if name not in TARGETS:
         return WARN, f"{undone} {patch}"
     kept = "In an upgrade, kubeadm undoes it, and upgrade.yml sets it again at once."

@@ -9,7 +9,7 @@ import datetime
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, by_value, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external, maintenance, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
@@ -53,14 +53,10 @@ def etcd(state: State) -> Iterator[Finding]:
 
 @check("ZoneQuorum", "zones of etcd's members", "none whose loss costs the quorum")
 def zones(state: State) -> Iterator[Finding]:
-    """An etcd host has no node, so its zone is only in the inventory."""
-    nodes, voters = state.api.nodes if state.control_planes else {}, membership.voters(state.members)
-
-    def zone_of(name: str) -> str:
-        labels = state.wanted.details.nodes.get(state.host_of(name), {}).get("labels", {})
-        return str(nodes.get(name, {}).get("zone") or labels.get(constants.ZONE, ""))
-
-    for zone, names in by_value({one.name: zone_of(one.name) for one in voters}).items():
+    voters = membership.voters(state.members)
+    for zone, names in by_value(
+        {one.name: "".join(state.zones_of(state.host_of(one.name))[:1]) for one in voters}
+    ).items():
         if zone and len(voters) > 1 and 2 * len(names) >= len(voters):
             found = f"{len(names)} of {len(voters)} etcd voters ({some(names)})"
             action = "If this zone fails, the API stops. Spread the members over three zones."

@@ -6,15 +6,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 
 from .._state.observation import Observation
 from .._subjects.hosts import firewalls, machine_checks, open_firewalls
-from .finding import FAIL, UNKNOWN, WARN, Finding, NotObserved, State, check, each
+from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, NotObserved, State, check, each
 
 
 def _webhook(hook: Mapping[str, Any]) -> Finding:
@@ -101,15 +103,14 @@ def _probed(state: State, kind: str) -> Iterator[Finding]:
         raise NotObserved("no node that could ask")
     # A pod on a dead host tells nothing about the network.
     dead = tuple(f" on {state.wanted.node_name(host)}" for host in state.seen.keys() - state.looks.keys())
-    return each(
-        FAIL,
-        (
-            one
-            for host, errors in asked.items()
-            for one in probes.problems(host, kind, errors)
-            if not one.subject.endswith(dead)
-        ),
-    )
+    views = (look for look in state.control_planes.values() if not network_policies.ignored(look.network))
+    policies = next((look.cluster_health.dns_policies for look in views if look.cluster_health), [])
+    for one in (one for host, errors in asked.items() for one in probes.problems(host, kind, errors)):
+        if policies and kind != probes.SERVICE and not one.found.startswith(probes.WRONG_ANSWER):
+            action = f"A policy ({some(policies)}) may keep hosts from cluster DNS. health_probe_pods asks from pods."
+            yield Finding(PASS, replace(one, action=action))
+        elif not one.subject.endswith(dead):
+            yield Finding(FAIL, one)
 
 
 @check("ServiceUnreachable", "address of the Service kubernetes", "a connection from each node")

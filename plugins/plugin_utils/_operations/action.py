@@ -188,7 +188,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         virtual_ip=virtual_ip.of(cluster),
         profile=inventory.profile,
         charts=inventory.charts,
-        details=Details(dead=inventory.dead),
+        details=Details(dead=inventory.dead, nodes=inventory.nodes),
     )
 
 

@@ -26,12 +26,14 @@ class Turns:
 
     Attributes:
         batches: by kind of host, those that go down together, in their order.
+        size: how many workers may be in one batch.
         later: the hosts that wait for the next run.
         resumed: hosts that an earlier run has left unfinished, with its operation and the hooks that they get first.
         begun: hosts that are down already, so that the hook before the drain does not run again.
     """
 
     batches: dict[str, list[list[str]]] = field(default_factory=lambda: {kind: [] for kind in KINDS})
+    size: int = 1
     later: list[str] = field(default_factory=list)
     resumed: dict[str, dict[str, Any]] = field(default_factory=dict)
     begun: list[str] = field(default_factory=list)
@@ -43,8 +45,10 @@ class Turns:
         found = [
             f"  First, {host} repeats {', '.join(one['hooks'])}." for host, one in self.resumed.items() if one["hooks"]
         ]
-        if any(len(batch) > 1 for batch in self.batches[_WORKERS]):
-            found.append(f"  Batches of workers: {some([f'[{some(batch)}]' for batch in self.batches[_WORKERS]])}")
+        if self.size > 1 and self.batches[_WORKERS]:
+            found.append(
+                f"  Batches, each in one zone: {some([f'[{some(batch)}]' for batch in self.batches[_WORKERS]])}"
+            )
         return found + [f"  Left for the next run: {some(self.later)}"] * bool(self.later)
 
     def answer(self, names: Mapping[str, str]) -> dict[str, Any]:
@@ -80,16 +84,16 @@ def decide(state: State, hosts: Collection[str], batch: str, most: str, *, begin
     down = {host for host, node in nodes.items() if node.get("drained") or (host in hooks and not node["ready"])}
     begun = down | {host for host, (_operation, hook) in hooks.items() if hook == BEFORE}
 
-    def rank(host: str) -> tuple[int, bool, bool, str]:
+    def rank(host: str) -> tuple[int, bool, bool, tuple[str, ...]]:
         """Hosts with different ranks are never in one batch."""
         is_worker = host in wanted.workers and host not in wanted.load_balancers
         kind = _WORKERS if is_worker else _SERVERS if host in nodes or host in wanted.etcd else _BALANCERS
         has_address = bool(state.looks[host].virtual_ip.get("has_address"))
-        return KINDS.index(kind), host not in begun, has_address, nodes.get(host, {}).get("zone", "") * is_worker
+        return KINDS.index(kind), host not in begun, has_address, state.zones_of(host) * is_worker
 
     order, count = sorted(sorted(hosts), key=rank), int(most or len(hosts))
     size = max(int(batch[:-1]) * len(wanted.workers & {*hosts}) // 100, 1) if batch.endswith("%") else int(batch)
-    made = Turns(later=order[count:])
+    made = Turns(size=size, later=order[count:])
     for (kind, *_rest), alike in ((key, [*group]) for key, group in groupby(order[:count], rank)):
         step = size if KINDS[kind] == _WORKERS else 1
         made.batches[KINDS[kind]] += (alike[start : start + step] for start in range(0, len(alike), step))

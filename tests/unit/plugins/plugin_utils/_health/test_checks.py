@@ -108,6 +108,13 @@ def test_without_any_answer_nothing_that_needs_one_passes():
             state({"kubelet_settings": {"w1": '{"cgroupDriver": "cgroupfs"}'}}, w1={**kubelet(), "health": REWRITTEN}),
             "warn w1 RestartChanges",
         ),
+        (state({"dns_policies": ["deny"]}, w1={"health": replace(HOST, probes={"dns": {"a": "no answer"}})}), ""),
+        (
+            state(
+                {"dns_policies": ["deny"]}, w1={"health": replace(HOST, probes={"dns": {"a": "the answer SERVFAIL"}})}
+            ),
+            "fail w1 ClusterDNS",
+        ),
         (state({"full": {"w1": 110}}), "warn w1 UsedUp"),
         (state(w1={"health": replace(HOST, used_up=[["inodes", 9, 9, ""]])}), "fail w1 UsedUp"),
         (state(cp3={"cluster_health": replace(CLUSTER, old_apis={"a": 34})}), "warn cluster RemovedAPI"),

@@ -7,7 +7,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import turns
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
@@ -20,12 +20,13 @@ def decide(hosts=HOSTS, batch="1", most="", scope=HOSTS, **changes):
     seen = {name: Observation(name, "", virtual_ip={"has_address": name == "lb1"}) for name in HOSTS}
     seen["cp1"] = replace(seen["cp1"], api_answers=True, nodes=nodes)
     groups = {"workers": frozenset(WORKERS), "load_balancers": frozenset({"lb1", "lb2"}), "scope": frozenset(scope)}
+    groups["details"] = Details(nodes={name: {"labels": one.get("labels", {})} for name, one in changes.items()})
     return turns.decide(State(Wanted(Version(34, 0), "", frozenset({"cp1"}), **groups), seen), hosts, batch, most)
 
 
 @pytest.mark.parametrize("batch", ["3", "100%"])
 def test_batch_ends_with_its_zone_and_the_holder_of_the_address_is_last(batch):
-    made = decide(batch=batch, w1={"zone": "b"}, w2={"zone": "a"}, w3={"zone": "b"})
+    made = decide(batch=batch, w1={"zone": "b"}, w2={"zone": "a"}, w3={"labels": {"topology.kubernetes.io/zone": "b"}})
     assert [*made.batches.values()] == [[["cp1"]], [["w4"], ["w2"], ["w1", "w3"]], [["lb2"], ["lb1"]]]
 
 
