@@ -46,6 +46,9 @@ class ActionModule(Delivering):
             options |= {
                 "chart": self.send(helm.chart(release)),
                 "packed_values": base64.b64encode(json.dumps(release.values).encode()).decode(),
+                "packed_text": base64.b64encode(release.for_helm.encode()).decode(),
+                "skip_crds": release.skip_crds,
+                "wait": release.wait,
                 "digest": step["digest"],
                 "namespace_labels": release.namespace_labels,
             }

@@ -13,6 +13,7 @@ description:
   - Runs Helm 4 on a control plane, and waits until the objects of the release are ready.
   - Changes nothing if the last revision is deployed, and has O(digest).
   - Applies the namespace and the chart's folder C(crds) first. Helm itself never upgrades these definitions.
+  - Without O(adopt), it keeps a definition that has another owner and content, and warns of it.
   - Marks an interrupted revision as failed, and upgrades the release. It first waits for a Helm that may still run.
   - Refuses to uninstall a pod network.
   - A diff shows no data of Secrets, and no values below names such as C(password) and C(token).
@@ -50,6 +51,11 @@ options:
   packed_values:
     description: The values, as a JSON object in base64. Use pipelining, or Ansible writes them to a temporary file.
     type: str
+  packed_text:
+    description:
+      - YAML documents in base64, which Helm reads and merges instead of O(packed_values).
+      - O(packed_values) then only says which secrets to hide.
+    type: str
   digest:
     description: A text that changes with the chart and the values. The default is a digest of both.
     type: str
@@ -61,6 +67,14 @@ options:
     description: Whether to take over existing objects, and to overwrite fields that other programs have changed.
     type: bool
     default: false
+  skip_crds:
+    description: Whether to leave out the chart's folder C(crds).
+    type: bool
+    default: false
+  wait:
+    description: Whether to wait until the objects are ready. Helm always waits for hooks.
+    type: bool
+    default: true
   timeout_seconds:
     description: How long to wait for the objects.
     type: int
@@ -104,9 +118,12 @@ def main() -> None:
             "helm": {"type": "path", "default": "helm"},
             "chart": {"type": "path"},
             "packed_values": {"type": "str", "no_log": True},
+            "packed_text": {"type": "str", "no_log": True},
             "digest": {"type": "str"},
             "namespace_labels": {"type": "dict", "default": {}},
             "adopt": {"type": "bool", "default": False},
+            "skip_crds": {"type": "bool", "default": False},
+            "wait": {"type": "bool", "default": True},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         required_if=[("state", "present", ["chart"])],
@@ -121,7 +138,7 @@ def main() -> None:
         )
     with reported(module), alone(module.check_mode, path=change.LOCK) as lock:
         if options["state"] == "present" and not options["digest"]:
-            options["digest"] = releases.digest(module.sha256(options["chart"]), values)
+            options["digest"] = releases.digest(module.sha256(options["chart"]), options["packed_text"] or values)
         release = change.Change(module, kube_api.local_admin(), values, lock)
         action = release.make()
     module.exit_json(changed=bool(action), action=action, diff=release.diffs)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import socket
 import time
@@ -14,7 +15,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._common import constants, wait
 from .._common.https_json import Document
-from .._common.problems import CLUSTER, Problem, Refusal
+from .._common.problems import CLUSTER, Problem, Refusal, some
 from .._common.proxy import without_proxy
 from .._kubernetes import apply
 from .._kubernetes.client import KubeApi
@@ -22,12 +23,15 @@ from . import releases, rendered
 
 LOCK = "/run/kubeadm-ha-helm.lock"
 _LABEL = "kubeadm-ha-run"
+# Releases with this label apply definitions with a field manager of their own. Older ones share one.
+_OWN_MANAGER = "kubeadm-ha-manager"
 # The pods of a webhook are Ready some seconds before the API server reaches them and trusts their certificate.
 _WEBHOOK_SECONDS = 90
 _ADVICE = {
     "invalid ownership metadata": "To let the release take over existing objects, set adopt: true in its entry.",
     "conflict occurred while applying": "Another program has changed these fields. To overwrite them, set adopt: true.",
-    "deadline exceeded": "See the pods in its namespace. If they need more time, set timeout_seconds in its entry.",
+    "deadline exceeded": "See the pods in its namespace. If they need more time, set timeout_seconds in its entry. "
+    "If they wait for a hook of the chart, set wait: false.",
 }
 
 
@@ -45,6 +49,7 @@ class Change:
         self._module, self._api, self._values, self._lock = module, api, values, lock
         self._options = module.params
         self._name, self._namespace = self._options["name"], self._options["namespace"]
+        self._has_own_manager = True
         self.diffs: list[dict[str, str]] = []
 
     def make(self) -> str:
@@ -62,6 +67,7 @@ class Change:
             return self._uninstall(content) if exists else ""
         if found and (found.status, found.digest) == (releases.DEPLOYED, self._options["digest"]):
             return ""
+        self._has_own_manager = last is None or _OWN_MANAGER in last["labels"]
         self._apply_first()
         if self._module._diff or self._module.check_mode:
             self._compare(content if exists else {}, self._render())
@@ -106,24 +112,42 @@ class Change:
         metadata = {"name": self._namespace, "labels": {**labels, **self._options["namespace_labels"]}}
         is_right = found and metadata["labels"] == labels
         wanted = [] if is_right else [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}]
-        definitions = self._objects(self._helm("show", "crds", self._options["chart"]))
+        definitions = (
+            [] if self._options["skip_crds"] else self._objects(self._helm("show", "crds", self._options["chart"]))
+        )
         if definitions:
             # They include those of subcharts that the values turn off.
             code, text, _error = self._run(*self._template(), "--include-crds")
             used = {apply.title(one) for one in (definitions if code else self._objects(text))}
             wanted += [one for one in definitions if apply.title(one) in used]
-        first = apply.Objects(self._api, wanted, check_mode=self._module.check_mode)
+        first = apply.Objects(self._api, wanted, check_mode=self._module.check_mode, query=self._query)
         first.keep()
         self.diffs += first.diffs
         if first.refused:
             raise self._failed("; ".join(first.refused))
+        if first.foreign:
+            what = f"{some(first.foreign)} with another owner and content"
+            action = "They stay as they are. Set skip_crds: true to accept this, or adopt: true to overwrite them."
+            self._module.warn(
+                str(Problem(CLUSTER, self._subject(), what, "those of its chart", action, "ForeignDefinition"))
+            )
+
+    def _query(self, found: Document | None) -> str:
+        if found and found["kind"] == "Namespace":
+            return apply.APPLY
+        manager, force = f"{apply.MANAGER}/{self._namespace}/{self._name}", self._options["adopt"]
+        if not self._has_own_manager:
+            fields = found["metadata"].get("managedFields", ()) if found else ()
+            owners = {one.get("manager") for one in fields if "f:spec" in one.get("fieldsV1", {})}
+            manager, force = apply.MANAGER, force or owners <= {apply.MANAGER, "helm"}
+        return f"fieldManager={manager}&force={str(force).lower()}"
 
     def _template(self) -> list[str]:
         version = self._api.get("/version")["gitVersion"]
         return ["template", self._name, self._options["chart"], "--values=-", f"--kube-version={version}", "--no-hooks"]
 
     def _install(self) -> list[str]:
-        adopt = ["--take-ownership", "--force-conflicts"] if self._options["adopt"] else []
+        adopt = ["--take-ownership", "--force-conflicts", "--server-side=true"] if self._options["adopt"] else []
         chart = self._options["chart"]
         return ["upgrade", "--install", self._name, chart, "--values=-", "--reset-values", "--skip-crds", *adopt]
 
@@ -145,9 +169,10 @@ class Change:
         while True:
             code, _output, error = self._run(
                 *self._install(),
-                *("--wait", f"--timeout={self._options['timeout_seconds']}s"),
+                *["--wait"] * self._options["wait"],
+                f"--timeout={self._options['timeout_seconds']}s",
                 f"--description={releases.OURS}{self._options['digest']}",
-                f"--labels={_LABEL}={_mark(number)}",
+                f"--labels={_LABEL}={_mark(number)}" + f",{_OWN_MANAGER}=own" * self._has_own_manager,
             )
             if code == 0:
                 return
@@ -179,7 +204,9 @@ class Change:
 
     def _run(self, *argv: str) -> tuple[int, str, str]:
         folders = {f"HELM_{name}_HOME": self._module.tmpdir for name in ("CACHE", "CONFIG", "DATA")}
-        more: dict[str, Any] = {"data": json.dumps(self._values, ensure_ascii=False)} if "--values=-" in argv else {}
+        packed = self._options.get("packed_text")
+        text = base64.b64decode(packed).decode() if packed else json.dumps(self._values, ensure_ascii=False)
+        more: dict[str, Any] = {"data": text} if "--values=-" in argv else {}
         code, output, error = self._module.run_command(
             [self._options["helm"], *argv, f"--namespace={self._namespace}", f"--kubeconfig={constants.ADMIN_CONF}"],
             environ_update={**folders, "HELM_DRIVER": "secret", "KUBECACHEDIR": self._module.tmpdir, **without_proxy()},

@@ -14,6 +14,7 @@ from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._host import facts
 from .._kubernetes import pods as pod_state
+from .._kubernetes.client import KubeApi
 from . import probes
 
 # Others, such as Cilium, can implement host ports themselves.
@@ -41,10 +42,14 @@ def maps_ports(folder: str = "/etc/cni/net.d") -> bool:
 
 def unmapped_pods(timeout: float) -> list[str]:
     """The pods of this node whose ``hostPort`` has no effect. ``probes.send`` reports an API that does not answer."""
-    if maps_ports():
+    only_cilium = [plugin["type"] for plugin in plugins()] == ["cilium-cni"]
+    if maps_ports() and not only_cilium:
         return []
     try:
-        listed = probes.as_kubelet(timeout).get(f"/api/v1/pods?fieldSelector=spec.nodeName={facts.identity()}")
+        api = probes.as_kubelet(timeout)
+        listed = api.get(f"/api/v1/pods?fieldSelector=spec.nodeName={facts.identity()}")
+        if only_cilium and _cilium_maps_ports(api, listed["items"]):
+            return []
     except (RequestFailed, ValueError):
         return []
     return sorted(
@@ -54,6 +59,18 @@ def unmapped_pods(timeout: float) -> list[str]:
         and not pod["spec"].get("hostNetwork")
         and any(port.get("hostPort") for one in pod["spec"]["containers"] for port in one.get("ports", ()))
     )
+
+
+def _cilium_maps_ports(api: KubeApi, pods: list[dict[str, Any]]) -> bool:
+    """A kubelet may read this ConfigMap, because the agent on its node refers to it."""
+    for metadata in (pod["metadata"] for pod in pods):
+        if metadata.get("labels", {}).get("k8s-app") == "cilium":
+            data = api.get(f"/api/v1/namespaces/{metadata['namespace']}/configmaps/cilium-config").get("data", {})
+            return (
+                data.get("kube-proxy-replacement") not in ("false", "disabled")
+                or data.get("enable-host-port") == "true"
+            )
+    return True
 
 
 def without_hairpin() -> list[str]:

@@ -12,7 +12,8 @@ from .._common import changes, wait
 from .._common.https_json import Document, RequestFailed
 from . import client as kube_api
 
-APPLY = "fieldManager=kubeadm.ha&force=true"
+MANAGER = "kubeadm.ha"
+APPLY = f"fieldManager={MANAGER}&force=true"
 # The server sets these fields, so they are not compared.
 _BOOKKEEPING = ("managedFields", "resourceVersion", "generation", "uid", "creationTimestamp", "selfLink")
 # kubectl apply stores the whole object in this annotation.
@@ -28,13 +29,24 @@ ESTABLISHED_SECONDS = 60.0
 class Objects:
     """Objects of one cluster, which are applied in the order of ``in_order``.
 
+    ``query`` returns the field manager and ``force`` for an object, from what the cluster has of it.
+
     Attributes:
         changed: kind and name of the changed objects. In check mode, of those that would change.
         diffs: their changes for Ansible's diff mode.
         refused: the errors of objects that the server did not accept.
+        foreign: kind and name of the objects that stay, because another manager owns fields that would change.
     """
 
-    def __init__(self, api: kube_api.KubeApi, wanted: Iterable[Document], *, check_mode: bool) -> None:
+    def __init__(
+        self,
+        api: kube_api.KubeApi,
+        wanted: Iterable[Document],
+        *,
+        check_mode: bool,
+        query: Callable[[Document | None], str] = lambda _found: APPLY,
+    ) -> None:
+        self._query = query
         self._api, self._check_mode = api, check_mode
         self._resources: dict[str, list[Document]] = {}
         self._wanted = in_order(wanted)
@@ -44,6 +56,7 @@ class Objects:
         self.changed: list[str] = []
         self.diffs: list[dict[str, str]] = []
         self.refused: list[str] = []
+        self.foreign: list[str] = []
 
     def keep(self) -> None:
         """Apply all objects. Objects that the server does not accept are added to ``refused``.
@@ -72,19 +85,26 @@ class Objects:
         # In check mode, the namespace or the definition of the object may not exist yet.
         unasked = self._check_mode and self._waits_for_others(wanted)
         before = None if unasked else self._api.find(self._path(wanted))
-        after = wanted if unasked else self._apply(wanted, dry_run=True)
+        query = self._query(before)
+        try:
+            after = wanted if unasked else self._apply(wanted, query, dry_run=True)
+        except RequestFailed as error:
+            if error.status != 409 or "force=true" in query:
+                raise
+            self.foreign.append(title(wanted))
+            return
         differs = normalized(before) != normalized(after)
         if differs:
             self.changed.append(title(wanted))
             self.diffs.append(difference(before, after))
             if not self._check_mode:
-                self._apply(wanted, dry_run=False)
+                self._apply(wanted, query, dry_run=False)
         if _kinds_of(wanted) and not self._check_mode and (differs or not _is_established(before or {})):
             self._unestablished.append(wanted)
 
-    def _apply(self, wanted: Document, *, dry_run: bool) -> Document:
+    def _apply(self, wanted: Document, query: str, *, dry_run: bool) -> Document:
         """The object after the change."""
-        path = f"{self._path(wanted)}?{APPLY}" + ("&dryRun=All" if dry_run else "")
+        path = f"{self._path(wanted)}?{query}" + ("&dryRun=All" if dry_run else "")
         return self._api.request("PATCH", path, _sent(wanted), "application/apply-patch+yaml")
 
     def _waits_for_others(self, wanted: Document) -> bool:

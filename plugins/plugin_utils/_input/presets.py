@@ -86,6 +86,8 @@ def releases(
         home = None if "chart" in given else PRESETS.get(given["name"].removesuffix("-pool"))
         base = presets.get(given["name"]) or Release(given["name"], home.namespace if home else "default")
         one = replace(_changed(base, given), folder=folder, is_network=given["name"] == network)
+        if one.preset == CILIUM:
+            one = replace(one, defaults=_cilium_defaults(one.values))
         if one.name == METALLB and one.state == ABSENT and POOL not in names:
             found += [Release(POOL, one.namespace, state=ABSENT), one]
         elif one.preset == METALLB and POOL not in names:
@@ -165,6 +167,14 @@ def _cilium(cluster: Mapping[str, Any], replicas: int) -> dict[str, Any]:
         host, port = https_json.split_endpoint(cluster["cluster_control_plane_endpoint"])
         values |= {"kubeProxyReplacement": True, "k8sServiceHost": host, "k8sServicePort": port}
     return values
+
+
+def _cilium_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Its pods read their settings only when they start. Beside kube-proxy, host ports need portmap."""
+    restarts = {"rollOutCiliumPods": True, "operator": {"rollOutPods": True}, "envoy": {"rollOutPods": True}}
+    others = ("kubeProxyReplacement", "cni.chainingTarget", "cni.customConf", "cni.configMap", "hostPort.enabled")
+    is_plain = all(find(values, name) in (None, False, "false", "") for name in others)
+    return {**restarts, "cni": {"chainingMode": "portmap"}} if is_plain else restarts
 
 
 def _as_range(text: str) -> str:

@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
+import json
 import os
 import posixpath
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
+
+from ansible.utils.vars import merge_hash
 
 PRESENT, ABSENT = "present", "absent"
 
@@ -19,6 +22,7 @@ class Release:
     """A wanted release. docs/charts.md explains the attributes that an entry has.
 
     Attributes:
+        defaults: values below all others. They are not in the digest, so they arrive with the next change.
         folder: the base of a relative path in ``chart``.
         is_network: it is the pod network.
         preset: the name of its preset; empty without one.
@@ -37,6 +41,9 @@ class Release:
     adopt: bool = False
     timeout_seconds: int = 300
     ca: str = field(default="", repr=False)
+    skip_crds: bool = False
+    wait: bool = True
+    defaults: Mapping[str, Any] = field(default_factory=dict)
     folder: str = ""
     is_network: bool = False
     preset: str = ""
@@ -45,6 +52,11 @@ class Release:
     @property
     def key(self) -> str:
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def for_helm(self) -> str:
+        """The text that Helm reads as values."""
+        return json.dumps(merge_hash(dict(self.defaults), dict(self.values)), ensure_ascii=False)
 
     @property
     def subject(self) -> str:

@@ -133,7 +133,7 @@ class Helm:
                 raise _refusal(release, f"version {found} in {release.chart}", release.version, "Correct the entry.")
         flags = [f"--namespace={release.namespace}", f"--kube-version={kubernetes}", "--include-crds", "--skip-tests"]
         flags += [*(f"--api-versions={one}" for one in sorted(self._kinds)), *["--no-hooks"] * (not hooks)]
-        values = json.dumps(release.values, ensure_ascii=False)
+        values = release.for_helm
         text = self._helm(release, INVALID, "template", release.name, chart, "--values=-", *flags, stdin=values)
         try:
             objects = [*rendered.objects(documents.load(text, limits.CHART))]

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import datetime
+import json
 from dataclasses import asdict, replace
 
 import pytest
@@ -229,3 +230,12 @@ def test_digest_changes_with_the_values_and_the_chart(tmp_path):
 def test_health_reports_releases(revisions, statuses):
     state = State(wanted(cluster_charts=[WEB]), {"cp1": cluster(**revisions)})
     assert [one.status for one in health.releases(state)] == statuses
+
+
+def test_cilium_restarts_its_pods_and_maps_ports_from_its_next_change_on():
+    release = releases(**ALL)["cilium"]
+    values = json.loads(release.for_helm)
+    assert values["rollOutCiliumPods"] is values["operator"]["rollOutPods"] is values["envoy"]["rollOutPods"] is True
+    assert values["cni"] == {"binPath": "/opt/cni/bin", "chainingMode": "portmap"}
+    assert helm.digest(release) == "796aa7e193604baa"  # that of installed releases
+    assert "portmap" not in releases(**ALL, cluster_kubeadm_skip_phases=["addon/kube-proxy"])["cilium"].for_helm
