@@ -113,3 +113,14 @@ def test_misspelt_variable_is_named(tmp_path, book):
 def test_empty_digest_approves_nothing(tmp_path):
     done = run(tmp_path, "etcd_maintenance", CLUSTER, "-e", "cluster_approved_plan=")
     assert (done.codes, done.attempts) == ({"InvalidVariable"}, "")
+
+
+@pytest.mark.parametrize(
+    ("book", "given", "words"),
+    [
+        ("recover", "recover_snapshoot=latest", "Did you mean recover_snapshot?"),
+        ("snapshot", "snapshot_public_key=/nowhere/key.pub", "found no file /nowhere/key.pub"),
+    ],
+)
+def test_mistake_in_a_variable_of_an_operation_is_named(tmp_path, book, given, words):
+    assert words in run(tmp_path, book, CLUSTER, "-e", given).output

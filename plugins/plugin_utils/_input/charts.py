@@ -44,7 +44,8 @@ _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "repository": (_like(_URL), "a URL without a password, with https://, http:// or oci://"),
     "version": (_like(r"v?\d+\.\d+\.\d+([-+][\w.+-]+)?"), "one exact version, such as 1.2.3"),
     "checksum": (_like("sha256:[0-9a-f]{64}"), "sha256: and 64 hexadecimal digits in lower case"),
-    "values": (_is_json, "a mapping, in which dates and names of mixed types are in quotes"),
+    "values": (_is_json, "a mapping, in which dates with a time are in quotes"),
+    "values_files": (lambda value: isinstance(value, list), "a list of paths"),
     "state": (_like("present|absent"), "present or absent"),
     "namespace_labels": (
         lambda value: (
@@ -61,6 +62,16 @@ _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
     ),
     "ca": (_like(r"(?s)(?!.*PRIVATE KEY).*-----BEGIN CERTIFICATE-----.*"), "PEM certificates, without a key"),
 }
+# Fields of helmfile, of Helm's command line, and of kubernetes.core.helm.
+_OF_OTHERS = {
+    **dict.fromkeys(("installed", "enabled", "condition"), "Remove it. To uninstall the release, write state: absent."),
+    **dict.fromkeys(("username", "password"), "Move the login to cluster_registry_credentials."),
+    **dict.fromkeys(("set", "set_values", "setString"), "Write these settings as nested mappings in values."),
+    **dict.fromkeys(("createNamespace", "create_namespace"), "Remove it. The run creates the namespace."),
+    **dict.fromkeys(("needs", "dependsOn"), "Remove it. The releases change in the order of the list."),
+    **dict.fromkeys(("url", "repoURL", "repo_url", "chart_repo_url"), "Did you mean repository?"),
+    "secrets": "Name the files in values_files. They can be encrypted with ansible-vault.",
+}
 
 
 def _wrong(subject: str, found: str, expected: str, action: str = "Correct it.") -> Problem:
@@ -73,10 +84,17 @@ def entries(variable: str, listed: list[Any]) -> Iterator[Problem]:
         if not isinstance(entry, Mapping) or entry.get("name") is None:
             yield _wrong(here, "no name", "a mapping with name and chart", "See the example in docs/charts.md.")
             continue
-        yield from security.unknown_keys(here, entry, _FIELDS)
+        yield from security.unknown_keys(here, entry, _FIELDS, _OF_OTHERS)
         for name, (accepts, expected) in _FIELDS.items():
-            if entry.get(name) is not None and not accepts(entry[name]):
-                found = "another form" if name in ("values", "ca") else show(entry[name])
+            if entry.get(name) is None or accepts(entry[name]):
+                continue
+            if name == "values":
+                yield _wrong(f"{here}.values", "another form", expected, "Correct it, or name files in values_files.")
+            elif name in ("chart", "version") and "sha256:" in str(entry[name]):
+                action = "Remove it. To pin the chart, set version, and the checksum of its archive."
+                yield _wrong(f"{here}.{name}", "a digest", "none", action)
+            else:
+                found = "another form" if name in ("values_files", "ca") else show(entry[name])
                 yield _wrong(f"{here}.{name}", found, expected)
         if entry.get("repository") and entry.get("chart") and not _like(r"\w[\w.-]*")(entry["chart"]):
             yield _wrong(f"{here}.chart", show(entry["chart"]), "only the name, because the entry has a repository")

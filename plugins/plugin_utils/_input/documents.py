@@ -72,7 +72,27 @@ class ManifestLoader(_Parser):
     }
 
 
-def load(content: str | bytes, limits: Limits) -> list[Any]:
+class ObjectLoader(ManifestLoader):
+    """Refuses files that were joined without a separator. Only their last object would remain."""
+
+    def construct_document(self, node: yaml.Node) -> Any:
+        names = [name for name, _value in node.value] if isinstance(node, yaml.MappingNode) else []
+        kinds, metadata = ([one for one in names if one.value == name] for name in ("kind", "metadata"))
+        if kinds[1:] and metadata[1:]:
+            raise yaml.MarkedYAMLError(problem="no --- before the object", problem_mark=kinds[1].start_mark)
+        return super().construct_document(node)
+
+
+def decoded(content: str | bytes) -> str:
+    """Without byte order marks. Each file that was joined to others can have had one."""
+    if isinstance(content, bytes):
+        content = content.decode(
+            "utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8"
+        )
+    return content.removeprefix("\ufeff").replace("\n\ufeff", "\n")
+
+
+def load(content: str | bytes, limits: Limits, loader: type[ManifestLoader] = ManifestLoader) -> list[Any]:
     """The documents in YAML or JSON, without empty ones.
 
     Raises:
@@ -80,11 +100,7 @@ def load(content: str | bytes, limits: Limits) -> list[Any]:
         ValueError: they cannot be read. The message has the line, but not its text, which can be secret.
     """
     limits.check(len(content))
-    if isinstance(content, bytes):
-        is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-        content = content.decode("utf-16" if is_wide else "utf-8")
-    # Each file that was joined to others can have had a byte order mark.
-    text = content.removeprefix("\ufeff").replace("\n\ufeff", "\n")
+    text = decoded(content)
     if text.lstrip().startswith(("{", "[")) and "\\ud" in text.lower():
         # JSON writes some characters as two escapes, which YAML refuses.
         limits.check(0, text.count(","))
@@ -96,8 +112,8 @@ def load(content: str | bytes, limits: Limits) -> list[Any]:
         except json.JSONDecodeError:
             pass  # it can be YAML
     try:
-        _measure(text, limits)
-        return [one for one in yaml.load_all(text, Loader=ManifestLoader) if one is not None]
+        measure(text, limits)
+        return [one for one in yaml.load_all(text, Loader=loader) if one is not None]
     except yaml.YAMLError as error:
         if "nesting depth" in str(getattr(error, "problem", "")):  # libyaml reads ahead, and has a limit of its own
             raise limits.too_deep() from None
@@ -108,7 +124,7 @@ def load(content: str | bytes, limits: Limits) -> list[Any]:
         raise ValueError("a value that does not fit its tag") from None
 
 
-def _measure(text: str, limits: Limits) -> None:
+def measure(text: str, limits: Limits) -> None:
     """Count what the documents would have, before they use memory. Each alias counts as what it repeats."""
     size = values = 0
     anchors: dict[str, tuple[int, int, int]] = {}  # size, values and depth of each

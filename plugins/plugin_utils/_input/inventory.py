@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import re
@@ -13,7 +14,8 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
-from ansible import constants, errors
+import yaml
+from ansible import constants, errors, template
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 
@@ -24,6 +26,9 @@ from . import (
     cluster_input,
     codes,
     contents,
+    documents,
+    doubts,
+    entries,
     etcd_settings,
     forms,
     installation,
@@ -55,6 +60,7 @@ _OF_PLUGINS = ("ansible_ssh_", "ansible_sudo_", "ansible_become_")
 
 GROUPS = ("control_plane", "workers", "load_balancers", "etcd")
 _FILES, _CHARTS = "cluster_control_plane_files", "cluster_charts"
+_YAML_FILE = re.compile(r"""(lookup\( *['"][\w.]*\b(?:file|template|unvault)['"][^|{}]*\))\s*\|\s*[\w.]*from_yaml""")
 _ONLY_FOR = {"etcd_": "etcd", "load_balancer_": "load_balancers"}
 
 
@@ -134,22 +140,49 @@ class Inventory:
             return self._shared[source]
         try:
             limits.VARIABLE.measure(_named(found, name))
-            value = _decrypted(templar.template(found[name]))
-            limits.VARIABLE.measure(value)
+            value = self._templated(templar, name, found[name])
             if not Omitted and value == found.get("omit"):
                 self._omitted(host, name)
                 return None
-            self._shared[source] = variables.convert(host, name, value) if name in variables.VARIABLES else value
+            value = variables.convert(host, name, value) if name in variables.VARIABLES else value
+            self._shared[source] = self._entries(host, name, value) if name in (_FILES, _CHARTS) and value else value
             return self._shared[source]
         except Omitted:
             self._omitted(host, name)
         except limits.TooLarge as error:
             self._problems.append(error.problem(host, name))
         except errors.AnsibleError as error:
-            self._problems.append(variables.unresolved(host, name, str(error), " ".join(_texts(found[name]))))
+            problem = variables.unresolved(host, name, str(error), " ".join(_texts(found[name])))
+            self._problems.append(replace(problem, found=problem.found + self._failing_entry(templar, name)))
         except Refusal as refusal:
             self._problems += refusal.problems
         return None
+
+    def _templated(self, templar: Templar, name: str, value: Any) -> Any:
+        try:
+            return _within_limits(templar, value)
+        except errors.AnsibleError:
+            if name not in (_FILES, _CHARTS):  # roles resolve the others again, and would not find the file
+                raise
+        beside = {**templar.available_variables, "ansible_search_path": [self.folder]}
+        return _within_limits(templar.copy_with_new_env(available_variables=beside), value)
+
+    def _failing_entry(self, templar: Templar, name: str) -> str:
+        listed = templar.available_variables[name]
+        for index, entry in enumerate(listed if name in (_FILES, _CHARTS) and isinstance(listed, list) else ()):
+            try:
+                self._templated(templar, name, [entry])
+            except (errors.AnsibleError, limits.TooLarge):
+                return f" in {name}[{index}]"
+        return ""
+
+    def _entries(self, host: str, name: str, listed: list[Any]) -> list[Any]:
+        def decrypt(content: bytes) -> bytes:
+            return bytes(self._hostvars._loader._vault.decrypt(content))
+
+        reader = entries.Reader(host, self.folder, decrypt)
+        read = reader.chart if name == _CHARTS else reader.file
+        return [read(f"{name}[{index}]", one) if isinstance(one, Mapping) else one for index, one in enumerate(listed)]
 
     def _omitted(self, host: str, name: str) -> None:
         """Report a variable that is ``omit``. Ansible would also omit the default that a role has for it."""
@@ -235,6 +268,9 @@ class Inventory:
             given = self._of(host).available_variables
             names = [name for name in given if isinstance(name, str) and not variables.is_users(name)]
             alike = {name: one for name in names for one in variables.without_effect(host, name, given)}
+            extra = self._hostvars._variable_manager.extra_vars
+            alike = {name: one for name in names if name in extra for one in variables.shortened(host, name)} | alike
+            found += [one for name in names for one in variables.unclear_switch(host, name, given[name])]
             if alike:
                 ours = (name for name in given if self._values.get((host, name)) is not None)
                 used = {word for name in ours for text in _texts(given[name]) for word in re.findall(r"\w+", text)}
@@ -436,6 +472,7 @@ class Inventory:
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),
+                *doubts.check(cluster, self.charts if cluster[_CHARTS] else ()),
                 *codes.misspelt_ignored(cluster["cluster_kubeadm_ignore_preflight_errors"] or ()),
                 *self.unused_groups(groups)[1],
                 *proxied_registries.check(cluster, self.host_names()),
@@ -491,6 +528,21 @@ class Inventory:
             *virtual_ip.check_places(address, {host: self.values(host, virtual_ip.PLACES) for host in everyone}),
             *(() if any(problem.subject == names[0] for problem in self.problems) else wrong),
         ]
+
+
+def _within_limits(templar: Templar, value: Any) -> Any:
+    """Resolve templates. Ansible expands the aliases that from_yaml returns, so their files are measured first."""
+    is_trusted = getattr(template, "is_trusted_as_template", lambda text: not hasattr(text, "__UNSAFE__"))
+    own = [*_texts(value)]
+    named = (templar.available_variables.get(word) for text in own for word in re.findall(r"\w+", text))
+    for text in (*own, *(one for one in named if isinstance(one, str))):
+        for lookup in _YAML_FILE.findall(text) if is_trusted(text) else ():
+            with contextlib.suppress(errors.AnsibleError, yaml.YAMLError):
+                content = templar.template(getattr(template, "trust_as_template", str)(f"{{{{ {lookup} }}}}"))
+                documents.measure(str(content), limits.MANIFEST)
+    resolved = _decrypted(templar.template(value))
+    limits.VARIABLE.measure(resolved)
+    return resolved
 
 
 def _named(found: Mapping[str, Any], name: str) -> Any:

@@ -19,6 +19,8 @@ _GROUPS = {
 _OF_KUBESPRAY = {
     "cluster_audit_log": "kubernetes_audit",
     "cluster_bin_dir": "bin_dir",
+    "cluster_charts": "cert_manager_enabled ingress_nginx_enabled argocd_enabled dashboard_enabled registry_enabled "
+    "local_path_provisioner_enabled local_volume_provisioner_enabled node_feature_discovery_enabled",
     "cluster_configuration": "supplementary_addresses_in_ssl_keys kube_kubeadm_apiserver_extra_args kube_feature_gates "
     "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix "
     "kube_apiserver_node_port_range kube_apiserver_bind_address "
@@ -33,6 +35,8 @@ _OF_KUBESPRAY = {
     "cluster_kubeadm_skip_phases": "kube_proxy_remove kubeadm_init_phases_skip",
     "cluster_kubelet_configuration": "kubelet_max_pods kubelet_config_extra_args kube_reserved system_reserved",
     "cluster_kubernetes_version": "kube_version k8s_version",
+    "cluster_metallb_addresses": "metallb_enabled metallb_config metallb_ip_range",
+    "cluster_metrics_server": "metrics_server_enabled",
     "cluster_network": "kube_network_plugin",
     "cluster_node_address": "ip ip6 access_ip access_ip6 node_ip",
     "cluster_node_name": "kube_override_hostname",

@@ -187,7 +187,10 @@ def _authentication(name: str, on: Mapping[str, Any]) -> Part:
         document["anonymous"] = {"enabled": True, "conditions": [{"path": path} for path in paths]}
     if oidc := on.get(OIDC):
         issuer = {"url": oidc["issuer"], "audiences": [oidc["client_id"]]}
-        issuer |= {"certificateAuthority": oidc["ca"]} if oidc.get("ca") else {}
+        if ca := oidc.get("ca"):
+            # Go skips a certificate after a byte order mark. A file that has others works, and stays as it is.
+            is_lost = ca.startswith("\ufeff-") and ca.count("-----BEGIN") == 1
+            issuer["certificateAuthority"] = ca[1:] if is_lost else ca
         claims = {
             kind: {"claim": oidc.get(f"{kind}_claim", claim), "prefix": oidc.get(f"{kind}_prefix", "oidc:")}
             for kind, claim in (("username", "sub"), ("groups", "groups"))

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
+import json
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -85,6 +86,8 @@ def releases(
         given = {key: value for key, value in entry.items() if value is not None}
         home = None if "chart" in given else PRESETS.get(given["name"].removesuffix("-pool"))
         base = presets.get(given["name"]) or Release(given["name"], home.namespace if home else "default")
+        if files := given.pop("values_files", ()):
+            base = _with_files(base, files, given.get("values", {}))
         one = replace(_changed(base, given), folder=folder, is_network=given["name"] == network)
         if one.preset == CILIUM:
             one = replace(one, defaults=_cilium_defaults(one.values))
@@ -95,6 +98,14 @@ def releases(
         else:
             found.append(one)
     return tuple(found)
+
+
+def _with_files(base: Release, files: Sequence[Mapping[str, Any]], own: Mapping[str, Any]) -> Release:
+    first, last = (json.dumps(one, ensure_ascii=False, sort_keys=True) for one in (base.values, own))
+    values = dict(base.values)
+    for document in (document for one in files for document in one["documents"]):
+        values = merge_hash(values, document)
+    return replace(base, values=values, texts=(first, *(one["text"] for one in files), last))
 
 
 def _changed(base: Release, entry: Mapping[str, Any]) -> Release:

@@ -23,6 +23,7 @@ class Release:
 
     Attributes:
         defaults: values below all others. They are not in the digest, so they arrive with the next change.
+        texts: with ``values_files``, the sources of ``values`` in their order. Helm merges them itself.
         folder: the base of a relative path in ``chart``.
         is_network: it is the pod network.
         preset: the name of its preset; empty without one.
@@ -44,6 +45,7 @@ class Release:
     skip_crds: bool = False
     wait: bool = True
     defaults: Mapping[str, Any] = field(default_factory=dict)
+    texts: tuple[str, ...] = field(default=(), repr=False)
     folder: str = ""
     is_network: bool = False
     preset: str = ""
@@ -56,6 +58,8 @@ class Release:
     @property
     def for_helm(self) -> str:
         """The text that Helm reads as values."""
+        if self.texts:
+            return "\n---\n".join(one.removesuffix("\n") for one in (json.dumps(self.defaults), *self.texts))
         return json.dumps(merge_hash(dict(self.defaults), dict(self.values)), ensure_ascii=False)
 
     @property

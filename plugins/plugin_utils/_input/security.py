@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import LARGEST, is_below
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER_PROGRAM, RECORD
 
-_FILE_KEYS = ("path", "content", "pods", "secret")
+_FILE_KEYS = ("path", "content", "src", "pods", "secret")
 _CLAIMS = ("username_claim", "groups_claim")
 _OIDC_KEYS = ("issuer", "client_id", "ca", "scopes", *_CLAIMS, "username_prefix", "groups_prefix")
 _TAKEN = (
@@ -38,14 +38,16 @@ def _wrong(subject: str, found: str, expected: str, action: str = "Correct it.")
     return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")
 
 
-def unknown_keys(subject: str, given: Mapping[Any, Any], known: Collection[str]) -> Iterator[Problem]:
+def unknown_keys(
+    subject: str, given: Mapping[Any, Any], known: Collection[str], advice: Mapping[str, str] | None = None
+) -> Iterator[Problem]:
     for key in given.keys() - {*known}:
         near = difflib.get_close_matches(str(key), known, n=1)
         action = f"Did you mean {near[0]}?" if near else "Remove it."
         if key == "client_secret":
             action = "Remove it. API servers need none, and the kubeconfig is for all users. Use a public client."
         found = f"the key {show(key)}" if re.fullmatch(r"[a-zA-Z_-]{1,24}", str(key)) else "another key"
-        yield _wrong(subject, found, f"only {', '.join(known)}", action)
+        yield _wrong(subject, found, f"only {', '.join(known)}", (advice or {}).get(key, action))
 
 
 def other_files(host: str, variable: str, first: str) -> Problem:
@@ -75,7 +77,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
         else:
             paths.append(path)
         if not content or not isinstance(content, (str, Mapping, list)):
-            action = "To read a file on the controller, write {{ lookup('ansible.builtin.file', 'PATH') }}."
+            action = "Write the text, or name a file on the controller in src. It must not be empty."
             yield _wrong(f"{here}.content", "nothing, or a number", "text, a mapping or a list", action)
         elif re.search("[\ud800-\udfff]", str(content)) or len(str(content).encode()) > LARGEST // 2:
             yield _wrong(f"{here}.content", "a large or binary file", f"UTF-8 text of at most {LARGEST >> 11} KiB")
@@ -84,7 +86,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
         if not isinstance(pods, list) or not all(pod in constants.CONTROL_PLANE_PODS for pod in pods):
             yield _wrong(f"{here}.pods", "another value", f"a list of {', '.join(constants.CONTROL_PLANE_PODS)}")
         if not isinstance(one.get("secret", True), bool):
-            yield _wrong(f"{here}.secret", "another value", "true or false", "Write it without quotes.")
+            yield _wrong(f"{here}.secret", "another value", "true or false")
 
 
 def oidc(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:

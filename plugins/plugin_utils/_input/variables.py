@@ -255,11 +255,23 @@ _OF_ONE_RUN = (
 )
 # Variables with this prefix that users do not set: those of the roles cluster_plan and cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
+# Inventory plugins, such as that of NetBox, describe the cluster of a hypervisor with these.
+_OF_INVENTORIES = ("cluster_type", "cluster_group", "cluster_device", "cluster_id", "cluster_uuid")
+# Variables of the playbooks that have no role.
+_OF_PLAYBOOKS = (
+    "remove_node_drain_timeout_seconds",
+    "remove_node_least_voters",
+    "remove_node_name",
+    "self_hosting_confirm",
+    "self_hosting_state",
+    "self_hosting_timeout_seconds",
+    "take_over_confirm",
+)
 
 
 def is_users(name: str) -> bool:
     """Whether it is a name for users' variables, also if no such variable exists."""
-    return _usual(name).startswith("cluster_") and not name.startswith(_OTHERS)
+    return _usual(name).startswith("cluster_") and not name.startswith(_OTHERS) and name not in _OF_INVENTORIES
 
 
 def is_setting(name: str) -> bool:
@@ -298,7 +310,7 @@ def convert(host: str, name: str, value: Any) -> Any:
         raise Refusal([Problem(host, name, f"the text {value}", "a value", action, "InvalidVariable")])
     # YAML changes names and versions that look like numbers. input.py explains this for the version, such as 1.30.
     is_number = variable.type is str and isinstance(value, float) and name != "cluster_kubernetes_version"
-    converted = None if is_number else _convert(variable.type, value)
+    converted = None if is_number else as_type(variable.type, value)
     if converted is None:
         raise Refusal([_wrong_type(host, name, value)])
     if isinstance(value, str) and has_space_around(value):
@@ -314,10 +326,13 @@ def convert(host: str, name: str, value: Any) -> Any:
         action = f"Did you mean {near}?" if near else "Choose one of them."
         expected = f"one of {', '.join(variable.choices)}"
         raise Refusal([Problem(host, name, repr(value), expected, action, "InvalidVariable")])
+    if isinstance(value, str) and not variable.secret and re.fullmatch(r".*\s[#;] [^/\n]*", value):
+        found, action = "a comment in the value", "In an INI inventory, put a comment on a line of its own."
+        raise Refusal([Problem(host, name, found, "only the value", action, "InvalidVariable")])
     return converted
 
 
-def _convert(wanted: type, value: Any) -> Any:
+def as_type(wanted: type, value: Any) -> Any:
     """A value in the wanted type, None if that is not possible."""
     if wanted is bool:
         return _BOOLEANS.get(str(value).lower())
@@ -370,6 +385,11 @@ def unresolved(host: str, name: str, error: str, template: str) -> Problem:
     if "'Undefined' is unsupported" in error:
         action = "If the template has an `if` without `else`, add `else ''`."
         return Problem(host, name, "a template without a value", "a value", action, "InvalidVariable")
+    if file := re.search(r"(?:access(?:ing)? the file|the template file) '?([^'\n]*)", error):
+        is_named = posixpath.basename(file[1]) in template  # otherwise, it can be the content of a file
+        found = f"a lookup of {file[1] if is_named else 'a file'}, which was not found or is not readable"
+        action = "Correct the path. For a file beside the inventory, write inventory_dir ~ '/NAME'."
+        return Problem(host, name, found, "a readable file", action, "InvalidVariable")
     undefined = re.search(r"'([^']+)' is undefined|has no attribute '([^']+)'|^(hostvars\[.+\])$", error)
     secret = _SECRET_NAME.search(name) or "@" in template.partition("://")[2]
     if undefined is None:
@@ -429,8 +449,13 @@ def _role_options() -> dict[str, Any]:
 @functools.cache
 def _all_names() -> frozenset[str]:
     """The variables for users, and those of all roles."""
+    return frozenset({*VARIABLES, *_OF_PLAYBOOKS, *_all_options()})
+
+
+@functools.cache
+def _all_options() -> dict[str, Any]:
     specs = (_load(path)["argument_specs"] for path in _role("").glob("*/meta/argument_specs.yml"))
-    return frozenset(VARIABLES).union(*(one.get("options", ()) for spec in specs for one in spec.values()))
+    return {name: option for spec in specs for one in spec.values() for name, option in one.get("options", {}).items()}
 
 
 @functools.cache
@@ -523,6 +548,24 @@ def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem
         return []
     expected, action = "a variable of this collection", f"Did you mean {ours}?"
     return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]
+
+
+def shortened(host: str, name: str) -> list[Problem]:
+    """An extra variable whose name is only the beginning or the end of a variable."""
+    known = _all_names()
+    near = sorted(one for one in known if one.endswith(f"_{name}") or ("_" in name and one.startswith(name)))
+    if not near or name in known:
+        return []
+    expected, action = "a variable of this collection", f"Did you mean {' or '.join(near[:6])}?"
+    return [Problem(host, f"variable {name}", "an unknown name", expected, action, "UnknownVariable")]
+
+
+def unclear_switch(host: str, name: str, value: Any) -> list[Problem]:
+    """A word such as y, which is true for modules, and false for conditions."""
+    is_switch = _all_options().get(name, {}).get("type") == "bool"
+    if not is_switch or not isinstance(value, str) or not value.isalnum() or value.lower() in _BOOLEANS:
+        return []
+    return [Problem(host, name, show(value), "true or false", "Correct it. It can count as false.", "DoubtfulValue")]
 
 
 def no_network(host: str) -> Problem:

@@ -7,6 +7,14 @@
   when: snapshot_keep | int < 0
   run_once: true
 
+- name: look | Refuse a missing file with a key
+  ansible.builtin.fail:
+    msg: >-
+      cluster: snapshot_public_key: found no file {{ __snapshot_missing | join(', ') }}, expected a key or its file
+      [EncryptionKey]. Correct the path. A relative one starts in the folder in which you run Ansible.
+  when: __snapshot_missing | length > 0
+  run_once: true
+
 - name: look | Check which hosts can take a snapshot
   kubeadm.ha.cluster_snapshot:
     dest: "{{ __snapshot_dest }}"

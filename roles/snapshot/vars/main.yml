@@ -4,6 +4,10 @@ __snapshot_given: |-
   {% for one in __snapshot_keys %}
   {{ lookup('ansible.builtin.file', one | expanduser | realpath) if one | expanduser | realpath is file else one }}
   {% endfor %}
+# Only what has the form of a path, because a message shows it.
+__snapshot_missing: >-
+  {{ __snapshot_keys | select('match', '([~.]*/[A-Za-z0-9_./ -]+|[A-Za-z0-9_./ -]+[.][a-z]{1,4})$')
+  | map('expanduser') | map('realpath') | reject('file') | list }}
 __snapshot_etcd_keys: "{{ __snapshot_sealed.results | default([]) | map(attribute='etcd_ca_keys', default={}) | combine }}"
 # A private key that is given by mistake must not reach a host.
 __snapshot_recipient: >-

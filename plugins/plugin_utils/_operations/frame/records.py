@@ -98,7 +98,6 @@ OPERATIONS = {
         limit=ALL_HOSTS,
         blocked_by=(),
         repairs=True,
-        names_misspelt=False,
         options=("snapshot", "survivor", "forget"),
     ),
     "certificates": Operation(

@@ -51,7 +51,9 @@ def digest(release: Release) -> str:
     if release.path and release.checksum not in ("", f"sha256:{chart[0]}"):
         found = "a folder" if path.is_dir() else f"sha256:{chart[0]}"
         raise _refusal(release, found, f"a file with {release.checksum}", "Check the file.", "Checksum")
-    return releases.digest(json.dumps([chart, release.namespace_labels], sort_keys=True), release.values)
+    return releases.digest(
+        json.dumps([chart, release.namespace_labels], sort_keys=True), release.texts or release.values
+    )
 
 
 def _refusal(release: Release, found: str, expected: str, action: str, code: str = UNREADABLE) -> Refusal:

@@ -66,7 +66,7 @@ def read_all(
         try:
             local = os.path.join(bundle, artifacts.manifest(source.place).path) if bundle and source.is_url else ""
             content = fetch(pod_network.Source(local or source.place, source.checksum), folder)
-            loaded = documents.load(content, limits.MANIFEST)
+            loaded = documents.load(content, limits.MANIFEST, documents.ObjectLoader)
         except limits.TooLarge as error:
             problems.append(error.problem(CLUSTER, source.place))
         except (OSError, ValueError, http.client.HTTPException) as error:

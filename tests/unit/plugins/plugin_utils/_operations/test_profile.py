@@ -238,7 +238,7 @@ def test_parts_need_their_version_and_exclude_some_flags():
         {"pods": ["etcd"]},
         {"pods": "kube-scheduler"},
         {"secret": "no"},
-        {"src": "hidden"},
+        {"source": "hidden"},
     ],
     ids=lambda change: str(change)[:50],
 )

@@ -54,7 +54,7 @@ def cluster(network=None, **revisions):
         ([{**WEB, "chart": "bitnami/web"}], "only the name"),
         ([{"name": "web", "chart": "--post-renderer=x"}], "a name, a path"),
         ([{**WEB, "values": "password: geheim"}], "a mapping"),
-        ([{**WEB, "values": {"geheim": datetime.date(2030, 1, 1)}}], "in quotes"),
+        ([{**WEB, "values": {"geheim": datetime.datetime.fromisoformat("2030-01-01T10:00")}}], "in quotes"),
         ([{**WEB, "timeout_seconds": "5m"}], "a whole number"),
         ([WEB, WEB], "two entries"),
         ([{"name": "metallb", "version": "0.16.1"}], "also set its variable"),

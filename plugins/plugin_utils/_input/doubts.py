@@ -1,0 +1,78 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Warnings on valid input that probably has another effect than its author wants. No message shows a value."""
+
+from __future__ import annotations
+
+import contextlib
+import linecache
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+
+from .release import ABSENT, Release
+
+_NETWORK = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
+_ENDINGS = r"\.(ini|ya?ml|json|toml|conf|cfg|xml|properties|txt|csv|pem|crt|key|j2)"
+_PATH = re.compile(rf"[\w./~-]+{_ENDINGS}|(~|\.\.?|/etc|/home|files)/[\w./-]+")
+_OF_JINJA = re.compile(r"<class '(jinja2\.|range'|dict')|<function [\w.<>]+ at 0x")
+
+
+def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[Problem]:
+    for name, value in cluster.items():
+        if isinstance(value, (Mapping, list)):
+            yield from _inside(name, value)
+        elif isinstance(value, str) and re.fullmatch(r".*\s[#;].*", value):
+            yield _doubt(name, "a comment in the value", "only the value", "Put a comment on a line of its own.")
+    if cluster["cluster_helm_version"] == "v4.2.1":
+        found = "v4.2.1, in which hooks of charts can hang"
+        yield _doubt("cluster_helm_version", found, "another release", "Remove it to use the default.")
+    for one in (one for one in releases if one.state != ABSENT):
+        if _NETWORK.fullmatch(one.chart_name) and not one.is_network and cluster["cluster_network"] != "none":
+            found = f"a second pod network beside cluster_network: {cluster['cluster_network']}"
+            yield _doubt(one.subject, found, "one", "Remove the entry. Or set cluster_network before the first build.")
+        for name in map(str, one.values):
+            if re.fullmatch(r"[\w-]+(\.[\w-]+|\[\d+])+", name) and not _is_file_name(name, one.values[name]):
+                action = "Write a.b as a: {b: ...}. Helm splits names only after --set."
+                yield _doubt(one.subject, f"the name {name} in its values", "nested mappings", action)
+
+
+def _is_file_name(name: str, value: Any) -> bool:
+    """As grafana.ini in Grafana's chart."""
+    return bool(_PATH.fullmatch(name)) and isinstance(value, (Mapping, str))
+
+
+def _inside(here: str, value: Any) -> Iterator[Problem]:
+    if isinstance(value, Mapping):
+        for name in (name for name in value if name != "values_files"):
+            yield from _inside(f"{here}.{name}", value[name])
+    elif isinstance(value, list):
+        for index, inner in enumerate(value):
+            yield from _inside(f"{here}[{index}]", inner)
+    elif not isinstance(value, str):
+        pattern = r"\d+(:\d+)+" + r"|\d+\.\d*0\b" * here.lower().endswith(("tag", "version"))
+        if re.match(pattern, _as_written(value)):
+            action = "Put it in quotes. YAML reads 22:30 as 1350, and 1.10 as 1.1."
+            yield _doubt(here, "a number that YAML has changed", "text", action)
+    elif _OF_JINJA.search(value):
+        yield _doubt(here, "a template that prints a function of Jinja", "text", "Write !unsafe before the value.")
+    elif re.search("(?m)^\ufeff", value) and not here.startswith("cluster_patches"):
+        yield _doubt(here, "a byte order mark", "none, because programs can misread it", "Save the file without it.")
+    elif re.fullmatch(r"cluster_control_plane_files\[\d+]\.content", here) and _PATH.fullmatch(value):
+        yield _doubt(here, "a path", "the text of the file", "Write src instead of content, or use a lookup.")
+
+
+def _as_written(value: Any) -> str:
+    """The line of a number in its file, from the number on. Ansible records the place from 2.19 on."""
+    with contextlib.suppress(AttributeError, TypeError):
+        for tag in value._ansible_tags_mapping.values():
+            if type(tag).__name__ == "Origin":
+                return linecache.getline(tag.path, tag.line_num)[tag.col_num - 1 :]
+    return ""
+
+
+def _doubt(subject: str, found: str, expected: str, action: str) -> Problem:
+    return Problem(CLUSTER, subject, found, expected, action, "DoubtfulValue")

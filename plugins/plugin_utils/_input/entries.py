@@ -1,0 +1,107 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the files that charts and files of the control plane name, and gives their fields the usual types."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import json
+import os
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ansible.errors import AnsibleError
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+
+from . import documents, limits, variables
+
+_TYPES = {"adopt": bool, "skip_crds": bool, "wait": bool, "secret": bool, "timeout_seconds": int}
+
+
+@dataclass(frozen=True)
+class Reader:
+    """Its methods take the subject and the fields of an entry, and raise ``Refusal``."""
+
+    host: str
+    folder: str
+    decrypt: Callable[[bytes], bytes]
+
+    def chart(self, here: str, given: Mapping[str, Any]) -> dict[str, Any]:
+        """In the result, each of ``values_files`` is a mapping with its ``text`` and its ``documents``."""
+        entry, paths = _typed(given), given.get("values_files")
+        if "values" in entry:
+            entry["values"] = _as_json(entry["values"])
+        if isinstance(entry.get("ca"), str):
+            entry["ca"] = entry["ca"].replace("\ufeff", "")
+        if isinstance(paths, list):
+            needed = enumerate(() if entry.get("state") == "absent" else paths)
+            entry["values_files"] = [self._values(f"{here}.values_files[{index}]", path) for index, path in needed]
+        return entry
+
+    def file(self, here: str, given: Mapping[str, Any]) -> dict[str, Any]:
+        entry = _typed(given)
+        if (path := entry.pop("src", None)) is not None:
+            if entry.get("content") is not None:
+                raise self._wrong(here, "src and content", "only one of them", "Remove the other.")
+            entry["content"] = self._text(f"{here}.src", path)
+        return entry
+
+    def _values(self, here: str, path: Any) -> dict[str, Any]:
+        text = self._text(here, path)
+        try:
+            found = documents.load(text, limits.VARIABLE)
+        except limits.TooLarge as error:
+            raise Refusal([error.problem(self.host, here)]) from None
+        except ValueError as error:  # it can quote a password that begins with * or !
+            line = "".join(re.findall(r" in line \d+$", str(error)))
+            raise self._wrong(here, f"{path} with a mistake{line}", "YAML", "Correct the file.") from None
+        if not all(isinstance(one, dict) for one in found):
+            raise self._wrong(here, f"no mapping in {path}", "the values of a chart", "Correct the file.")
+        return {"text": text, "documents": found}
+
+    def _text(self, here: str, path: Any) -> str:
+        action = "Correct it. A relative path starts in the inventory's folder."
+        if not isinstance(path, str) or not path.isprintable():
+            raise self._wrong(here, "another value", "a path on the controller", action)
+        place = os.path.join(self.folder, os.path.expanduser(path))
+        try:
+            with open(place, "rb") as stream:
+                content = stream.read(limits.VARIABLE.size + 1)
+            limits.VARIABLE.check(len(content))
+            return documents.decoded(self.decrypt(content) if content.startswith(b"$ANSIBLE_VAULT;") else content)
+        except limits.TooLarge as error:
+            raise Refusal([error.problem(self.host, here)]) from None
+        except OSError as error:
+            shown = place if re.fullmatch(r"[\w./~ -]+", path) else "a text"  # it can be the content
+            raise self._wrong(here, f"{shown} ({error.strerror})", "a readable file", action) from None
+        except UnicodeError:
+            raise self._wrong(here, f"other data in {place}", "text in UTF-8", "Correct the file.") from None
+        except AnsibleError:
+            raise Refusal([variables.unresolved(self.host, here, "decrypt", "")]) from None
+
+    def _wrong(self, here: str, found: str, expected: str, action: str) -> Refusal:
+        return Refusal([Problem(self.host, here, found, expected, action, "InvalidVariable")])
+
+
+def _typed(entry: Mapping[str, Any]) -> dict[str, Any]:
+    converted = {name: variables.as_type(kind, entry.get(name)) for name, kind in _TYPES.items()}
+    return {**entry, **{name: value for name, value in converted.items() if value is not None}}
+
+
+def _as_json(value: Any) -> Any:
+    """Helm reads dates and all names as text. The form in which a time was written is lost, so that stays an error."""
+    if isinstance(value, Mapping):
+        found = {_as_json(name): _as_json(inner) for name, inner in value.items()}
+        with contextlib.suppress(TypeError):
+            sorted(found)
+            return found  # the digest of a release depends on the order of numbers
+        return {json.dumps(name) if isinstance(name, (int, float)) else name: inner for name, inner in found.items()}
+    if isinstance(value, list):
+        return [*map(_as_json, value)]
+    is_day = isinstance(value, datetime.date) and not isinstance(value, datetime.datetime)
+    return value.isoformat() if is_day else value
