@@ -8,9 +8,17 @@
   delegate_to: "{{ hook_control_plane }}"
   when: __hook == 'before_drain'
 
-- name: Run the hook {{ __hook }}
-  ansible.builtin.include_tasks: "{{ __hook_files[__hook] }}"
+- name: Run the hook, or say how to go on
   when: __hook in __hook_files
+  block:
+    - name: Run the hook {{ __hook }}
+      ansible.builtin.include_tasks: "{{ __hook_files[__hook] }}"
+  rescue:
+    - name: Stop at the hook
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }}: hook {{ __hook }}: found a failed task in {{ __hook_files[__hook] }}, expected success
+          [OpenHook]. Correct the cause above, and run the same command again. It repeats this hook first.
 
 - name: Record that the hook has succeeded
   kubeadm.ha.node_drain:

@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
     notes,
     rolling,
     supplies,
+    turns,
     upgrade,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
@@ -64,6 +65,8 @@ class ActionModule(PlanAction):
         )
         if not options["decide"]:
             return {"api_host": made.api_host, "between": made.between}
+        names = {host: made.names[host] for host in wanted.scope & made.names.keys()}
+        made.refusals += turns.without_file(seen.get(made.api_host), names, files)
         supplied = supplies.of_upgrade(inventory, wanted, seen, made)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings

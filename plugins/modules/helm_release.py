@@ -52,6 +52,7 @@ options:
     description: The values, as a JSON object in base64. Use pipelining, or Ansible writes them to a temporary file.
     type: str
   packed_text:
+    version_added: 1.1.0
     description:
       - YAML documents in base64, which Helm reads and merges instead of O(packed_values).
       - O(packed_values) then only says which secrets to hide.
@@ -68,10 +69,12 @@ options:
     type: bool
     default: false
   skip_crds:
+    version_added: 1.1.0
     description: Whether to leave out the chart's folder C(crds).
     type: bool
     default: false
   wait:
+    version_added: 1.1.0
     description: Whether to wait until the objects are ready. Helm always waits for hooks.
     type: bool
     default: true

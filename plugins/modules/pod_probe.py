@@ -103,7 +103,9 @@ def start(options: dict[str, Any]) -> dict[str, Any]:
     api = kube_api.local_admin()
     group = temporary.Group(api)
     try:
-        pods = probe_pods.start(api, group, {*options["nodes"]}, options["timeout_seconds"])
+        pods = temporary.patiently(
+            lambda: probe_pods.start(api, group, {*options["nodes"]}, options["timeout_seconds"])
+        )
         if options["traffic"]:
             temporary.patiently(lambda: probe_pods.add_targets(api, pods))
     except RequestFailed as error:

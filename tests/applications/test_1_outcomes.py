@@ -14,7 +14,7 @@ from objects import (
     use_up_addresses,
     wait_for_event,
 )
-from support import INVENTORY, ROOT, ansible_environment, eventually, host
+from support import INVENTORY, ROOT, ansible_environment, eventually, host, node_is_ready
 
 
 def test_policies_taints_and_broken_applications_are_no_faults_of_the_cluster(undo):
@@ -75,6 +75,7 @@ def test_kubernetes_deletes_the_probe_of_a_run_that_never_ends_it():
 def restart_api_server(name):
     host(name).check_output("crictl ps -q --name kube-apiserver | xargs crictl stop")
     eventually(lambda: host(name).run("curl -skf https://127.0.0.1:6443/readyz").rc == 0, "a ready API server")
+    eventually(lambda: node_is_ready(name), "its kubelet")
 
 
 def test_ready_nodes_on_which_pods_do_not_work_fail(undo):

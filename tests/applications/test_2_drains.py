@@ -90,6 +90,10 @@ def test_hooks_gate_each_node_and_the_next_run_continues(undo, hooks, tmp_path):
     (tmp_path / "before_drain-w2").write_text("exit 1")
     failed = reboot(2)
     assert (failed.code, rebooted(failed), calls(tmp_path)) == (2, [], ["reboot:before_drain-w2"])
+    assert "w2: hook before_drain: found a failed task" in failed.output
+    assert "Set cluster_hook_before_drain" in lines(play("reboot"), "Error")
+    (tmp_path / "wrong.yml").write_text("[{debug: {}}, {block: [{no.such.module: {}}]}]")
+    assert "keyword in task 2" in lines(play("reboot", cluster_hook_after_node=f"{tmp_path}/wrong.yml"), "Error")
     (tmp_path / "after_node-w2").write_text(KILL)
     killed = reboot(2)
     assert (killed.code, rebooted(killed)) == (-9, ["w2"])

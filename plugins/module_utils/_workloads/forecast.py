@@ -184,7 +184,10 @@ class Forecast:
         )
         for (name, spare), count in counts.items():
             if 0 < spare < count:
-                found, action = f"{count} pods without another node", "Use smaller batches, or change the budget."
+                found, action = (
+                    f"{count} pods without another node",
+                    "Let them run on other nodes, change the budget, or use smaller batches.",
+                )
                 subject, expected = f"PodDisruptionBudget {name}", f"at most {spare}"
                 yield record(FAIL, Problem(place, subject, found, expected, action, "PodDisruptionBudget"))
 

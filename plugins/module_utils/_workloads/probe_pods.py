@@ -56,7 +56,7 @@ def image_of(node: Document, repository: str | None) -> str:
 
 
 def not_possible(node: str, why: str) -> Record:
-    action = "Nothing is known about this part of the node. Allow the probe in kube-system, or accept this finding."
+    action = "Nothing is known about this part of the node. If a policy forbids the probe, allow it in kube-system."
     return record(UNKNOWN, Problem(node, "probe pod", why, "a probe", action, "ProbeNotPossible"))
 
 

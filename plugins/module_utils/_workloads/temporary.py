@@ -26,12 +26,12 @@ T = TypeVar("T")
 
 
 def patiently(request: Callable[[], T]) -> T:
-    """The API server may just have restarted. A webhook that fails would fail again."""
+    """A new kubelet restarts the API server. A webhook that fails would fail again."""
 
     def repeats(error: RequestFailed) -> bool:
         return error.status in (0, 429, 500, 503, 504) and "webhook" not in str(error)
 
-    return wait.result(request, 30, 1, done=lambda _answer: True, repeats=repeats)
+    return wait.result(request, 75, 1, done=lambda _answer: True, repeats=repeats)
 
 
 class Group:
@@ -79,7 +79,7 @@ class Group:
         """Delete everything, and return the nodes on which a pod did not end in time."""
         late = []
         with contextlib.suppress(RequestFailed):  # then Kubernetes does it
-            self._api.request("DELETE", self._pods, timeout=60)
+            patiently(lambda: self._api.request("DELETE", self._pods, timeout=60))
             if not wait.until(lambda: not any(self.pods()), _END_SECONDS):
                 late = sorted({pod["spec"]["nodeName"] for pod in self.pods()})
                 self._api.delete(f"{self._pods}&gracePeriodSeconds=0")

@@ -91,7 +91,9 @@ def of_probes(
     tried = [host for host in results if host in state.looks and state.looks[host].has_run]
     for host in tried:
         if "findings" not in results[host]:
-            why = str(results[host].get("msg") or "no Ready node, or no API server").strip()
+            why = str(
+                results[host].get("msg") or ("a node that is not Ready" if state.control_planes else "no API server")
+            ).strip()
             action = "Correct the errors, and run again."
             found.add(Finding(UNKNOWN, Problem(host, "probe pod", why, "a probe", action, "ProbeNotPossible")))
         # An operation only warns of a fault that is not that of its node.

@@ -8,9 +8,11 @@ from __future__ import annotations
 import functools
 import os
 from collections.abc import Collection, Mapping
+from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
+from ansible.parsing.mod_args import ModuleArgsParser
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
@@ -18,6 +20,17 @@ from . import variables
 from .inventory import Inventory
 
 BEFORE, AFTER = NAMES = ("before_drain", "after_node")
+
+
+def _is_task(task: Any) -> bool:
+    """Ansible itself reads a hook only when the node is down already."""
+    if isinstance(task, Mapping) and "block" in task:
+        return all(_is_task(one) for part in ("block", "rescue", "always") for one in task.get(part) or ())
+    try:
+        ModuleArgsParser(task, collection_list=["kubeadm.ha", "ansible.legacy"]).parse()
+    except AnsibleError:
+        return False
+    return True
 
 
 def read(
@@ -35,7 +48,10 @@ def read(
             return "a file that cannot be read as YAML,"
         if not isinstance(tasks, list) or not all(isinstance(one, Mapping) for one in tasks):
             return "no list of tasks in"
-        return "a playbook in" if any("hosts" in one for one in tasks) else ""
+        if any("hosts" in one for one in tasks):
+            return "a playbook in"
+        unknown = (number for number, task in enumerate(tasks, 1) if not _is_task(task))
+        return next((f"an unknown module or keyword in task {number} of" for number in unknown), "")
 
     found: dict[str, dict[str, str]] = {}
     problems = []

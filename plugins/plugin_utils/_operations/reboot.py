@@ -139,6 +139,6 @@ def text(made: Reboot) -> str:
     width = max((len(host) for host, _why in rows), default=0)
     lines = [f"Hosts to reboot: {len(made.hosts)}{cluster}"]
     lines += [f"  {host:<{width}}  {why}" for host, why in rows]
-    if not made.hosts and not made.refusals:
+    if not made.hosts and not made.refusals and not made.order.resumed:
         lines.append("  Nothing to do: no host of this run needs a reboot. To reboot anyway, set reboot_force=true.")
     return "\n".join([*lines, *rolling.closing_lines(made)])

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import groupby
 from typing import Any
 
@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from .._health.finding import State
 from .._input.hooks import AFTER, BEFORE
 from .._state import unfinished
+from .._state.observation import Observation
 
 _SERVERS, _WORKERS, _BALANCERS = KINDS = ("servers", "workers", "load_balancers")
 
@@ -75,6 +76,19 @@ def check(operation: str, batch: str, most: str) -> list[Problem]:
         for name, value, form, expected in forms
         if not re.fullmatch(form, value)
     ]
+
+
+def without_file(
+    cluster: Observation | None, names: Mapping[str, str], files: Mapping[str, Collection[str]]
+) -> list[Problem]:
+    """Open hooks that this run lacks, for example because they were extra variables. ``names`` are by host."""
+    hosts, problems = {name: host for host, name in names.items()}, []
+    for name, (operation, hook) in unfinished.open_hooks(cluster).items() if cluster else ():
+        given = files.get(hosts.get(name, ""), ())
+        if name in hosts and ((hook == BEFORE and not given) or (hook == AFTER and AFTER not in given)):
+            problem = unfinished.open_hook(name, operation, hook)
+            problems.append(replace(problem, action=f"Set cluster_hook_{hook} as in that run. {problem.action}"))
+    return problems
 
 
 def decide(state: State, hosts: Collection[str], batch: str, most: str, *, begins_here: bool = True) -> Turns:

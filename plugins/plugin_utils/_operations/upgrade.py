@@ -511,6 +511,6 @@ def text(wanted: Wanted, made: Upgrade) -> str:
     rows = grouped(dict(rows))
     width = max((len(host) for host, _steps in rows), default=0)
     lines += [f"  {host:<{width}}  {steps}" for host, steps in rows]
-    if not rows and not made.refusals:
+    if not rows and not made.refusals and not made.order.resumed:
         lines.append("  Nothing to do: every host of this run has this version.")
     return "\n".join([*lines, *rolling.closing_lines(made)])
