@@ -434,7 +434,7 @@ def main() -> None:
     with reported(module):
         version = versions.parse(options["version"])
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
-    with ThreadPoolExecutor(2) as beside:
+    with ThreadPoolExecutor(3) as beside:
         running = (
             beside.submit(host.look, module.run_command, version, options["timeout_seconds"])
             if options["health"]
@@ -459,13 +459,15 @@ def main() -> None:
         if answers and (options["releases"] or options["health"]):
             api = kube_api.local_admin(options["timeout_seconds"])
             found["releases"] = releases.look(api, options["releases"])
+        patches = json.loads(options["patches"] or "{}")
+        by_hand = beside.submit(rewrites.describe, api, patches) if answers and running else None
         found["health"] = running and {
             **_cluster(found["api"], options["timeout_seconds"], version),
             "host": running.result(),
         }
-        if answers and running:
+        if by_hand:
             with contextlib.suppress(RequestFailed):  # the look at the cluster reports it
-                found["health"]["host"]["by_hand"] = rewrites.describe(api, json.loads(options["patches"] or "{}"))
+                found["health"]["host"]["by_hand"] = by_hand.result()
     try:
         found["virtual_ip"] = probing.result()
     except OSError as error:

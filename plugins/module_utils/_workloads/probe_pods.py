@@ -12,10 +12,9 @@ from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from .._common import versions
+from .._common import constants, versions
 from .._common.https_json import Document, RequestFailed, url
 from .._common.problems import Problem
-from .._host import facts
 from .._inspection import stuck_pods
 from .._kubernetes import dns
 from .._kubernetes import pods as pod_state
@@ -106,7 +105,8 @@ def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds:
 
 def _top_level(api: KubeApi) -> list[str]:
     """The lines of the ClusterConfiguration, without those of etcd and DNS, which have their own repositories."""
-    return re.findall(r"""(?m)^(?:\w|  ").*""", facts.cluster_configuration(api))
+    recorded = (api.find(constants.KUBEADM_CONFIG) or {}).get("data", {})
+    return re.findall(r"""(?m)^(?:\w|  ").*""", recorded.get("ClusterConfiguration", ""))
 
 
 def _outcome(pod: Document) -> dict[str, Any]:
