@@ -68,7 +68,8 @@ def test_long_task_shows_what_it_waits_for_every_30_seconds_until_it_ends():
 
     assert at(29) == []
     assert at(30) == [
-        "waiting: [w1, w2]: Drain the node, since 30 s, for evicted pods to end, and PodDisruptionBudgets"
+        "waiting: [w1, w2]: Drain the node, since 30 s, "
+        "for evicted pods to end, PodDisruptionBudgets, and attached volumes"
     ]
     watch.end("w2")
     assert at(59) == []
