@@ -9,6 +9,7 @@ import base64
 import json
 import posixpath
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
@@ -19,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import A
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.helm import Helm
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.chart_steps import REPAIR
 
 FOLDER = "/opt/kubeadm-ha/helm"
 
@@ -34,6 +36,7 @@ class ActionModule(Delivering):
         inventory = Inventory.of_run([host], self.variables, self._templar)
         release = next(one for one in inventory.charts if one.key == f"{step['namespace']}/{step['name']}")
         release = presets.with_version(release, step["version"]) if release.follows else release
+        release = replace(release, defaults=step.get("defaults", release.defaults))
         helm = Helm(inventory.cluster, self.store)
         if self._task.check_mode and step["is_new_cluster"]:
             objects = helm.objects(release, inventory.cluster["cluster_kubernetes_version"], hooks=False)
@@ -48,6 +51,7 @@ class ActionModule(Delivering):
                 "packed_values": base64.b64encode(json.dumps(release.values).encode()).decode(),
                 "packed_text": base64.b64encode(release.for_helm.encode()).decode(),
                 "skip_crds": release.skip_crds,
+                "force": step["action"] == REPAIR,
                 "wait": release.wait,
                 "digest": step["digest"],
                 "namespace_labels": release.namespace_labels,

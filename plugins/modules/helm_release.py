@@ -68,6 +68,11 @@ options:
     description: Whether to take over existing objects, and to overwrite fields that other programs have changed.
     type: bool
     default: false
+  force:
+    version_added: 1.1.0
+    description: Whether to upgrade a release that has this O(digest) already. This creates its deleted objects again.
+    type: bool
+    default: false
   skip_crds:
     version_added: 1.1.0
     description: Whether to leave out the chart's folder C(crds).
@@ -125,6 +130,7 @@ def main() -> None:
             "digest": {"type": "str"},
             "namespace_labels": {"type": "dict", "default": {}},
             "adopt": {"type": "bool", "default": False},
+            "force": {"type": "bool", "default": False},
             "skip_crds": {"type": "bool", "default": False},
             "wait": {"type": "bool", "default": True},
             "timeout_seconds": {"type": "int", "default": 300},

@@ -65,7 +65,8 @@ class Change:
         exists = found is not None and found.status != releases.UNINSTALLED
         if self._options["state"] == "absent":
             return self._uninstall(content) if exists else ""
-        if found and (found.status, found.digest) == (releases.DEPLOYED, self._options["digest"]):
+        is_same = found and (found.status, found.digest) == (releases.DEPLOYED, self._options["digest"])
+        if is_same and not self._options.get("force"):
             return ""
         self._has_own_manager = last is None or _OWN_MANAGER in last["labels"]
         self._apply_first()

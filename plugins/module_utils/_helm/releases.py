@@ -18,6 +18,7 @@ from typing import Any
 
 from .._common.https_json import Document, RequestFailed
 from .._kubernetes.client import KubeApi
+from . import add_ons
 
 DEPLOYED, FAILED, UNINSTALLED = "deployed", "failed", "uninstalled"
 UNFINISHED = ("pending-install", "pending-upgrade", "pending-rollback", "uninstalling")
@@ -53,16 +54,22 @@ def digest(chart: str, values: Any) -> str:
 
 
 def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
-    """The last ``revisions`` by ``namespace/name``, or an ``error``. Those ``asked`` for have all fields."""
+    """The last ``revisions`` by ``namespace/name``, or an ``error``. Those ``asked`` for have all fields.
+
+    Those with the name of an add-on are also in ``add_ons``; see ``add_ons.look``.
+    """
+    manifests = {key: "" for key in asked if key.partition("/")[2] in add_ons.NAMES}
+    revisions = {}
     try:
-        found = last_secrets(api)
-        revisions = {
-            key: asdict(revision(metadata, stored(api, metadata) if key in asked else {}))
-            for key, metadata in found.items()
-        }
+        for key, metadata in last_secrets(api).items():
+            content = stored(api, metadata) if key in asked else {}
+            revisions[key] = asdict(revision(metadata, content))
+            if key in manifests:
+                manifests[key] = content.get("manifest", "")
+        states = {key: add_ons.look(api, key, manifest) for key, manifest in manifests.items()}
     except RequestFailed as error:
         return {"revisions": {}, "error": str(error)}
-    return {"revisions": revisions, "error": ""}
+    return {"revisions": revisions, "error": "", **({"add_ons": states} if states else {})}
 
 
 def last_secrets(api: KubeApi, namespace: str = "") -> dict[str, Document]:

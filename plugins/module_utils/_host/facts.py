@@ -470,7 +470,7 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
         pods := api.find("/apis/apps/v1/namespaces/kube-system/daemonsets/calico-node")
     ):
         found["release"] = pods["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
-    if data["network"] in network_policies.IGNORED_BY:
+    if data["network"] in network_policies.IGNORED_BY and not any(api.each(network_policies.ENFORCERS)):
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
         found["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)
     return found

@@ -20,7 +20,7 @@ from .._kubernetes import client as kube_api
 from .._kubernetes import disruptions, dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
-from . import components, permissions, stuck_pods
+from . import add_ons, components, permissions, stuck_pods
 
 ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
@@ -70,6 +70,7 @@ class Cluster:
         stuck, full: see ``stuck_pods.look``.
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
+        waiting_claims, closed_ports: see ``add_ons``.
     """
 
     conditions: dict[str, dict[str, str]]
@@ -91,6 +92,8 @@ class Cluster:
     full: dict[str, int] = field(default_factory=dict)
     token_keys: list[str] = field(default_factory=list)
     old_apis: dict[str, int] = field(default_factory=dict)
+    closed_ports: list[list[str]] = field(default_factory=list)
+    waiting_claims: list[list[str]] = field(default_factory=list)
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
@@ -118,6 +121,8 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
         stuck, full = stuck_pods.look(api, {name: nodes[name] for name in up})
         found = Cluster(
             dns_policies=policies_for_dns(api),
+            waiting_claims=[*add_ons.waiting_claims(api)],
+            closed_ports=add_ons.closed_ports(api, {pod.name.partition("/")[0] for pod in critical}, sample),
             stuck=stuck,
             full=full,
             token_keys=_token_keys(api),

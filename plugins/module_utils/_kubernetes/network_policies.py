@@ -13,6 +13,9 @@ from .._common.problems import CLUSTER, Problem, some
 POLICIES = "/apis/networking.k8s.io/v1/networkpolicies"
 # Values of cluster_network. Networks from a user's own manifests are not judged.
 IGNORED_BY = ("bridge", "flannel")
+ENFORCER = "kube-router-policies"
+"""The DaemonSet of ``cluster_network_policy``."""
+ENFORCERS = f"/apis/apps/v1/daemonsets?fieldSelector=metadata.name={ENFORCER}"
 
 
 def ignored(network: Mapping[str, Any]) -> list[Problem]:
@@ -30,7 +33,7 @@ def ignored(network: Mapping[str, Any]) -> list[Problem]:
             subject="NetworkPolicy objects",
             found=f"{some(policies)}, which the pod network {network['network']} ignores",
             expected="none",
-            action="They block no traffic, unless you have installed another program that enforces them.",
+            action="They block no traffic. Unless another program enforces them, set cluster_network_policy: true.",
             code="NetworkPolicyIgnored",
         )
     ]

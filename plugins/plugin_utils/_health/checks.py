@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._state import unfinished
-from . import charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, working
+from . import add_ons, charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
@@ -27,6 +27,7 @@ ALL: Sequence[Check] = (
     running.dns_service,
     running.aggregated_apis,
     charts.releases,
+    *add_ons.PRESETS,
     working.new_pods,
     working.webhooks,
     working.budgets,
@@ -78,6 +79,7 @@ def run(state: State, checks: Iterable[Check] = ALL) -> list[Finding]:
     """The findings of these checks, the worst first."""
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
+    apply = [one for one in apply if one not in add_ons.PRESETS or state.wanted.preset(add_ons.PRESETS[one])]
     return sorted({finding for one in apply for finding in one(state)}, key=lambda finding: finding.order)
 
 

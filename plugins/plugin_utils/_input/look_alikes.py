@@ -19,8 +19,8 @@ _GROUPS = {
 _OF_KUBESPRAY = {
     "cluster_audit_log": "kubernetes_audit",
     "cluster_bin_dir": "bin_dir",
-    "cluster_charts": "cert_manager_enabled ingress_nginx_enabled argocd_enabled dashboard_enabled registry_enabled "
-    "local_path_provisioner_enabled local_volume_provisioner_enabled node_feature_discovery_enabled",
+    "cluster_charts": "cert_manager_enabled argocd_enabled dashboard_enabled registry_enabled "
+    "local_volume_provisioner_enabled node_feature_discovery_enabled",
     "cluster_configuration": "supplementary_addresses_in_ssl_keys kube_kubeadm_apiserver_extra_args kube_feature_gates "
     "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix "
     "kube_apiserver_node_port_range kube_apiserver_bind_address "
@@ -31,6 +31,7 @@ _OF_KUBESPRAY = {
     "cluster_encryption": "kube_encrypt_secret_data",
     "cluster_etcd_topology": "etcd_deployment_type etcd_kubeadm_enabled",
     "cluster_firewall": "disable_host_firewall",
+    "cluster_gateway": "ingress_nginx_enabled gateway_api_enabled",
     "cluster_kube_proxy_configuration": "kube_proxy_mode kube_proxy_strict_arp",
     "cluster_kubeadm_skip_phases": "kube_proxy_remove kubeadm_init_phases_skip",
     "cluster_kubelet_configuration": "kubelet_max_pods kubelet_config_extra_args kube_reserved system_reserved",
@@ -49,6 +50,7 @@ _OF_KUBESPRAY = {
     "cluster_registry_mirrors": "containerd_registries_mirrors containerd_registries docker_registry_mirrors "
     "crio_registries",
     "cluster_service_subnet": "kube_service_addresses kube_service_addresses_ipv6 service_cidr",
+    "cluster_storage": "local_path_provisioner_enabled",
     "cluster_virtual_ip": "kube_vip_address vip",
     "cluster_virtual_ip_interface": "kube_vip_interface",
     "cluster_virtual_ip_provider": "kube_vip_enabled",

@@ -16,16 +16,23 @@ from ansible.utils.vars import merge_hash
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
+    GATEWAY,
+    GATEWAY_API,
+    NAMES,
+    POLICIES,
+    STORAGE,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
-from . import pod_network, subnets
+from . import add_ons, pod_network, subnets
+from .add_ons import ON_CONTROL_PLANES
 from .release import ABSENT, Release
 
 CILIUM, METRICS_SERVER, METALLB, POOL = pod_network.CILIUM, "metrics-server", "metallb", "metallb-pool"
-_POOL_CHART = str(Path(__file__).resolve().parents[3] / "playbooks/files" / POOL)
+_OWN_CHARTS = Path(__file__).resolve().parents[3] / "playbooks/files"
 _PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
-_ON_CONTROL_PLANES = [{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}]
 _OPEN_END = 99
 
 
@@ -61,6 +68,18 @@ PRESETS = {
         "https://kubernetes-sigs.github.io/metrics-server",
         (Version("3.13.1", range(31, _OPEN_END)), Version("3.12.2", range(27, _OPEN_END))),
     ),
+    POLICIES: Preset("kube-system", "", ()),  # kube-router publishes no chart
+    STORAGE: Preset(
+        "local-path-storage",
+        "oci://ghcr.io/rancher/local-path-provisioner/charts",
+        [Version("0.0.37", range(20, _OPEN_END))],
+    ),
+    GATEWAY_API: Preset(
+        "traefik",
+        "https://github.com/kubernetes-sigs/gateway-api/releases/download",
+        [Version("1.5.1", range(31, _OPEN_END), "751002b3b91a87f7ae3bd2517c79a47a8d7ed6702901808a1cf9bd97d284f9b8")],
+    ),
+    GATEWAY: Preset("traefik", "https://traefik.github.io/charts", [Version("41.3.0", range(25, _OPEN_END))]),
 }
 
 
@@ -84,7 +103,9 @@ def releases(
     found = []
     for entry in [*entries[:early], *others, *entries[early:]]:
         given = {key: value for key, value in entry.items() if value is not None}
-        home = None if "chart" in given else PRESETS.get(given["name"].removesuffix("-pool"))
+        # Released inventories can have these names for their own releases, whose namespace is "default" then.
+        is_own = "chart" in given or given["name"].removesuffix("-pool") in NAMES
+        home = None if is_own else PRESETS.get(given["name"].removesuffix("-pool"))
         base = presets.get(given["name"]) or Release(given["name"], home.namespace if home else "default")
         if files := given.pop("values_files", ()):
             base = _with_files(base, files, given.get("values", {}))
@@ -97,7 +118,13 @@ def releases(
             found += [one, replace(presets[POOL], namespace=one.namespace)]
         else:
             found.append(one)
-    return tuple(found)
+    return _gateway_after_its_needs(found)
+
+
+def _gateway_after_its_needs(listed: Sequence[Release]) -> tuple[Release, ...]:
+    """An entry that changes a preset also moves it. Helm would wait in vain for the address of the gateway."""
+    last = max((index for index, one in enumerate(listed) if one.name in (METALLB, POOL, GATEWAY_API)), default=0)
+    return (*sorted(listed[: last + 1], key=lambda one: one.preset == GATEWAY), *listed[last + 1 :])
 
 
 def _with_files(base: Release, files: Sequence[Mapping[str, Any]], own: Mapping[str, Any]) -> Release:
@@ -127,24 +154,28 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
     replicas = min(2, len(groups["control_plane"]) + len(groups["workers"]))
     if cluster["cluster_network"] == CILIUM and pod_network.is_chart(cluster):
         yield _preset(CILIUM, minor, _cilium(cluster, replicas))
+    if add_ons.needs_enforcer(cluster):
+        chart = str(_OWN_CHARTS / POLICIES)
+        yield Release(POLICIES, PRESETS[POLICIES].namespace, chart, values=add_ons.policies(cluster), preset=POLICIES)
     if cluster["cluster_metallb_addresses"]:
         values = {
             "frrk8s": {"enabled": False},  # only BGP needs it
-            "controller": {"tolerations": _ON_CONTROL_PLANES},
+            "controller": {"tolerations": ON_CONTROL_PLANES},
             "speaker": {"ignoreExcludeLB": not groups["workers"]},  # kubeadm excludes control planes with a label
         }
         yield replace(_preset(METALLB, minor, values), namespace_labels=_PRIVILEGED)
         pool = {"addresses": [*map(_as_range, cluster["cluster_metallb_addresses"])]}
-        yield Release(POOL, PRESETS[METALLB].namespace, _POOL_CHART, values=pool)
+        yield Release(POOL, PRESETS[METALLB].namespace, str(_OWN_CHARTS / POOL), values=pool)
     if cluster["cluster_metrics_server"]:
-        apart = {
-            "topologyKey": "kubernetes.io/hostname",
-            "labelSelector": {"matchLabels": {"app.kubernetes.io/name": METRICS_SERVER}},
-        }
-        preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": apart}]}
-        values = {"replicas": replicas, "tolerations": _ON_CONTROL_PLANES, "affinity": {"podAntiAffinity": preferred}}
+        values = {"replicas": replicas, "tolerations": ON_CONTROL_PLANES, "affinity": add_ons.apart(METRICS_SERVER)}
         unverified = {"args": ["--kubelet-insecure-tls"]} if cluster["cluster_kubelet_certificates"] is False else {}
         yield _preset(METRICS_SERVER, minor, values | unverified)
+    if cluster["cluster_storage"] == "local-path":  # its helper pods mount a folder of the node
+        yield replace(_preset(STORAGE, minor, add_ons.storage()), namespace_labels=_PRIVILEGED)
+    if cluster["cluster_gateway"] == GATEWAY:
+        yield _preset(GATEWAY_API, minor, {})
+        labels = {} if cluster["cluster_metallb_addresses"] else _PRIVILEGED  # for the ports of the nodes
+        yield replace(_preset(GATEWAY, minor, add_ons.gateway(cluster, groups, replicas)), namespace_labels=labels)
 
 
 def _preset(name: str, minor: int, values: Mapping[str, Any]) -> Release:
@@ -211,6 +242,7 @@ def unsupported(release: Release, number: str, kubernetes: versions.Version) -> 
 
 def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Problem]:
     """What is wrong with the releases of an inventory, whose entries each have a valid form."""
+    yield from add_ons.check(cluster)
     seen: set[str] = set()
     for one in wanted:
         is_archive = one.chart.startswith(("http://", "https://"))

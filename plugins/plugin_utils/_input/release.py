@@ -14,6 +14,8 @@ from typing import Any
 
 from ansible.utils.vars import merge_hash
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import GATEWAY_API
+
 PRESENT, ABSENT = "present", "absent"
 
 
@@ -76,6 +78,13 @@ class Release:
     def address(self) -> str:
         """Of a chart on a server, without the version."""
         return f"{self.repository.rstrip('/')}/{self.chart}" if self.repository else self.chart
+
+    @property
+    def manifest(self) -> str:
+        """The URL of the definitions of Gateway API, which has no chart; empty for all other releases."""
+        is_bare = self.repository and self.preset == self.chart == GATEWAY_API
+        version = self.version.removeprefix("v")
+        return f"{self.repository.rstrip('/')}/v{version}/standard-install.yaml" if is_bare else ""
 
     @property
     def chart_name(self) -> str:

@@ -17,7 +17,7 @@ from .etcd_settings import EtcdSettings
 from .installation import Installation
 from .machine_needs import Needs
 from .parts import Profile
-from .release import Release
+from .release import ABSENT, Release
 from .runtimes import Runtime
 from .subnets import Network
 
@@ -157,6 +157,10 @@ class Wanted:
     def balanced_endpoint(self) -> str:
         """The endpoint that the load balancers serve."""
         return self.external_endpoint or self.endpoint
+
+    def preset(self, name: str) -> Release | None:
+        """The release of this preset, if the cluster should have it."""
+        return next((one for one in self.charts if one.preset == name and one.state != ABSENT), None)
 
     def node_name(self, host: str) -> str:
         """The node name of a host that did not answer, from the inventory."""

@@ -18,6 +18,7 @@ from .._input.release import ABSENT, Release
 from .._input.wanted import Wanted
 from .._state.findings import FAIL, Finding
 from .._state.observation import Observation
+from .._subjects import add_ons
 from .._subjects import chart_steps as steps
 from .._subjects.bundle import artifacts, helm, needs, verification
 from .._subjects.bundle.store import Store
@@ -94,6 +95,7 @@ def of_site(
     waiting = repairs
     if store and plan.api_host and not repairs:
         made.errors += steps.pool_conflicts(inventory.cluster["cluster_metallb_addresses"], wanted, plan.addresses)
+        made.add(add_ons.taken_ports(wanted, seen), wanted)
         waiting = _charts(made, inventory, wanted, source, releases, store)
     if store and not store.online:
         # The images of a postponed chart may differ from those that run.
@@ -118,7 +120,7 @@ def _charts(
         except Refusal as refusal:
             made.errors += refusal.problems
     readable = [one for one in releases if one.key in digests or one.state == ABSENT]
-    decided = [*steps.decide(readable, digests, steps.installed(source))]
+    decided = [*steps.decide(readable, digests, steps.installed(source), add_ons.missing(readable, source))]
     # Nodes that the run leaves out would not get the images of a bundle.
     nodes = wanted.control_plane | wanted.workers
     if source.api_answers and not (wanted.scope & wanted.control_plane if store.online else wanted.scope >= nodes):
@@ -126,18 +128,23 @@ def _charts(
         return bool(decided)
     made.errors += steps.errors(decided, source)
     made.warnings += [*steps.warnings(decided, source), *steps.namesakes(releases, steps.installed(source))]
-    made.add(_rendered(inventory, wanted, decided, store), wanted)
+    rendered: dict[str, list[Any]] = {}
+    made.add(_rendered(inventory, wanted, decided, store, rendered), wanted)
+    made.add((one for step in decided for one in add_ons.conflicts(step, source, rendered)), wanted)
+    decided = [add_ons.beside_others(step, source, rendered) for step in decided]
     made.charts = [{**step.as_dict(), "is_new_cluster": not source.api_answers} for step in decided]
     made.lines += steps.lines(decided)
     return False
 
 
-def _rendered(inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step], store: Store) -> Iterable[Finding]:
-    """Fetch Helm and the charts, and let Helm check the values."""
+def _rendered(
+    inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step], store: Store, rendered: dict[str, list[Any]]
+) -> Iterable[Finding]:
+    """Fetch Helm and the charts, and let Helm check the values. ``rendered`` gets the objects by release."""
     program = helm.Helm(inventory.cluster, store)
     for release in (step.release for step in decided if step.action != steps.UNINSTALL):
         try:
-            objects = program.objects(release, str(wanted.version))
+            objects = rendered[release.key] = program.objects(release, str(wanted.version))
         except Refusal as refusal:
             # A chart can depend on objects of the cluster, which Helm does not see here.
             yield from (Finding(FAIL, one, ignorable=one.code == helm.INVALID) for one in refusal.problems)

@@ -36,6 +36,7 @@ class Step:
     def as_dict(self) -> dict[str, Any]:
         """Without the values, which can be secret."""
         of_release = {name: getattr(self.release, name) for name in ("name", "namespace", "version", "is_network")}
+        of_release |= {"defaults": self.release.defaults} if self.release.defaults else {}
         return {**of_release, "action": self.action, "digest": self.digest}
 
 
@@ -55,8 +56,16 @@ def kept(wanted: Iterable[Release], found: Mapping[str, Revision]) -> list[Relea
     ]
 
 
-def decide(wanted: Iterable[Release], digests: Mapping[str, str], found: Mapping[str, Revision]) -> Iterator[Step]:
-    """The steps for these releases, in their order. ``digests`` has that of each chart with its values."""
+def decide(
+    wanted: Iterable[Release],
+    digests: Mapping[str, str],
+    found: Mapping[str, Revision],
+    missing: Mapping[str, Sequence[str]] | None = None,
+) -> Iterator[Step]:
+    """The steps for these releases, in their order. ``digests`` has that of each chart with its values.
+
+    ``missing`` has the deleted objects of those releases for which a run restores them.
+    """
     for one in wanted:
         last, digest = found.get(one.key), digests.get(one.key, "")
         if one.state == ABSENT:
@@ -69,6 +78,8 @@ def decide(wanted: Iterable[Release], digests: Mapping[str, str], found: Mapping
             reason = "its chart or its values have changed" if last.digest else "another program has changed it"
             is_other = one.version and one.version.removeprefix("v") != last.version.removeprefix("v")
             yield Step(one, UPGRADE, f"it has version {last.version}" if is_other else reason, digest)
+        elif missing and missing.get(one.key):
+            yield Step(one, REPAIR, f"it lacks {some(missing[one.key])}", digest)
 
 
 def lines(steps: Sequence[Step]) -> list[str]:

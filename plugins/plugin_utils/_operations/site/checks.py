@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import POLICIES
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
@@ -161,7 +162,7 @@ def _recorded_network(run: Run) -> Found:
     adopts = any(one.is_network for one in run.wanted.charts)
     objects = run.source.network.get("objects", ()) if adopts else run.wanted.network_objects
     errors, warnings = pod_network.check_record(run.wanted.network, objects, run.source.network)
-    return errors, warnings + network_policies.ignored(run.source.network)
+    return errors, warnings + ([] if run.wanted.preset(POLICIES) else network_policies.ignored(run.source.network))
 
 
 # The nodes and members of a running cluster.

@@ -21,13 +21,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._input import variables, virtual_ip
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
+from ..._subjects import add_ons
 from ..._subjects.control_plane import certificates, settings
 from ..._subjects.hosts import host_software, labels, open_firewalls
 from ..._subjects.network import endpoint_move
@@ -79,6 +79,7 @@ def make(
     if plan.refusals:
         plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
     plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
+    plan.network = run.source.network
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
     plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
     plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
@@ -214,8 +215,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines = [f"Plan for Kubernetes {version}, {kind} etcd, endpoint {wanted.endpoint}{cluster}"]
     if plan.refusals:
         return "\n".join([*lines, *report(plan.warnings)])
-    if wanted.network in network_policies.IGNORED_BY:
-        lines.append(f"Pod network {wanted.network}, which ignores NetworkPolicy objects")
+    lines += add_ons.network_lines(wanted, plan.network)
     if wanted.local_proxy:
         lines.append(f"A proxy on each node. Other clients use {wanted.external_endpoint or 'one control plane'}")
     if behind := sorted(host for host in plan.proxies.hosts if plan.steps[host].prepared):

@@ -88,6 +88,8 @@ def helm(cluster: Mapping[str, Any], architecture: str, system: str = "linux", s
 
 
 def chart(release: Release) -> Artifact:
+    if release.manifest:
+        return manifest(release.manifest, release.checksum)
     sha256 = release.checksum.partition(":")[2]
     return Artifact(CHART, release.chart_name, release.version, source=release.address, sha256=sha256)
 

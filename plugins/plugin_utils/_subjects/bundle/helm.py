@@ -60,6 +60,24 @@ def _refusal(release: Release, found: str, expected: str, action: str, code: str
     return Refusal([Problem(CLUSTER, release.subject, found, expected, action, code)])
 
 
+def _as_chart(release: Release, manifest: str) -> str:
+    """A chart with the definitions of a manifest in its folder crds, from which nothing is ever deleted.
+
+    The admission policy in that of Gateway API is left out, because it would bind the owners of other definitions.
+    """
+    texts = re.split(rb"(?m)^---\s*$", Path(manifest).read_bytes())
+    definitions = [one for one in texts if re.search(rb"(?m)^kind: CustomResourceDefinition\s*$", one)]
+    if not definitions:
+        raise _refusal(release, f"no definition in {release.manifest}", "a manifest", "Check its repository.")
+    folder = Path(tempfile.mkdtemp(dir=tools.scratch()))
+    (folder / "crds").mkdir()
+    (folder / "crds/all.yaml").write_bytes(b"---".join(definitions))
+    (folder / "Chart.yaml").write_text(
+        json.dumps({"apiVersion": "v2", "name": release.name, "version": release.version})
+    )
+    return str(folder)
+
+
 class Helm:
     """The pinned Helm of an inventory. All methods raise ``Refusal``."""
 
@@ -74,12 +92,12 @@ class Helm:
 
     def chart(self, release: Release) -> str:
         """The archive of a release's chart."""
-        if not release.path:
-            return self._store.file(artifacts.chart(release), lambda target: self._pull(release, target))
-        if not os.path.isdir(release.path):
-            return release.path
+        path = release.path or self._store.file(artifacts.chart(release), lambda target: self._pull(release, target))
+        path = _as_chart(release, path) if release.manifest else path
+        if not os.path.isdir(path):
+            return path
         folder = tempfile.mkdtemp(dir=tools.scratch())
-        self._helm(release, UNREADABLE, "package", os.path.abspath(release.path), f"--destination={folder}")
+        self._helm(release, UNREADABLE, "package", os.path.abspath(path), f"--destination={folder}")
         return str(next(Path(folder).iterdir()))
 
     def _pull(self, release: Release, target: str) -> None:
@@ -91,7 +109,7 @@ class Helm:
             write_atomic(f"{folder}/ca.crt", ca.encode(), 0o600)
             flags = [f"--destination={folder}/chart", *[f"--ca-file={folder}/ca.crt"] * bool(ca)]
             flags += [f"--version={release.version}"] * bool(release.version)
-            name, unverified = release.address, bool(mirror and mirror.skip_verify)
+            name, unverified = release.manifest or release.address, bool(mirror and mirror.skip_verify)
             flags += ["--insecure-skip-tls-verify"] * unverified
             # Passwords are in files, because everyone can read arguments.
             if url.scheme == "oci":
@@ -100,7 +118,7 @@ class Helm:
                     logins = {"auths": {url.netloc: {"auth": base64.b64encode(":".join(login).encode()).decode()}}}
                     write_atomic(f"{folder}/logins.json", json.dumps(logins).encode(), 0o600)
                     flags.append(f"--registry-config={folder}/logins.json")
-            elif not release.repository:
+            elif release.manifest or not release.repository:
                 options = dict(zip(("url_username", "url_password"), login or ()))
                 trust = {"ca_path": f"{folder}/ca.crt" if ca else None, "validate_certs": not unverified}
                 download(

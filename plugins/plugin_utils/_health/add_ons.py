@@ -1,0 +1,82 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The checks of the presets for network policies, storage and the gateway. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import GATEWAY, GATEWAY_API, POLICIES, STORAGE
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.add_ons import TIMEOUT
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import ENFORCER
+
+from .._subjects import add_ons, chart_steps
+from .finding import FAIL, WARN, Finding, NotObserved, State, check
+
+_POLICIES, _STORAGE, _GATEWAY = "PolicyEnforcement", "LocalStorage", "GatewayController"
+
+
+def _objects(state: State, preset: str, code: str) -> Iterator[Finding]:
+    if not (release := state.wanted.preset(preset)):
+        return
+    if error := state.api.releases.get("error"):
+        raise NotObserved(error)
+    if release.key not in chart_steps.installed(state.api):
+        yield Finding(WARN, Problem(CLUSTER, preset, "no release", "an installed one", "Run site.yml.", code))
+        return
+    found = add_ons.state(release, state.api)
+    if found["missing"]:
+        can = add_ons.missing([release], state.api)
+        action = "Run site.yml, which creates them again." if can else "Install them, or remove skip_crds."
+        what = f"that it lacks {some(found['missing'])}"
+        yield Finding(FAIL, Problem(CLUSTER, release.subject, what, "all its objects", action, code))
+    for title, what, serves in found["faults"]:
+        kind, _space, name = title.partition(" ")
+        namespace, _slash, name = name.rpartition("/")
+        action = f"See `kubectl --namespace {namespace or release.namespace} describe {kind.lower()} {name}`, "
+        action += "and cluster_metallb_addresses." if kind == "Service" else f"and the pods of {preset}."
+        yield Finding(WARN if serves else FAIL, Problem(CLUSTER, title, what, "that it works", action, code))
+
+
+@check(_POLICIES, "NetworkPolicy objects", "enforced on each node")
+def policies(state: State) -> Iterator[Finding]:
+    yield from _objects(state, POLICIES, _POLICIES)
+    served = {pod.node for pod in state.cluster.pods if f"/{ENFORCER}-" in pod.name and not pod.reason}
+    for name in sorted(state.api.nodes.keys() - served) if served else ():
+        if state.host_of(name) in state.looks and "Ready" not in state.cluster.conditions.get(name, ()):
+            action = f"Policies may not protect the pods of this node. See the pods of the DaemonSet {ENFORCER}."
+            yield Finding(FAIL, Problem(state.host_of(name), POLICIES, "no Ready pod", "one", action, _POLICIES))
+
+
+@check(_STORAGE, "local-path storage", "a class, and a provisioner without errors")
+def storage(state: State) -> Iterator[Finding]:
+    yield from _objects(state, STORAGE, _STORAGE)
+    release = state.wanted.preset(STORAGE)
+    classes = add_ons.state(release, state.api)["classes"] if release else []
+    if len(defaults := [one["name"] for one in classes if one["default"]]) > 1:
+        action = "Set the annotation storageclass.kubernetes.io/is-default-class of the others to false."
+        yield Finding(WARN, Problem(CLUSTER, "default StorageClass", some(defaults), "only one", action, _STORAGE))
+    own = {one["name"] for one in classes if release and one["release"] == release.key}
+    for kind, claim, error in state.cluster.waiting_claims:
+        if kind in own:
+            # The other errors are those of the claim, such as the access mode ReadWriteMany.
+            status = FAIL if "failed to create volume" in error else WARN
+            action = f"Check the claim, and the events and logs in the namespace of {STORAGE}."
+            yield Finding(status, Problem(CLUSTER, f"claim {claim}", error, "a volume", action, _STORAGE))
+
+
+@check(_GATEWAY, "gateway", "Ready pods, and a programmed Gateway")
+def gateway(state: State) -> Iterator[Finding]:
+    for preset in (GATEWAY_API, GATEWAY):
+        yield from _objects(state, preset, _GATEWAY)
+    for node, pod, port, error in state.cluster.closed_ports:
+        command = "kubectl --namespace {} delete pod {}".format(*pod.split("/"))
+        action = f"Check the firewalls. If a reload has deleted the rules of the port, run `{command}`."
+        problem = Problem(state.host_of(node), f"port {port}", error, "an answer of the gateway", action, _GATEWAY)
+        yield Finding(WARN if error == TIMEOUT else FAIL, problem)  # a network may admit only the real clients
+
+
+PRESETS = {policies: POLICIES, storage: STORAGE, gateway: GATEWAY}
+"""A report has these checks only if the inventory has their preset."""
