@@ -28,6 +28,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+import add_ons
 import hosts as many_hosts
 import kubespray
 import pods as many_pods
@@ -304,6 +305,26 @@ def unchanged() -> list[Figure]:
     return [ratio("noop_over_release", 1.0, statistics.median(times[ROOT]), statistics.median(times[released]))]
 
 
+def presets():
+    """A run without changes with the presets for policies, storage and the gateway, divided by one before them."""
+    if not add_ons.PRESENT:
+        say("the presets need ADDONS=DIR")
+        return []
+
+    def idle(inventory):
+        run("ansible-playbook", "site.yml", "-i", inventory)
+        time.sleep(30)  # new pods settle
+        return statistics.median(seconds(lambda: site(inventory=inventory)) for _round in range(5))
+
+    new_lab("stacked")
+    with tempfile.TemporaryDirectory() as folder, add_ons.repository() as url:
+        given = add_ons.mirrors()
+        without = idle(rewritten(Path(folder), lambda everything: everything["vars"].update(given)))
+        given |= {**add_ons.ALL, "cluster_charts": add_ons.entries(url)}
+        with_them = idle(rewritten(Path(folder), lambda everything: everything["vars"].update(given)))
+    return [ratio("noop_with_presets_over_without", 1.3, with_them, without)]
+
+
 def external() -> list[Figure]:
     """The same figures for external etcd. Their names begin with ``external_``."""
     figures = [install_over_bare("external_etcd"), *without_changes("external_etcd")]
@@ -522,6 +543,7 @@ PARTS = {
     "bundle": bundle,
     "hosts": growth,
     "pods": pods,
+    "presets": presets,
     "kubespray": over_kubespray,
 }
 

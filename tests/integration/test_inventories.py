@@ -22,7 +22,9 @@ EXAMPLES = [
 
 @pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: str(path.relative_to(ROOT / "inventories")))
 def test_plan_accepts_the_example(path: Path) -> None:
-    assert input_problems(load(path, registry_password="s3cret")) == []
+    secrets = dict.fromkeys(("registry_password", "backup_access_key", "backup_secret_key"), "s3cret")
+    key = "age1wp53e5kn2efmfdz4eyffshcna9f2vgq7avcgwxzlg0qfjny2pulqq7k3xa"
+    assert input_problems(load(path, **secrets, backup_public_key=key)) == []
 
 
 @pytest.mark.parametrize(
