@@ -6,7 +6,7 @@ import pytest
 import s3
 import yaml
 from kubelab.settings import CONTROLLER_ADDRESS
-from release import RELEASE, newest
+from release import upgrade_target
 from restores import Cluster
 from support import ROOT, host, lab, succeed
 
@@ -42,17 +42,15 @@ def test_one_run_builds_a_cluster_that_serves_an_application(shop):
 
 
 def test_it_serves_after_an_upgrade(shop):
-    if newest().version == RELEASE.version:
-        pytest.skip("the lab has one version of Kubernetes")
-    shop.cluster.variables["cluster_kubernetes_version"] = newest().version
+    shop.cluster.variables["cluster_kubernetes_version"] = upgrade_target()
     succeed(shop.cluster.run("upgrade"))
-    assert shop.kubectl("get nodes").count(newest().version) == 5
+    assert shop.kubectl("get nodes").count(upgrade_target()) == 5
     expect_everything(shop)
 
 
 def test_it_serves_after_the_loss_of_all_control_planes_and_a_restore_from_the_bucket(shop):
     cluster = shop.cluster
-    host("cp1").check_output("systemctl start kubeadm-ha-backup.service")
+    host("cp1").check_output("kubeadm-ha-backup")
     shop.kubectl("delete httproute,networkpolicy --all")
     lab("reinstall", *cluster.groups["control_plane"])
     cluster.restore(recover_snapshot="latest", recover_private_key=str(cluster.owner.private))

@@ -105,7 +105,7 @@ def test_uninstallation_removes_the_rules_and_keeps_routes_and_data(shop):
 
 def test_removal_names_the_volume_and_reset_keeps_its_data(shop):
     cluster = shop.cluster
-    output = cluster.run("remove_node", "--check", remove_node_hosts=[WORKER]).output
+    output = cluster.run("remove_node", "--check", remove_node_name=WORKER).output
     assert re.search(r"shop/data.*\[LocalData]", output), output
     succeed(cluster.run("reset", reset_confirm=re.search(r"cluster ([0-9a-f]{12})", cluster.run("plan").output)[1]))
     assert host(WORKER).check_output("cat /opt/local-path-provisioner/*_shop_data/index.html") == shop.text
