@@ -27,7 +27,6 @@ ALL: Sequence[Check] = (
     running.dns_service,
     running.aggregated_apis,
     charts.releases,
-    *add_ons.PRESETS,
     working.new_pods,
     working.webhooks,
     working.budgets,
@@ -79,7 +78,7 @@ def run(state: State, checks: Iterable[Check] = ALL) -> list[Finding]:
     """The findings of these checks, the worst first."""
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
-    apply = [one for one in apply if one not in add_ons.PRESETS or state.wanted.preset(add_ons.PRESETS[one])]
+    apply += [one for one, name in add_ons.PRESETS.items() if checks is ALL and state.wanted.preset(name)]
     return sorted({finding for one in apply for finding in one(state)}, key=lambda finding: finding.order)
 
 

@@ -482,6 +482,10 @@ class FakeApi:
         found = self._objects[path]
         return None if found is None else {"data": found}
 
+    def each(self, path):
+        assert "/daemonsets?" in path
+        return iter(())
+
     def get(self, path: str) -> dict[str, Any]:
         assert path == "/apis/networking.k8s.io/v1/networkpolicies"
         return {"items": [{"metadata": {"namespace": "shop", "name": "deny-all"}}]}

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
@@ -269,3 +270,38 @@ def test_missing_key_of_an_observation_is_an_error():
     del values["webhooks"]
     with pytest.raises(TypeError, match="webhooks"):
         Cluster.from_dict(values)
+
+
+@pytest.mark.parametrize(
+    ("preset", "objects", "cluster", "expected"),
+    [
+        ("traefik", {}, {}, ""),
+        ("traefik", {"missing": ["IngressClass traefik"]}, {}, "fail cluster GatewayController"),
+        ("traefik", {"faults": [["Deployment a/b", "1 of 2 pods Ready", True]]}, {}, "warn cluster GatewayController"),
+        ("traefik", {"faults": [["Service a/b", "no external address", False]]}, {}, "fail cluster GatewayController"),
+        ("traefik", {}, {"closed_ports": [["w1", "a/b", "80", "Connection refused"]]}, "fail w1 GatewayController"),
+        ("local-path-provisioner", {}, {"waiting_claims": [["nfs", "a/b", "failed to create volume"]]}, ""),
+        (
+            "local-path-provisioner",
+            {},
+            {"waiting_claims": [["own", "a/b", "failed to create volume"]]},
+            "fail cluster LocalStorage",
+        ),
+        (
+            "kube-router",
+            {},
+            {"pods": [*CLUSTER.pods, *(replace(one, name="a/kube-router-policies-b") for one in OTHERS)]},
+            "fail w1 PolicyEnforcement",
+        ),
+    ],
+)
+def test_presets_are_judged_only_if_the_inventory_has_them(preset, objects, cluster, expected):
+    release = Release(preset, preset=preset)
+    working = {"missing": [], "faults": [], "classes": [{"name": "own", "default": True, "release": release.key}]}
+    releases = {
+        "revisions": {release.key: {"number": 1, "status": "deployed", "seconds": 0}},
+        "add_ons": {release.key: working | objects},
+    }
+    given = state(cluster, {"releases": releases})
+    assert found(given) == set()
+    assert " ".join(map(" ".join, found(replace(given, wanted=replace(WANTED, charts=(release,)))))) == expected
