@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ..._input import documents, limits, pod_network, variables, virtual_ip
 from ..._input.inventory import Inventory
 from ..._input.release import ABSENT, Release
-from . import artifacts, manifests, software, tools
+from . import artifacts, later_images, manifests, software, tools
 from .artifacts import IMAGE, Artifact, Platform, Reference
 from .helm import Helm
 from .store import Store
@@ -150,7 +150,7 @@ def _of_objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> s
             *[artifacts.chart(release)] * (not release.path),
         }
         objects += _noting(needs, functools.partial(helm.objects, release, str(ask.versions[-1])))
-    found = [*artifacts.containers(objects)]
+    found = [*artifacts.containers(objects), *later_images.in_templates(objects)]
     for one in found:
         default = "Always" if str(Reference.parse(one["image"])).endswith(":latest") else ""
         if (one.get("imagePullPolicy") or default) == "Always":
