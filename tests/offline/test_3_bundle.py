@@ -50,19 +50,20 @@ def mirrors(boot):
 
 @pytest.fixture(scope="module")
 def listed(mirrors, tmp_path_factory):
-    """An image for two architectures, which is named by the digest of its list, as in Cilium's chart."""
+    """An image for several architectures, which is named by the digest of its list, as in Cilium's chart."""
     folder, entries = tmp_path_factory.mktemp("image"), []
     skopeo("copy", f"docker://{registry.ADDRESS}/{RELEASE.image('pause')}", f"dir:{folder}", side="src-")
     manifest = json.loads((folder / "manifest.json").read_text())
     config = json.loads((folder / manifest["config"]["digest"][7:]).read_text())
-    for cpu in ("arm64", "amd64"):
-        changed = json.dumps({**config, "architecture": cpu, "author": "tests"}).encode()
+    # containerd 1 also asks for the 32-bit platforms that the host could run.
+    for name in ("386", "arm/v7", "arm64", "amd64"):
+        platform = {"os": "linux", **dict(zip(("architecture", "variant"), name.split("/")))}
+        changed = json.dumps({**config, **platform, "author": "tests"}).encode()
         (folder / digest(changed)[7:]).write_bytes(changed)
         own = json.dumps(
             {**manifest, "config": {**manifest["config"], "digest": digest(changed), "size": len(changed)}}
         )
         (folder / f"{digest(own.encode())[7:]}.manifest.json").write_text(own)
-        platform = {"os": "linux", "architecture": cpu}
         entries.append(
             {"mediaType": manifest["mediaType"], "digest": digest(own.encode()), "size": len(own), "platform": platform}
         )
@@ -134,7 +135,7 @@ def test_push_keeps_the_digests(site, mirrors, listed):
     for image in (*RELEASE.images, "registry.k8s.io/two:1"):
         assert manifest("inside", image) == manifest("registry.k8s.io", image)
     only = json.loads(manifest("inside", "registry.k8s.io/two:2"))["manifests"]
-    assert only == json.loads(manifest("inside", "registry.k8s.io/two:1"))["manifests"][1:]
+    assert only == json.loads(manifest("inside", "registry.k8s.io/two:1"))["manifests"][-1:]
 
 
 def test_plan_names_missing_and_damaged_files_and_a_small_disk(site, bundle):
