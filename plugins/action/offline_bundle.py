@@ -8,7 +8,8 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -77,7 +78,7 @@ class ActionModule(action.PlanAction):
                 return self._bundle(
                     inventory,
                     options,
-                    everything,
+                    listed,
                     folder if writes else store.Store(cluster["cluster_bundle"], online=True),
                 )
             Display().display(making.text(everything))
@@ -102,13 +103,13 @@ class ActionModule(action.PlanAction):
         return True
 
     def _bundle(
-        self, inventory: Inventory, options: Mapping[str, Any], listed: Sequence[Artifact], folder: store.Store
+        self, inventory: Inventory, options: Mapping[str, Any], needed: needs.Needs, folder: store.Store
     ) -> dict[str, Any]:
-        access = tools.Access.of(inventory.cluster)
+        access, listed, optional = tools.Access.of(inventory.cluster), needed.all(), needed.optional
         images: dict[str, list[str]] = {}
         for one in (one for one in listed if one.kind == IMAGE):
             images.setdefault(one.name, []).append(one.path)
-        action.refuse([*_without_mirror(images, access)] * options["push"])
+        action.refuse([*_without_mirror(images.keys() - optional, access)] * options["push"])
         for system in sorted({*options["systems"]} - {*debs.SUITES}):
             found, advice = (
                 f"{system}, whose packages a bundle cannot have",
@@ -123,15 +124,22 @@ class ActionModule(action.PlanAction):
         if self._task.check_mode:
             Display().display(making.text(lacking))
         else:
-            _each([*_downloads(wanted, lacking, folder, Registries(access, folder), options["sources"])])
+            downloads = _downloads(wanted, lacking, folder, Registries(access, folder), options["sources"])
+            failed = _each([*downloads], {str(one) for one in lacking if one.name in optional})
+            for one in [one for one in lacking if str(one) in failed]:
+                lacking.remove(one)
+                images[one.name].remove(one.path)
         if options["push"]:
             registries, absent = Registries(access, folder), {one.name for one in lacking if self._task.check_mode}
 
             def push(name: str) -> None:
+                if problems := [*_without_mirror([name], access)]:
+                    raise Refusal(problems)
                 if name in absent or registries.push(name, images[name], check_mode=self._task.check_mode):
                     pushed.append(name)
 
-            _each([(f"push {name}", partial(push, name)) for name in images])
+            pushes = [(f"push {name}", partial(push, name)) for name, paths in images.items() if paths]
+            _each(pushes, {f"push {name}" for name in optional})
         size = sum(entry["size"] for entry in folder.files.values()) // 1_000_000
         done = f"{len(folder.fetched)} of them new" + f", {len(pushed)} images pushed" * options["push"]
         Display().display(f"The bundle {folder.folder} has {len(folder.files)} files with {size} MB, {done}.")
@@ -199,14 +207,21 @@ def _downloads(
         yield f"packages {' '.join(platform)}", partial(debs.fetch, folder, platform, names, lines)
 
 
-def _each(steps: Sequence[tuple[str, Callable[[], object]]]) -> None:
-    """Do all that is possible, and report the errors together."""
-    problems = []
+def _each(steps: Sequence[tuple[str, Callable[[], object]]], optional: Collection[str]) -> set[str]:
+    """Do all that is possible, and report the errors together. Return the optional steps that have failed."""
+    problems, failed = [], set()
     for number, (name, step) in enumerate(steps, start=1):
         Display().display(f"  {number} of {len(steps)}: {name}")
         try:
             step()
         except Refusal as refusal:
-            problems += refusal.problems
+            if name in optional:
+                failed.add(name)
+                for one in refusal.problems:
+                    advice = f"{one.action} If no pod uses this image, add it to cluster_bundle_skip_images."
+                    Display().warning(str(replace(one, action=advice)))
+            else:
+                problems += refusal.problems
     if problems:
         raise Refusal(problems)
+    return failed

@@ -34,8 +34,8 @@ def collect(program, tmp_path, monkeypatch):
         "values": {"image": "web", "pullPolicy": ""},
     }
 
-    def listed(options=None, **variables):
-        found = inventory(GROUPS, **given, **variables, cluster_charts=[chart])
+    def listed(options=None, more=(), **variables):
+        found = inventory(GROUPS, **given, **variables, cluster_charts=[chart, *more])
         made = needs.collect(found, making.ask(found, {**OPTIONS, **(options or {})}, str), Store.of(found.cluster))
         assert made.problems == []
         return made
@@ -55,6 +55,20 @@ def test_each_host_needs_the_images_and_packages_of_its_role(collect):
     assert (names(made, "lb1", "image"), names(made, "lb1", "package")) == (set(), {"haproxy"})
     assert names(made, "cp1", "program") - names(made, "w1", "program") == {"helm"}
     assert made.always_pulled == {"web"}
+
+
+def test_nodes_get_the_images_that_an_operator_starts_unless_they_are_skipped(collect, tmp_path):
+    (tmp_path / "operator/templates").mkdir(parents=True)
+    (tmp_path / "operator/Chart.yaml").write_text("{apiVersion: v2, name: operator, version: 1.0.0}")
+    data = {"pod": "containers: [{image: tool}]", "images": f"a/used:1 a/unused:1 {RELEASE.image('pause')}"}
+    text = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata: {data}"
+    (tmp_path / "operator/templates/settings.yaml").write_text(text)
+    chart = {"name": "operator", "chart": str(tmp_path / "operator")}
+    made = collect(more=[chart], cluster_bundle_skip_images=["web", "a/unused", RELEASE.image("coredns")])
+    assert made.optional == {"docker.io/library/tool:latest", "docker.io/a/used:1"}
+    assert names(made, "w1", "image") == {*map(RELEASE.image, ("kube-proxy", "coredns", "pause")), *made.optional}
+    assert not made.optional & (names(made, "lb1", "image") | names(made, "etcd1", "image"))
+    assert (made.always_pulled, made.pulled_later) == (set(), {"tool"})
 
 
 def test_list_follows_the_settings_for_each_architecture(collect):

@@ -201,6 +201,7 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     **dict.fromkeys(("cluster_containerd_cri_settings", "cluster_containerd_settings"), _tables),
     "cluster_backup": backup.check,
     "cluster_bundle_images": charts.images,
+    "cluster_bundle_skip_images": charts.images,
     "cluster_charts": charts.entries,
     "cluster_metallb_addresses": charts.addresses,
     "cluster_crio_settings": _tables,

@@ -126,6 +126,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
     "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
     "cluster_bundle_images": Variable(list, shared=True),
+    "cluster_bundle_skip_images": Variable(list, shared=True),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
     "cluster_charts": Variable(list, secret=True, groups=_CONTROL_PLANE),

@@ -31,6 +31,7 @@ KEPT = (
         "cluster_kubeconfig_path",
         "cluster_bundle",
         "cluster_bundle_images",
+        "cluster_bundle_skip_images",
     ),
 )
 """Variables that no host shows. The export has them if the list of hosts does."""

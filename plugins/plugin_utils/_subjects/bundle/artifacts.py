@@ -119,6 +119,12 @@ class Reference(NamedTuple):
     def __str__(self) -> str:
         return f"{self.registry}/{self.path}" + f":{self.tag}" * bool(self.tag) + f"@{self.digest}" * bool(self.digest)
 
+    def matches(self, text: str) -> bool:
+        """Whether the text names this image. Without a tag and a digest, it names all versions."""
+        other, has_version = self.parse(text), ":" in text.rpartition("/")[2]
+        is_same = other.tag in ("", self.tag) and other.digest in ("", self.digest)
+        return other[:2] == self[:2] and (is_same or not has_version)
+
     def names(self, digest: str) -> list[str]:
         """Those under which a container runtime has to know it."""
         name = f"{self.registry}/{self.path}"

@@ -56,12 +56,16 @@ class Needs:
         passing: by host, the names of images that only the steps of an upgrade need.
         always_pulled: images that the kubelet would ask a registry for, although it has them.
         problems: why it is incomplete.
+        optional: images that only settings and templates name. No pod may ever use them, so none stops a run.
+        pulled_later: like ``always_pulled``, for templates.
     """
 
     hosts: dict[str, set[Artifact]] = field(default_factory=lambda: {CLUSTER: set()})
     passing: dict[str, set[str]] = field(default_factory=dict)
     always_pulled: set[str] = field(default_factory=set)
     problems: list[Problem] = field(default_factory=list)
+    optional: set[str] = field(default_factory=set)
+    pulled_later: set[str] = field(default_factory=set)
 
     def all(self) -> list[Artifact]:
         everything = set[Artifact]().union(*self.hosts.values())
@@ -73,7 +77,8 @@ class Needs:
 def collect(inventory: Inventory, ask: Ask, store: Store) -> Needs:
     """Make the list. kubeadm and Helm name the images, so this runs them. They and the charts come from the store."""
     needs, cluster = Needs(), inventory.cluster
-    of_pods = {*cluster["cluster_bundle_images"], *_of_objects(inventory, ask, store, needs)}
+    of_pods = _of_pods(cluster, _objects(inventory, ask, store, needs), needs)
+    later = {*needs.optional}
 
     @functools.cache
     def listed(version: Version, configuration: str) -> list[str]:
@@ -97,6 +102,9 @@ def collect(inventory: Inventory, ask: Ask, store: Store) -> Needs:
                     _of_kubeadm(inventory, host, version, everything, is_passed=is_passed)
                 )
         images, passing = ({str(Reference.parse(name)) for name in names} for names in (images, passing))
+        needs.optional -= images | passing
+        if host in inventory.with_kubelet and host not in inventory.groups["etcd"]:
+            images |= later
         needs.passing[host] = passing - images
         for platform in platforms:
             cpu = platform.architecture
@@ -127,8 +135,8 @@ def _noting(needs: Needs, work: Callable[[], list[Any]]) -> list[Any]:
         return []
 
 
-def _of_objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> set[str]:
-    """The images in manifests and charts."""
+def _objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> Sequence[Mapping[str, Any]]:
+    """Those of manifests and charts."""
     cluster, objects = inventory.cluster, []
     sources = [
         one for version in ask.networks for one in manifests.sources({**cluster, "cluster_kubernetes_version": version})
@@ -150,12 +158,27 @@ def _of_objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> s
             *[artifacts.chart(release)] * (not release.path),
         }
         objects += _noting(needs, functools.partial(helm.objects, release, str(ask.versions[-1])))
-    found = [*artifacts.containers(objects), *later_images.in_templates(objects)]
-    for one in found:
-        default = "Always" if str(Reference.parse(one["image"])).endswith(":latest") else ""
-        if (one.get("imagePullPolicy") or default) == "Always":
-            needs.always_pulled.add(one["image"])
-    return {one["image"] for one in found}
+    return objects
+
+
+def _of_pods(cluster: Mapping[str, Any], objects: Sequence[Mapping[str, Any]], needs: Needs) -> set[str]:
+    """The images that all nodes must have. Those that a program may start later go to ``needs.optional``."""
+
+    def kept(names: Iterable[str]) -> set[str]:
+        skipped = cluster["cluster_bundle_skip_images"]
+        return {name for name in names if not any(map(Reference.parse(name).matches, skipped))}
+
+    containers, templates = [*artifacts.containers(objects)], [*later_images.in_templates(objects)]
+    needs.always_pulled = kept(one["image"] for one in containers if _is_always_pulled(one))
+    needs.pulled_later = kept(one["image"] for one in templates if _is_always_pulled(one)) - needs.always_pulled
+    later = kept({*(one["image"] for one in templates), *later_images.in_settings(objects)})
+    needs.optional = {str(Reference.parse(name)) for name in later}
+    return {*cluster["cluster_bundle_images"], *kept(one["image"] for one in containers)}
+
+
+def _is_always_pulled(container: Mapping[str, Any]) -> bool:
+    default = "Always" if str(Reference.parse(container["image"])).endswith(":latest") else ""
+    return (container.get("imagePullPolicy") or default) == "Always"
 
 
 def _of_host(inventory: Inventory, host: str) -> set[str]:

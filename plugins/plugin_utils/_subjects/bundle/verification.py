@@ -20,7 +20,7 @@ from ..hosts import host_software, machine_checks
 from . import software, tools
 from .artifacts import IMAGE, PACKAGE, Artifact, Platform, Reference
 from .needs import Needs
-from .store import Store
+from .store import MISSING, Store
 
 # The host keeps the archive, containerd keeps the layers, and unpacked they are about three times as large.
 _GROWTH = 5
@@ -70,11 +70,14 @@ def check(
     inventory: Inventory, store: Store, needs: Needs, looks: Mapping[str, Observation], changing: Collection[str]
 ) -> Supply:
     """Read the whole bundle. ``changing`` has the hosts on which the run installs programs and packages."""
-    supply, errors = Supply(), [*needs.problems]
+    supply, errors, absent = Supply(), [*needs.problems], set[str]()
     for host, look in looks.items():
         images = sorted(one for one in needs.hosts[host] if one.kind == IMAGE)
         held = look.offline.get("images", {})
         lacking = [one for one in images if not _is_held(store, one, held)]
+        left_out = [one for one in lacking if one.name in needs.optional and store.lacks(one)]
+        images, lacking = ([one for one in listed if one not in left_out] for listed in (images, lacking))
+        absent.update(one.name for one in left_out)
         others = [one for one in needs.hosts[host] if one.kind != IMAGE and _is_needed(one, look)] * (host in changing)
         errors += filter(None, map(store.lacks, [*lacking, *others]))
         supply.images[host] = [one.path for one in images if one.path in store.files]
@@ -93,12 +96,21 @@ def check(
     for path, fault in store.faults(store.files).items():
         supply.findings.append(Finding(FAIL if path in used else WARN, fault, ignorable=False))
     supply.findings += [Finding(FAIL, problem, ignorable=False) for problem in dict.fromkeys(errors)]
+    if absent:
+        found, expected = f"no {some(sorted(absent))} in {store.folder}", "the images that operators can start"
+        action = "Run bundle.yml with this inventory. Add those that no pod uses to cluster_bundle_skip_images."
+        supply.findings.append(Finding(WARN, Problem(CLUSTER, "images", found, expected, action, MISSING)))
+    for status, names in ((FAIL, needs.always_pulled), (WARN, needs.pulled_later)):
+        supply.findings += [Finding(status, one) for one in _pulled(inventory, names)]
+    return supply
+
+
+def _pulled(inventory: Inventory, names: Collection[str]) -> Iterator[Problem]:
     mirrored = tools.Access.of(inventory.cluster).mirrors
-    if pulled := sorted(one for one in needs.always_pulled if Reference.parse(one).registry not in mirrored):
+    if pulled := sorted(one for one in names if Reference.parse(one).registry not in mirrored):
         found, expected = f"imagePullPolicy Always for {some(pulled)}", "IfNotPresent, because nodes have no registry"
         action = "Change it in the values of the chart, or in the manifest. Always is the default for the tag latest."
-        supply.findings.append(Finding(FAIL, Problem(CLUSTER, "images", found, expected, action, "ImagePullPolicy")))
-    return supply
+        yield Problem(CLUSTER, "images", found, expected, action, "ImagePullPolicy")
 
 
 def _key(image: Artifact) -> str:

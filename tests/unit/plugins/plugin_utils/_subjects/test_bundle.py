@@ -177,3 +177,19 @@ def test_bundle_can_have_the_packages_of_ubuntu_26_04():
     options = {"systems": ["ubuntu-26.04"], "architectures": [], "upgrade_from": "", "versions": [], "sources": {}}
     assert [*making.check(options, Version(34, 3))] == []
     assert " resolute " in debs.sources(artifacts.Platform("ubuntu-26.04", "amd64"))[0]
+
+
+def test_bundle_without_an_image_that_only_a_setting_names_still_works(folder):
+    agent = replace(PAUSE, name="example.com/agent:1")
+    needs = Needs({"w1": {PAUSE, agent}}, {"w1": set()}, optional={agent.name, PAUSE.name}, pulled_later={"tool"})
+    looks = {"w1": Observation("w1", "")}
+    supply = verification.check(inventory(), Store(str(folder), online=False), needs, looks, ())
+    assert codes(supply) == [("MissingArtifact", False), ("ImagePullPolicy", False)]
+    assert supply.lacking == supply.lasting == supply.images == {"w1": [PAUSE.path]}
+    assert codes(check(folder, [agent])) == [("MissingArtifact", True)]
+
+
+def test_name_without_a_version_matches_all_versions():
+    image = Reference.parse(f"web:1@{DIGEST}")
+    assert all(map(image.matches, ("web", "docker.io/library/web:1", f"web@{DIGEST}")))
+    assert not any(map(image.matches, ("we", "web:latest", "example.com:5000/web", "web:1@sha256:b")))
