@@ -17,7 +17,13 @@ from .._kubeadm.values import find
 from .._kubernetes import apply
 
 # In logs, the further words would also match ordinary text.
-_SECRET_NAME = re.compile(rf"{SECRET_WORDS}|pass|pwd|[\w.-]key$", re.IGNORECASE)
+_SECRET_NAME = re.compile(rf"{SECRET_WORDS}|pass|pwd|[\w.-]key$|^secure.", re.IGNORECASE)
+# A flag, or a line of a file in the values. Its name has to end with the word, which --secret-name does not.
+_SETTING = re.compile(
+    rf"""(?:{SECRET_WORDS}|secret[_-]?key|bindpw)["']?[ \t]*[=:][ \t]*"""
+    r"""(?:"((?:\\.|[^"\\\n])+)"|'([^'\n]+)'|(\S.*))""",
+    re.IGNORECASE,
+)
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----", re.DOTALL)
 _SHORTEST = 4
 _HIDDEN = "(not shown)"
@@ -29,15 +35,26 @@ def secrets(values: Any, *, is_secret: bool = False) -> Iterator[str]:
         for name, inner in values.items():
             says = f"{values.get('name', '')}" if name == "value" else str(name)  # as in a list of variables
             is_section = says == "auth" and isinstance(inner, Mapping)  # also has the names of users and databases
-            yield from secrets(inner, is_secret=is_secret or bool(_SECRET_NAME.search(says) and not is_section))
+            is_below = is_secret and says != "prefix"  # of the names of Secrets, and often the name of the application
+            yield from secrets(inner, is_secret=is_below or bool(_SECRET_NAME.search(says) and not is_section))
     elif isinstance(values, list):
-        for inner in values:
+        for before, inner in zip([None, *values], values):
             yield from secrets(inner, is_secret=is_secret)
+            if isinstance(before, str) and re.fullmatch(r"-[\w.-]+", before) and not str(inner).startswith("-"):
+                yield from _in_text(f"{before}={inner}")
     elif isinstance(values, (str, int)) and not isinstance(values, bool):
         text = str(values)
         if len(text) >= _SHORTEST and (is_secret or "PRIVATE KEY" in text):
             lines = [line.strip() for line in text.splitlines() if len(line.strip()) >= 16]
             yield from (text, base64.b64encode(text.encode()).decode(), *lines)
+        elif not is_secret:
+            yield from _in_text(text)
+
+
+def _in_text(text: str) -> Iterator[str]:
+    for value in ("".join(forms).strip() for forms in _SETTING.findall(text)):
+        if value.lower().rstrip(",") not in ("true", "false", "null"):
+            yield from secrets(value, is_secret=True)
 
 
 def hidden(text: str, values: Any, former: Any = None) -> str:

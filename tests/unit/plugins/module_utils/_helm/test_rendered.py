@@ -30,6 +30,13 @@ def config(**data):
         ({"auth": {"erlangCookie": "geheim"}}, "geheim"),
         ({"registry": {"auth": "geheim"}, "auth": {"image": IMAGE}}, "geheim"),
         ({"signature": "geheim"}, "geheim"),
+        ({"args": ["--dns-api-key=geheim"]}, "--dns-api-key=geheim"),
+        ({"args": ["--password", "geheim", IMAGE]}, "geheim"),
+        ({"file": "login:\n  clientSecret: 'a geheim' # ours\n"}, "clientSecret: a geheim"),
+        ({"file": "bindPW: geheim\n"}, "bindPW: geheim"),
+        ({"file": "[mail]\npassword = a geheim\n"}, "password = a geheim"),
+        ({"file": '{"user": "me", "token": "geheim"}'}, "token: geheim"),
+        ({"source": {"secureJsonData": {"header": "geheim"}}}, "geheim"),
         ({}, KEY),
     ],
 )
@@ -68,3 +75,12 @@ def test_diff_hides_a_secret_with_a_backslash_before_an_n():
     secret = "geheim\\nanderes"
     (shown,) = rendered.differences([], [config(value=secret)], {"password": secret})
     assert ("geheim" in shown["after"], "anderes" in shown["after"]) == (False, False)
+
+
+def test_switches_and_names_in_a_text_are_no_secrets():
+    values = {
+        "args": ["--use-token=true", "--secret-name=webs", "--auth", "--verbose"],
+        "file": "secret:\n  name: webs",
+    }
+    assert [*rendered.secrets(values)] == []
+    assert [*rendered.secrets({"tlsSecrets": {"prefix": "webs"}})] == []
