@@ -44,6 +44,15 @@ def test_example_for_production_survives_the_loss_of_any_host(path: Path) -> Non
         assert "cluster_virtual_ip" in variables
 
 
+def test_plan_accepts_the_whole_inventories_of_the_manual(tmp_path: Path) -> None:
+    pages = "".join(path.read_text() for path in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")))
+    examples = re.findall(r"(?ms)^```yaml\n(all:\n  vars:.*?)^```", pages)
+    assert examples
+    for text in examples:
+        (tmp_path / "hosts.yml").write_text(text)
+        assert input_problems(load(tmp_path / "hosts.yml")) == [], text
+
+
 def test_missing_password_is_reported() -> None:
     (problem,) = input_problems(load(INVENTORIES / "sites" / "private_registry.yml"))
     assert (problem.subject, problem.code) == ("cluster_registry_credentials", "UndefinedName")

@@ -109,3 +109,13 @@ def test_change_by_hand_is_named_and_existing_objects_need_adopt(site):
     assert "adopt: true" in site.play("site", cluster_charts=[sample(name="second")]).output
     succeed(site.play("site", cluster_charts=[sample(name="second", adopt=True)]))
     assert json.loads(helm("cp1", "status second --namespace demo --output json"))["info"]["status"] == "deployed"
+
+
+def test_release_with_client_side_apply_is_adopted(site):
+    """Helm 3 installs all releases in this way."""
+    entry = sample(name="third", adopt=True)
+    values = ",".join(f"{name}={value}" for name, value in entry["values"].items())
+    chart = f"{entry['repository']}/sample-1.0.0.tgz"
+    helm("cp1", f"install third {chart} --namespace demo --server-side=false --set {values}")
+    succeed(site.play("site", cluster_charts=[entry]))
+    assert history("cp1", "third --namespace demo") == ["superseded", "deployed"]
