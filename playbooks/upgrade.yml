@@ -155,6 +155,11 @@
           kubeadm.ha.bundle_images: *images
           when: inventory_hostname in upgrade_made.images
 
+        - name: Write the files that have waited for a restart
+          kubeadm.ha.control_plane_files:
+            files: "{{ upgrade_made.files[inventory_hostname] }}"
+          when: inventory_hostname in upgrade_made.files
+
         - name: Upgrade the control plane pods
           kubeadm.ha.kubeadm_upgrade:
             version: "{{ upgrade_version }}"

@@ -32,9 +32,11 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import rollback
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import audit_policy
 
 
 class ActionModule(PlanAction):
@@ -126,6 +128,9 @@ def answer(
             if (look := seen[host])
         },
         "etcd_images": made.etcd_images,
+        "files": {
+            host: [entry(audit_policy.FILE)] for host, look in seen.items() if look and audit_policy.is_former(look)
+        },
         "batch": batch,
         "groups": groups(wanted, made, apply=apply),
     }

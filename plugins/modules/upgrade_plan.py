@@ -125,6 +125,11 @@ lasting_images:
   description: The same without those that only the steps on the way need.
   returned: with O(decide)
   type: dict
+files:
+  description: By control plane, the files of the security profile that it gets before its pods restart.
+  returned: when O(decide) is true
+  type: dict
+  version_added: 1.1.0
 etcd_images:
   description: By host, the image that its etcd member needs before the next minor version of etcd.
   returned: when O(decide) is true

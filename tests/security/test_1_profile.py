@@ -86,6 +86,22 @@ def test_audit_log_names_who_has_read_a_secret_and_not_its_content(changed):
     assert all(b64(value.encode()) not in host(one).file(log).content_string for one in CONTROL_PLANES)
 
 
+@pytest.mark.on_demand
+def test_audit_log_has_the_connections_of_accounts_in_kube_system_and_not_their_reads(changed):
+    request = "/api/v1/namespaces/kube-system/serviceaccounts/default/token"
+    token = api().request("POST", request, {"spec": {}})["status"]["token"]
+    read = "/api/v1/namespaces/default/pods/audited"
+    connections = {f"{read}/{name}" for name in ("exec", "attach", "portforward", "proxy")}
+    for path in (read, *connections):
+        status(path, token)
+
+    def logged():
+        found = (host(one).run(f"grep {read} /var/log/kubernetes/audit/audit.log").stdout for one in CONTROL_PLANES)
+        return {json.loads(line)["requestURI"] for text in found for line in text.splitlines()}
+
+    eventually(lambda: logged() == connections, "only the connections in the audit log")
+
+
 def status(path, token=""):
     try:
         JsonClient(api().server, unverified_context(), 10, token=token).request("GET", path)

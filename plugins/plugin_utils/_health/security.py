@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import 
 from .._input.parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
 from .._state.observation import Observation
 from .._state.unfinished import KEY_ROTATION
-from .._subjects.control_plane import rotation
+from .._subjects.control_plane import audit_policy, rotation
 from .finding import FAIL, PASS, WARN, Finding, NotObserved, State, check, each
 
 _RUN = "Run site.yml."
@@ -71,7 +71,8 @@ def files(state: State) -> Iterator[Finding]:
     wanted = {file.path: digest(file.path, file.content.encode()) for file in state.wanted.profile.all_files()}
     for path in sorted({*wanted}.union(*planes.values())):
         contents = by_value({host: found.get(path, "") for host, found in planes.items()})
-        if path in wanted and (others := sorted({*planes} - {*contents.get(wanted[path], ())})):
+        may_stay = {host for host in planes if audit_policy.is_former(state.looks[host], path)}  # the plan warns
+        if path in wanted and (others := sorted({*planes} - may_stay - {*contents.get(wanted[path], ())})):
             found = f"no file or another content on {some(others)}"
             yield Finding(WARN, Problem(CLUSTER, path, found, "that of the inventory", _RUN, "FileDiffers"))
         elif len(contents) > 1 and not is_below(path, [constants.OWN_FILES]):

@@ -59,16 +59,20 @@ _AUDIT_RULES = [
     {"level": "Request", "verbs": _WRITES, "resources": [{"group": "rbac.authorization.k8s.io"}]},
     {"level": "Metadata"},
 ]
+# A WebSocket begins with a GET, which the other rules take for a read.
+_CONNECTIONS = ["pods/exec", "pods/attach", "pods/portforward", "pods/proxy", "services/proxy", "nodes/proxy"]
+_FIRST_AUDIT_RULE = {"level": "Metadata", "resources": [{"group": "", "resources": _CONNECTIONS}]}
 
 
 @dataclass(frozen=True)
 class File:
-    """A file on all control planes, and the pods that mount it."""
+    """A file on all control planes, and the pods that mount it. Its volume keeps the name for a ``former`` content."""
 
     path: str
     content: str = field(repr=False)
     pods: tuple[str, ...] = (API_SERVER,)
     secret: bool = False
+    former: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True)
@@ -160,9 +164,8 @@ def _audit() -> Part:
     policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"]}
     log = {"path": f"{_AUDIT_LOGS}/audit.log", "maxage": "30", "maxbackup": "10", "maxsize": "100"}
     flags = {"audit-policy-file": _AUDIT_POLICY, **{f"audit-log-{name}": value for name, value in log.items()}}
-    return Part(
-        {API_SERVER: flags}, (File(_AUDIT_POLICY, dump(policy | {"rules": _AUDIT_RULES})),), {_AUDIT_LOGS: False}
-    )
+    content, former = (dump(policy | {"rules": rules}) for rules in ([_FIRST_AUDIT_RULE, *_AUDIT_RULES], _AUDIT_RULES))
+    return Part({API_SERVER: flags}, (File(_AUDIT_POLICY, content, former=former),), {_AUDIT_LOGS: False})
 
 
 def _pod_security(level: str) -> Part:

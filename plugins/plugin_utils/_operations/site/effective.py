@@ -136,7 +136,10 @@ class Effective:
     def additions(self) -> dict[str, Any]:
         """The option ``additions`` of the module ``kubeadm_init``."""
         parts, found = self.parts.values(), dict[str, Any]()
-        mounted = [(file.pods, _volume(file.path, "File", file.content)) for file in self.wanted.profile.all_files()]
+        mounted = [
+            (file.pods, _volume(file.path, "File", file.former or file.content))
+            for file in self.wanted.profile.all_files()
+        ]
         for path, reads in (folder for part in parts for folder in part.folders.items()):
             mounted.append(
                 ((API_SERVER,), _volume(path, "Directory" if reads else "DirectoryOrCreate", read_only=reads))

@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryp
 
 from ..._input.parts import BENCHMARK, ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
 from ..._state.findings import FAIL, each
-from ..._subjects.control_plane import rotation, settings
+from ..._subjects.control_plane import audit_policy, rotation, settings
 from ..._subjects.hosts import machine_checks
 from . import build
 from .effective import Effective
@@ -163,6 +163,8 @@ def check(effective: Effective, plan: build.Plan) -> tuple[list[Problem], list[P
         return [], []
     missing = [*each(FAIL, _missing_files(effective, plan))]
     errors, warnings = machine_checks.sort_out(missing, {one.problem.host for one in missing}, effective.wanted.needs)
+    unchanged = {host: look for host, look in effective.planes.items() if host not in plan.settings.control_planes}
+    warnings += audit_policy.warnings(unchanged)
     return [*errors, *_contradictions(effective, plan)], [*warnings, *_warnings(effective)]
 
 

@@ -37,6 +37,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 
 from ..._input.documents import ManifestLoader
 from ..._state.observation import Observation
+from . import audit_policy
 
 Document = dict[str, Any]
 
@@ -243,6 +244,7 @@ def _control_planes(
         own += [one for one in taken if not _is_patched(one, look.control_plane)]
         if look.control_plane and not own:
             paths = (path for path, digest in files.items() if look.security.files.get(path) != digest)
+            paths = (path for path in paths if not audit_policy.is_former(look, path))
             own += [Difference(f"file {path}", "changed or missing", "that of the inventory") for path in paths]
         if look.control_plane and (made.add(host, own + hidden) or not is_recorded):
             made.control_planes.append(host)

@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective, entry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import audit_policy, settings
 
 PLANES, NODES = ("cp1", "cp2"), ("cp1", "cp2", "w1")
 HARDENED = {"cluster_security_profile": "hardened"}
@@ -151,6 +151,21 @@ def test_changed_file_changes_the_manifest_and_no_line_shows_it():
     (volume,) = made.settings.cluster["apiServer"]["extraVolumes"]
     assert volume["name"] not in before["cp1"].security.volumes["kube-apiserver"]
     assert "other" not in str([made.settings.lines(), made.settings.objects]).replace("another", "")
+
+
+def test_released_audit_policy_stays_until_the_control_plane_changes():
+    asked, path, released = wanted(cluster_audit_log=True), audit_policy.FILE.path, "735c9cea15cb"
+    new = Planned(asked, cluster())
+    assert new.digests[path] != released
+    assert f"kubeadm-ha-audit-policy-yaml-{released}" in new.applied()["cp1"].security.volumes["kube-apiserver"]
+    old, edited = (cluster(new.settings.cluster, parts=["audit log"], files={path: one}) for one in (released, "0"))
+    for seen in (old, {**old, "cp2": new.applied()["cp2"]}):
+        kept = Planned(asked, seen)
+        assert (kept.settings.lines(), kept.groups, kept.warnings) == ([], set(), ["SecurityProfile"])
+        assert health(asked, seen) == set()
+    with_flag = wanted(configuration=flags(event_ttl="2h"), cluster_audit_log=True)
+    for made in (Planned(with_flag, old), Planned(asked, edited)):
+        assert (made.steps.groups["plan_files"], made.warnings) == ({*PLANES}, [])
 
 
 def test_flags_of_the_user_have_precedence_and_their_own_encryption_stays():
