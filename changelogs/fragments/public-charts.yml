@@ -7,3 +7,5 @@ security_fixes:
   - site - the audit log has exec, attach, port-forward and proxy requests of the service accounts in ``kube-system``. A running
     cluster gets this policy with its next upgrade, or its next change of the control plane's settings. Until then, the plan warns.
   - helm_release - diffs and errors also hide secrets in flags and in embedded files of the values, and below ``secureJsonData``.
+bugfixes:
+  - helm_release - the run no longer hangs on a chart with a large folder ``crds``, or on a large chart in check or diff mode.

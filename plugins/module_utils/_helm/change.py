@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import json
 import socket
+import subprocess
 import time
 from typing import Any
 
@@ -187,10 +188,12 @@ class Change:
             return []
         kubectl = self._module.get_bin_path("kubectl", required=True, opt_dirs=["/usr/local/bin", "/opt/bin"])
         argv = [kubectl, "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json"]
-        code, text, _error = self._module.run_command(argv, data=manifest)
-        if code != 0:  # its message can quote a Secret
+        # run_command writes all input before it reads. kubectl answers meanwhile, so both would wait at full pipes.
+        # pylint: disable-next=ansible-bad-function
+        done = subprocess.run(argv, input=manifest.encode(errors="surrogateescape"), capture_output=True, check=False)
+        if done.returncode != 0:  # its message can quote a Secret
             raise self._failed("objects that kubectl cannot read")
-        found, end, decoder, text = [], 0, json.JSONDecoder(), text.strip()
+        found, end, decoder, text = [], 0, json.JSONDecoder(), done.stdout.decode().strip()
         while end < len(text):
             document, end = decoder.raw_decode(text, text.index("{", end))
             found.append(document)

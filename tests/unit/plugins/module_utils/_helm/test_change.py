@@ -17,7 +17,11 @@ DEFINITION = {"apiVersion": "apiextensions.k8s.io/v1", "kind": KIND, "metadata":
 
 
 @pytest.fixture
-def make(monkeypatch):
+def make(monkeypatch, tmp_path):
+    kubectl = tmp_path / "kubectl"
+    kubectl.write_text("#!/bin/sh\nexec cat\n")
+    kubectl.chmod(0o755)
+
     def run(owner="kubectl", labels=None, **options):
         """Whether the definition of this owner was overwritten, the module, and Helm's last arguments."""
         written = []
@@ -48,6 +52,7 @@ def make(monkeypatch):
         params |= {"namespace_labels": {}, "timeout_seconds": 1, "adopt": False, "wait": True, "skip_crds": False}
         module = Mock(params=params | options, check_mode=False, _diff=False)
         last |= {"name": "web", "namespace": "shop"}
+        module.get_bin_path.return_value = kubectl
         module.run_command.return_value = (0, json.dumps(DEFINITION), "")
         assert change.Change(module, api, {}, None).make()
         return bool(written), module, module.run_command.call_args.args[0]
