@@ -14,6 +14,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
@@ -149,7 +150,7 @@ def _objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> Sequ
         read, problems = manifests.read_all(
             [pod_network.Source(one, source.checksum) for one in places], inventory.folder
         )
-        objects += [found for _place, found in read]
+        objects += [one for _place, found in read for one in rendered.objects(found)]
         needs.problems += problems
     helm = Helm(cluster, store)
     for release in (one for one in ask.releases if one.state != ABSENT):

@@ -26,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifa
     Artifact,
     Reference,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.needs import Needs
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.needs import Ask, Needs, collect
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
 
@@ -193,3 +193,13 @@ def test_name_without_a_version_matches_all_versions():
     image = Reference.parse(f"web:1@{DIGEST}")
     assert all(map(image.matches, ("web", "docker.io/library/web:1", f"web@{DIGEST}")))
     assert not any(map(image.matches, ("we", "web:latest", "example.com:5000/web", "web:1@sha256:b")))
+
+
+def test_manifests_name_images_too(tmp_path):
+    head = {"apiVersion": "v1", "metadata": {"name": "a"}}
+    pod = {**head, "kind": "Pod", "spec": {"containers": [{"image": "web"}]}}
+    settings = {**head, "kind": "ConfigMap", "data": {"pod": "containers: [{image: example.com/tool:1}]"}}
+    (tmp_path / "a.yml").write_text(f"{pod}\n---\n{ {'apiVersion': 'v1', 'kind': 'List', 'items': [settings]} }")
+    found = inventory(cluster_network="manifest", cluster_network_manifests=[str(tmp_path / "a.yml")])
+    made = collect(found, Ask({}, [Version(34, 3)], networks=["1.34.3"]), Store(str(tmp_path / "b"), online=True))
+    assert (made.problems, made.always_pulled, made.optional) == ([], {"web"}, {"example.com/tool:1"})
