@@ -41,7 +41,7 @@ def programs(folder: Path, version: str = VERSION, *more: str) -> Path:
 
 @pytest.fixture(autouse=True)
 def _debian(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(packages, "candidates", lambda names, log: dict.fromkeys(names, "3.4.23+dfsg-4"))
+    monkeypatch.setattr(packages, "candidates", lambda names, log: dict.fromkeys(names, "3.6.0-1"))  # a newer Debian
     monkeypatch.setattr(upstream, "newest", lambda wanted=None, servers=None: None)
     monkeypatch.setattr(conda, "usable", lambda: False)
 
@@ -220,3 +220,14 @@ def test_download_with_another_checksum_is_refused(
     (root / file).write_text("something else")
     with pytest.raises(LabError, match="SHA-256"), upstream.downloaded(VERSION, tmp_path / "cache", servers):
         pass
+
+
+@pytest.mark.parametrize("uri", ["http://mirror.example.com/", "mirror+file:{}/"])
+def test_debian_13_gives_its_mirror_to_hosts_with_debian_12(uri, tmp_path, monkeypatch) -> None:
+    (tmp_path / "list").write_text("# The first one counts.\nhttp://mirror.example.com/\tpriority:1\n")
+    keyring = "/usr/share/keyrings/debian-archive-keyring"
+    target = f"{uri.format(tmp_path / 'list')}|trixie|Debian|main|{keyring}.pgp"
+    monkeypatch.setattr(packages.platform, "freedesktop_os_release", lambda: {"VERSION_CODENAME": "trixie"})
+    monkeypatch.setattr(packages.shell, "output", lambda _command: target)
+    expected = f"deb [signed-by={keyring}.gpg] http://mirror.example.com/ bookworm main"
+    assert packages.debian_sources.__wrapped__() == [expected]

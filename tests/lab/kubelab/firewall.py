@@ -21,7 +21,7 @@ CHAIN = "KUBELAB-OUTSIDE"
 GAP = "KUBELAB-GAP"
 """Has the hosts that reach nothing but each other."""
 DEFAULT_MIRRORS = "http://deb.debian.org http://security.debian.org"
-"""mmdebstrap uses these if this machine has no sources of the lab's Debian release."""
+"""mmdebstrap uses these if this machine has no sources of Debian."""
 
 _IPTABLES = ("iptables", "--wait")
 _TAG = ("-m", "comment", "--comment", "kubeadm-ha-lab")

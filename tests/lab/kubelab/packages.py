@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import platform
 import re
 import shutil
 from collections.abc import Iterable, Mapping
@@ -58,7 +59,7 @@ def install_missing(log: Path, tools: Mapping[str, str] | None = None) -> None:
         raise LabError(
             "this machine",
             found=f"no apt-get, and no {', no '.join(missing)}",
-            expected="Debian 12",
+            expected="Debian 12 or 13",
             do="run the lab on such a machine",
         )
     with progress.step(f"install {' '.join(missing)}"):
@@ -75,6 +76,7 @@ def candidates(names: Iterable[str], log: Path) -> dict[str, str]:
     """By package name, the version that apt would install, or UNKNOWN.
 
     The result is cached. Each call of apt takes a second, so pass many names at once.
+    On another release than the lab's, they are not those of the hosts, and only decide when the cache is renewed.
     """
     if new := set(names) - _known.keys():
         _known.update(_ask(new))
@@ -93,15 +95,19 @@ def _ask(names: Iterable[str]) -> dict[str, str]:
 def debian_sources(suite: str = SUITE) -> list[str]:
     """The package sources of this machine in the one-line format, also for another Debian release.
 
-    Empty if this machine does not run the lab's release.
+    Empty if this machine does not run Debian.
     """
-    fields = "$(REPO_URI)|$(RELEASE)|$(ORIGIN)|$(COMPONENT)|$(SIGNED_BY)"
+    own = platform.freedesktop_os_release().get("VERSION_CODENAME", SUITE)
+    fields = "$(REPO_URI)|$(CODENAME)|$(ORIGIN)|$(COMPONENT)|$(SIGNED_BY)"
     lines = []
     for target in shell.output(["apt-get", "indextargets", "--format", fields, "Created-By: Packages"]).splitlines():
         uri, release, origin, component, keyring = target.split("|")
-        if origin == "Debian" and release.startswith(SUITE) and component == "main":
+        if origin == "Debian" and release.startswith(own) and component == "main":
+            if uri.startswith("mirror+file:"):  # as on cloud images. Hosts do not have this file.
+                uri = re.findall(r"(?m)^\w+:\S+", Path(uri.partition(":")[2]).read_text())[0]
+            keyring = keyring.replace("debian-archive-keyring.pgp", "debian-archive-keyring.gpg")  # also in Debian 12
             signed = f"[signed-by={keyring}] " if keyring.startswith("/") else ""
-            lines.append(f"deb {signed}{uri} {release.replace(SUITE, suite, 1)} {component}")
+            lines.append(f"deb {signed}{uri} {release.replace(own, suite, 1)} {component}")
     return lines if any(f" {suite} " in line for line in lines) else []
 
 

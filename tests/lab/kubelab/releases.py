@@ -11,11 +11,12 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import conda, packages, progress, shell, upstream
+from . import conda, progress, shell, upstream
 from .artifacts import kubernetes
 from .artifacts.kubernetes import PROGRAMS, list_images
 from .cache import Artifact, Cache
 from .errors import LabError, UsageError
+from .settings import ETCD_VERSION
 
 OPTIONAL_PROGRAMS = ("etcd", "etcdctl", "etcdutl", "coredns", "crictl")
 """More programs in a folder. Without etcd, the images have Debian's. Without coredns, there is no cluster DNS."""
@@ -161,7 +162,7 @@ def of_folder(cache: Cache, folder: Path, log: Path) -> Release:
     """The release of the programs in a folder. The cache gets a copy of them."""
     _require(folder, PROGRAMS)
     version = _version(folder)
-    if not _suits(packages.candidates(["etcd-server"], log)["etcd-server"], list_images(folder, version)):
+    if not _suits(ETCD_VERSION, list_images(folder, version)):
         _require(folder, ["etcd"])
     files = [folder / name for name in (*PROGRAMS, *OPTIONAL_PROGRAMS) if (folder / name).is_file()]
     files += sorted(folder.glob(OTHER_ETCD))

@@ -17,6 +17,9 @@ SUITE = "bookworm"
 CNI_VERSION = "1.1.1"
 """The version of the CNI plugins in Debian 12."""
 
+ETCD_VERSION = "3.4"
+"""The version of etcd in Debian 12."""
+
 HELM_VERSION = "4.2.0"
 
 BRIDGE = "kubelab0"

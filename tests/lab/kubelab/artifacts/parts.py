@@ -18,6 +18,10 @@ def parts(log: Path) -> Artifact:
 
     def build(target: Path, log: Path) -> None:
         chroot.make(target / "root", log, "extract", PACKAGES, pinned=PINNED)
+        # The absolute link would give the images this machine's loader, which fails with another release's libc.
+        loader = target / "root/lib64/ld-linux-x86-64.so.2"
+        loader.unlink()
+        loader.symlink_to(f"../lib/x86_64-linux-gnu/{loader.name}")
 
     ingredients = {**packages.candidates(PACKAGES, log), **PINNED}
     return Artifact("parts", "etcd, busybox, iptables and network plugins", build, ingredients)
