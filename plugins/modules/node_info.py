@@ -164,6 +164,7 @@ machine:
     - The files of the C(cni) configuration. If the host has no files of kubeadm, also the C(networks) of its addresses
       and routes.
     - The processor's C(architecture), and the C(kernel_packages) with modules that the running kernel lacks.
+    - The paths that O(settings) name for containerd, and that the host lacks (C(missing_runtime_files)).
   returned: success
   type: dict
 package_manager:
@@ -390,6 +391,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     package_check,
     preparation,
     programs,
+    runtime_paths,
     virtual_ip_probe,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, rewrites
@@ -503,6 +505,7 @@ def main() -> None:
     needed = [*(f"{port}/tcp" for port in sorted(ports)), "8472/udp", "7946/tcp", "7946/udp"]
     kind["blocked"] = firewall.blocked(needed, kind["interface"], (found["virtual_ip"] or {}).get("interface", ""))
     kind["opened"] = opening.applied(module.run_command) if options["settings"] else None
+    kind["missing_runtime_files"] = runtime_paths.missing(json.loads(options["settings"] or "{}"))
     prepared = preparation.look(options["settings"]) if options["settings"] else None
     is_unchanged = prepared is not None and not prepared["differences"]
     module.exit_json(

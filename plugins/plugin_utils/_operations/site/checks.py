@@ -427,6 +427,12 @@ def _runtimes(run: Run) -> Found:
     return [], warnings
 
 
+def _runtime_files(run: Run) -> Found:
+    new = [host for host, look in run.with_kubelet.items() if not look.is_member]
+    looks = {host: look for host, look in run.with_kubelet.items() if host in run.plan.steps}
+    return machine_checks.sort_out(host_software.missing_runtime_files(looks), new, run.wanted.needs)
+
+
 def _cordoned(run: Run) -> Found:
     """Nodes that a run has cordoned. It may still work on them."""
     return [], [left_cordoned(name) for name in cordoned(run.source) if name not in run.plan.cordoned]
@@ -618,6 +624,7 @@ OF_STEPS: tuple[Check, ...] = (
     _networks,
     _programs,
     _runtimes,
+    _runtime_files,
     _cordoned,
     _taken_over,
     _virtual_ip,

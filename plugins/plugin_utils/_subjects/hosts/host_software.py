@@ -5,18 +5,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, DOCKER, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_paths import BASE_SPEC
 
 from ..._input import installation
 from ..._input.wanted import Wanted
+from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 
 _RESOLVER = "systemd-resolved"
 _RED_HAT = ("dnf", "yum")
+_PACKAGED_RUNC = ("/usr/bin/runc", "/usr/sbin/runc")
 
 
 def has_runtime(look: Observation | None, runtime: str) -> bool:
@@ -49,6 +52,18 @@ def missing_packages(runtimes: Mapping[str, str], seen: Mapping[str, Observation
         and look.package_manager in _RED_HAT
         and not has_runtime(look, runtime)
     ]
+
+
+def missing_runtime_files(looks: Mapping[str, Observation]) -> Iterator[Finding]:
+    """Paths in containerd's settings. A program can come later, as from the operator of a GPU, so it only warns."""
+    for host, look in sorted(looks.items()):
+        for path, name in sorted(look.machine.get("missing_runtime_files", {}).items()):
+            if path in _PACKAGED_RUNC and not has_runtime(look, CONTAINERD):
+                continue
+            status, pods = (FAIL, "no pod") if name == BASE_SPEC else (WARN, "no pod with this runtime")
+            expected = f"the file that {name} names, because containerd starts {pods} without it"
+            action = f"Put it on the host, or remove {name} from this host's cluster_containerd_cri_settings."
+            yield Finding(status, Problem(host, path, "no file", expected, action, "RuntimeFile"))
 
 
 def needs_upstream(look: Observation | None, runtime: str | None) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import kubespray_proxy
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import kubespray_proxy, runtime_paths
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import comparison, kubelet
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import installation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
@@ -156,3 +156,25 @@ def pod(container="1", state="running", policy="Always", uid="u"):
 )
 def test_restart_counts_but_not_the_end_of_a_job_or_a_deletion(after, stopped):
     assert comparison.restarted(comparison.running([pod()]), after) == stopped
+
+
+@pytest.mark.parametrize(
+    ("runc", "runtime", "is_node", "expected"),
+    [
+        ({"base_runtime_spec": "/no/spec"}, None, False, [{"/no/spec"}, set()]),
+        ({"base_runtime_spec": "/no/spec"}, None, True, [set(), {"/no/spec"}]),
+        ({"base_runtime_spec": "/no/spec"}, "crio", False, [set(), set()]),
+        ({"base_runtime_spec": "", "options": {"BinaryName": "/no/runc"}}, None, False, [set(), {"/no/runc"}]),
+        ({"base_runtime_spec": __file__, "options": {"BinaryName": "crun"}}, None, False, [set(), set()]),
+        ({"options": {"BinaryName": "/usr/sbin/runc"}}, None, False, [set(), set()]),  # the run installs it
+    ],
+)
+def test_plan_names_the_files_of_containerd_that_a_host_lacks(runc, runtime, is_node, expected):
+    cluster = SimulatedCluster(1, 1).converge() if is_node else SimulatedCluster(1, 1)
+    cri = {"containerd": {"runtimes": {"runc": runc}}}
+    found = runtime_paths.missing({"cluster_containerd_cri_settings": cri, "cluster_container_runtime": runtime})
+    more = {"missing_runtime_files": found, "time": 0.0}
+    looks = {name: look and replace(look, machine={**look.machine, **more}) for name, look in cluster.looks().items()}
+    made = site.make(cluster.wanted(), looks)
+    named = [{one.subject for one in part if one.code == "RuntimeFile"} for part in (made.refusals, made.warnings)]
+    assert named == expected
