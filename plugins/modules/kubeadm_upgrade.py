@@ -17,6 +17,7 @@ description:
   - Applies the patches in C(/etc/kubernetes/patches), and keeps etcd's C(--initial-cluster-state=existing).
   - Restarts etcd itself if this kubeadm has a newer version of it. For this, C(kubeadm upgrade) needs more than a
     minute. This host's API server stops first, so that its clients use another one.
+  - From Kubernetes 1.32 on, it leaves the CoreDNS of kubespray alone. An older kubeadm cannot skip it.
   - Does not upgrade the kubelet. M(kubeadm.ha.kubelet_upgrade) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -87,7 +88,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone, flags
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, kept_changes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, dns, kept_changes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 _VERSION = re.compile(r"^kubernetesVersion: .*$", re.MULTILINE)
@@ -199,6 +200,8 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             # A single controller manager creates no pods for some time after the restart of its API server.
             ignored = [*ignored, "CreateJob"]
         options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
+        if dns.stays_in_upgrade(configuration, version.minor):
+            options += flags(skip_phases=["addon/coredns"])
         with guarded.turn(module.params["lock_timeout_seconds"], others_seconds=60):
             kubeadm.run(["upgrade", *command, *options])
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end

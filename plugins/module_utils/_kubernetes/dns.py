@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from .._common.constants import DRAINED
+from .._common.constants import DRAINED, KUBESPRAY_CERTIFICATES
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
 from .pods import is_active, reason
@@ -154,3 +154,13 @@ def _tolerates(toleration: Document, taint: Document) -> bool:
         and toleration.get("effect", "") in ("", taint["effect"])
         and (toleration.get("operator") == "Exists" or toleration.get("value", "") == taint.get("value", ""))
     )
+
+
+def is_of_kubespray(configuration: str) -> bool:
+    """By the text of the ClusterConfiguration. It lacks ``dns.disabled`` if kubespray wrote it before 1.31."""
+    return f"certificatesDir: {KUBESPRAY_CERTIFICATES}" in configuration.splitlines()
+
+
+def stays_in_upgrade(configuration: str, minor: int) -> bool:
+    """Whether an upgrade to this version skips CoreDNS. Before 1.32, kubeadm has no such phase, and reads no field."""
+    return minor >= 32 and is_of_kubespray(configuration)

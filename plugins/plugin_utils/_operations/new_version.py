@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 
 from .._health import next_upgrade
 from .._health.finding import State
@@ -53,9 +54,14 @@ def _gates(looks: Mapping[str, Observation], recorded: Mapping[str, Any]) -> Ite
             yield f"feature-gates={values}", f"featureGates of {place}"
 
 
-def surprises(state: State, rewritten: Collection[str]) -> Iterator[Problem]:
-    """The warnings, if kubeadm upgrades these control planes."""
+def surprises(state: State, rewritten: Collection[str], path: Sequence[Version]) -> Iterator[Problem]:
+    """The warnings, if kubeadm upgrades these control planes to these versions."""
     if not rewritten:
         return
     found = [*next_upgrade.removed_apis.function(state), *next_upgrade.rewritten.function(state)]
     yield from (one.problem for one in found if one.problem.host in (CLUSTER, *rewritten))
+    recorded = state.api.settings.get("cluster", "") if state.control_planes else ""
+    if path and dns.is_of_kubespray(recorded) and not dns.stays_in_upgrade(recorded, path[0].minor):
+        expected = f"that of kubeadm, because kubeadm {path[0]} cannot skip it"
+        action = "The upgrade replaces its image, and adds the Service kube-dns. Read docs/kubespray.md first."
+        yield Problem(CLUSTER, "CoreDNS", "that of kubespray", expected, action, "ChangedByHand")

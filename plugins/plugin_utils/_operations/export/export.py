@@ -138,7 +138,7 @@ def _objects(made: Export, recorded: Mapping[str, Any], api: Found) -> None:
     for name in sorted({*api["workloads"]} - {_ADDONS[phase] for phase in managed}):
         made.note(UNMANAGED, f"The {name} in kube-system")
     if "addon/coredns" in managed and recorded.get("certificatesDir") == constants.KUBESPRAY_CERTIFICATES:
-        made.note(SUPPLY, "An upgrade replaces kubespray's CoreDNS with kubeadm's. Read docs/kubespray.md before it")
+        made.note(SUPPLY, "An upgrade to 1.31 or older replaces kubespray's CoreDNS. Read docs/kubespray.md before it")
     if api["users"]:
         made.note(SUPPLY, "Set cluster_users. Otherwise site.yml removes the rights of these users", api["users"])
 

@@ -495,3 +495,14 @@ def test_node_outside_of_the_inventory_is_not_dead_because_another_one_is():
 def test_workers_are_upgraded_without_a_wait_for_a_dead_control_plane():
     made, _reboot = with_dead(replace(Cluster.of("1.36.9", "1.35.1"), not_ready={"cp3"}), "cp3", "1.36.9")
     assert (made.refusals, made.control_planes, [*made.kubelets]) == ([], ["cp1", "cp2"], ["w1", "w2"])
+
+
+@pytest.mark.parametrize(
+    ("present", "target", "folder", "is_named"),
+    [("1.30.1", 31, "ssl", True), ("1.31.2", 32, "ssl", False), ("1.30.1", 31, "pki", False)],
+)
+def test_coredns_of_kubespray_is_named_if_kubeadm_cannot_skip_it(present, target, folder, is_named) -> None:
+    cluster = Cluster.of(present)
+    cluster.more = {"settings": {"cluster": f"certificatesDir: /etc/kubernetes/{folder}\n"}}
+    made = upgrade.decide(cluster.wanted(NEWEST[target]), cluster.looks(), upgrade.Ask())
+    assert (made.refusals, "CoreDNS" in {one.subject for one in made.warnings}) == ([], is_named)
