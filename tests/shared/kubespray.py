@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the checkout of kubespray that KUBESPRAY names on the lab's hosts, with the lab as its only server.
 
-The lab lacks what kubespray downloads for its container runtime and for Calico. So plain commands configure Debian's
-containerd and a bridge first. The variables are those of kubespray 2.30.
+The lab lacks Calico, so plain commands configure a bridge first. kubespray gets Debian's builds of containerd 2
+and runc as its downloads. The benchmark spares it this work. The variables are those of kubespray 2.30.
 """
 
 from __future__ import annotations
@@ -12,13 +12,17 @@ import hashlib
 import json
 import os
 import re
+import resource
+import shutil
 import subprocess
 import sys
 import tarfile
 import urllib.request
 from pathlib import Path
 
+import containerd2
 import yaml
+from kubelab import chroot
 from kubelab.artifacts.images import Image
 from kubelab.settings import CONTROLLER_ADDRESS, HOSTS, REGISTRY_PORT, STATE, cache_directory
 from release import RELEASE, variables
@@ -27,6 +31,7 @@ from support import host, served
 CHECKOUT = Path(os.environ["KUBESPRAY"]).absolute() if os.environ.get("KUBESPRAY") else None
 REGISTRY = f"{CONTROLLER_ADDRESS}:{REGISTRY_PORT}"
 ETCD = "3.5.26"
+OPEN_FILES = min(65535, resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 1)
 
 FOR_THE_LAB = {
     **{f"{name}_image_repo": REGISTRY for name in ("gcr", "docker", "quay", "github")},
@@ -51,7 +56,7 @@ FOR_THE_LAB = {
 PACKAGES = {"pkgs": {"openssl": []}, "pkgs_to_remove": {}}
 
 PREPARE = """
-mkdir -p /etc/systemd/system/etcd.service.d
+mkdir -p /etc/systemd/system/etcd.service.d /etc/bash_completion.d
 # The lab's etcd does not tell systemd that it is ready.
 printf '[Service]\\nType=exec\\n' > /etc/systemd/system/etcd.service.d/lab.conf
 curl -sSf $CRICTL | tar -xz -C /usr/local/bin
@@ -76,7 +81,7 @@ def bridge(name):
 def routes(*names):
     for name in names:
         others = (f"ip route replace {subnet(one)} via {HOSTS[one].address}" for one in names if one != name)
-        host(name).check_output(" && ".join(others))
+        host(name).check_output(" && ".join(others) or "true")
 
 
 def _ansible():
@@ -116,12 +121,32 @@ def _write_files(folder):
     Image(f"{REGISTRY}/library/nginx:lab", files, entrypoint=command).write(folder / "nginx.tar")
 
 
-def _downloads(files):
+def _runtime(folder, files):
+    """Write what kubespray needs to install containerd. Return the addresses by program, and the variables."""
+    release = containerd2.pack(folder)
+    chroot.make(folder / "runc", folder / "debian.log", "extract", ["runc"])
+    with tarfile.open(folder / "nerdctl.tar.gz", "w:gz", dereference=True) as archive:
+        archive.add(shutil.which("true"), "nerdctl")  # it would only pull images
+    paths = {
+        "containerd": next(folder.glob("server/*/*.tar.gz")).relative_to(folder),
+        "runc": "runc/usr/sbin/runc",
+        "nerdctl": "nerdctl.tar.gz",
+    }
+    return {name: f"{files}/{path}" for name, path in paths.items()}, {
+        "deploy_container_engine": True,
+        "containerd_version": release,
+        # Without CAP_SYS_RESOURCE, no host can lower an OOM score, or raise a limit of this machine.
+        "containerd_extra_runtime_args": {"restrict_oom_score_adj": True},
+        "containerd_base_runtime_spec_rlimit_nofile": OPEN_FILES,
+    }
+
+
+def _downloads(files, of_runtime):
     """The variables with the addresses and checksums of all that it downloads."""
     lab = variables()
     programs = f"{lab['cluster_release_url']}/{RELEASE.tag}/bin/linux/amd64"
     urls = {name: f"{programs}/{name}" for name in ("kubelet", "kubectl", "kubeadm")}
-    urls |= dict.fromkeys(("runc", "containerd", "nerdctl"), f"{files}/unused.tar.gz")
+    urls |= dict.fromkeys(("runc", "containerd", "nerdctl"), f"{files}/unused.tar.gz") | of_runtime
     urls["etcd"] = f"{files}/etcd.tar.gz"
     urls["cni"] = "{cluster_cni_plugins_url}/{0}/cni-plugins-linux-amd64-{0}.tgz".format(
         lab["cluster_cni_plugins_version"], **lab
@@ -141,9 +166,10 @@ def _downloads(files):
 class Kubespray:
     """An inventory of kubespray in a folder, and its playbooks."""
 
-    def __init__(self, folder, files):
+    def __init__(self, folder, files, with_runtime):
         self.folder, self.inventory = folder, folder / "inventory.yml"
-        self._files, self._downloads, self._ansible = files, _downloads(files), _ansible()
+        urls, self._runtime = _runtime(folder / "files", files) if with_runtime else ({}, {})
+        self._files, self._downloads, self._ansible = files, _downloads(files, urls), _ansible()
 
     def prepare(self, control_planes, workers, **of_workers):
         """Write the inventory, and prepare those of its hosts that are not nodes yet."""
@@ -155,12 +181,14 @@ class Kubespray:
 
         groups = {"kube_control_plane": hosts(control_planes, {}), "kube_node": hosts(workers, of_workers)}
         groups["etcd"] = {"children": {"kube_control_plane": None}}
-        everything = {"children": groups, "vars": FOR_THE_LAB | self._downloads}
+        everything = {"children": groups, "vars": FOR_THE_LAB | self._downloads | self._runtime}
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
         new = [
             name for name in (*control_planes, *workers) if not host(name).file("/etc/kubernetes/kubelet.env").exists
         ]
         script = f"set -e\nmkdir -p /etc/containerd\n{bare.CONTAINERD}{PREPARE}"
+        if self._runtime:
+            script = f"set -e{PREPARE}dpkg --remove containerd runc\nrm -r /etc/containerd"
         given = {"FILES": self._files, "CRICTL": self._downloads["crictl_download_url"]}
         bare.in_parallel(lambda name: (bare.ssh(name, script, **given), bridge(name)), new)
         routes(*control_planes, *workers)
@@ -182,11 +210,11 @@ class Kubespray:
 
 
 @contextlib.contextmanager
-def ready(folder):
+def ready(folder, with_runtime=False):
     """kubespray, with a server for its downloads. It needs a running lab."""
     if not CHECKOUT or not (CHECKOUT / "cluster.yml").is_file():
         sys.exit(f"KUBESPRAY must name a checkout of kubespray, with its cluster.yml. It is {CHECKOUT or 'not set'}.")
     (folder / "files").mkdir()
     _write_files(folder / "files")
     with served(folder / "files") as files:
-        yield Kubespray(folder, files)
+        yield Kubespray(folder, files, with_runtime)

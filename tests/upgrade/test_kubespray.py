@@ -28,6 +28,7 @@ FIRST, SECOND, THIRD = CONTROL_PLANES = ("cp1", "cp2", "cp3")
 WORKER, NEW = "w1", "w4"
 NODES = (*CONTROL_PLANES, WORKER)
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
+CRI = "cluster_containerd_cri_settings"
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 LOOKUP = "nslookup -type=a kubernetes.default.svc.cluster.local | busybox grep -q 10.233.0.1"
 RESOLVE = f"while :; do {LOOKUP} && echo resolved || echo failed; sleep 1; done"
@@ -46,6 +47,12 @@ class Exported:
     def get(self, name):
         return yaml.safe_load(self._variables.read_text())[name]
 
+    @contextlib.contextmanager
+    def variables_of(self, group, name):
+        everything = yaml.safe_load(self.inventory.read_text())
+        yield everything["all"]["children"].setdefault(group, {}).setdefault("hosts", {}).setdefault(name, {})
+        self.inventory.write_text(yaml.safe_dump(everything))
+
     def play(self, book, *argv):
         return playbook(*argv, inventory=self.inventory, book=f"playbooks/{book}.yml", searched=False, seconds=1800)
 
@@ -62,7 +69,7 @@ class Exported:
 @pytest.fixture(scope="module")
 def cluster(boot, keeps_lab, tmp_path_factory):
     boot(*NODES, NEW)
-    with kubespray.ready(tmp_path_factory.mktemp("kubespray")) as theirs:
+    with kubespray.ready(tmp_path_factory.mktemp("kubespray"), with_runtime=True) as theirs:
         is_built = keeps_lab and host(WORKER).file("/etc/kubernetes/kubelet.env").exists
         theirs.prepare(CONTROL_PLANES, [WORKER], kubelet_max_pods=90)
         if not is_built:
@@ -182,12 +189,38 @@ def test_etcd_becomes_stacked_through_kills_and_keeps_its_members(cluster):
     succeed(cluster.play("site"))
 
 
-def test_cluster_gets_a_worker_and_a_new_host_for_a_dead_control_plane(cluster):
-    everything = yaml.safe_load(cluster.inventory.read_text())
-    everything["all"]["children"]["workers"]["hosts"][NEW] = {"ansible_host": HOSTS[NEW].address}
-    cluster.inventory.write_text(yaml.safe_dump(everything))
+def open_files(name):
+    """The limit of a new container on this node."""
+    path = f"{PODS}/limit-{name}"
+    api().create(PODS, pod(f"limit-{name}", name, ["sh", "-c", "ulimit -n"]))
+    try:
+        eventually(lambda: api().get(path)["status"]["phase"] == "Succeeded", f"a pod runs on {name}")
+        return int(host(FIRST).check_output(f"{KUBECTL} logs limit-{name}"))
+    finally:
+        api().delete(path)
+
+
+def test_new_worker_runs_pods_without_the_files_of_kubesprays_containerd(cluster):
+    with cluster.variables_of("control_plane", FIRST) as own:
+        theirs = own[CRI]
+    with cluster.variables_of("workers", NEW) as own:
+        own |= {"ansible_host": HOSTS[NEW].address, CRI: theirs}
+    refused = cluster.play("site", "--limit", NEW)
+    assert (refused.code != 0, refused.changes) == (True, set())
+    named = {*re.findall(rf"{NEW}: (\S+): .*\[RuntimeFile]", refused.output)}
+    assert named == {"/etc/containerd/cri-base.json", "/usr/local/bin/runc"}, refused.output
+    with cluster.variables_of("workers", NEW) as own:
+        del own[CRI]
     kubespray.bridge(NEW)
     succeed(cluster.play("site", "--limit", NEW))
+    kubespray.routes(*NODES, NEW)
+    assert open_files(FIRST) == kubespray.OPEN_FILES != open_files(NEW)
+    expect_service_across_nodes(FIRST, NEW)
+
+
+def test_cluster_gets_a_new_host_for_a_dead_control_plane(cluster):
+    with cluster.variables_of("control_plane", THIRD) as own:
+        del own[CRI]
     lab("reinstall", THIRD)
     kubespray.bridge(THIRD)
     succeed(cluster.play("recover", "-e", "recover_apply=true"))
@@ -196,12 +229,28 @@ def test_cluster_gets_a_worker_and_a_new_host_for_a_dead_control_plane(cluster):
     expect_service_across_nodes(THIRD, NEW)
 
 
+def upgrade_and_keep_coredns(cluster):
+    """Without dns.disabled, as in a cluster that kubespray has built with 1.30."""
+    path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
+    found = api().get(path)
+    recorded = yaml.safe_load(found["data"]["ClusterConfiguration"])
+    recorded["dns"].pop("disabled", None)
+    api().replace(path, found | {"data": {"ClusterConfiguration": yaml.safe_dump(recorded)}})
+    named = cluster.get("cluster_configuration")
+    named.get("dns", {}).pop("disabled", None)
+    cluster.set("cluster_kubeadm_skip_phases", cluster_kubernetes_version=upgrade_target(), cluster_configuration=named)
+    objects = f"{KUBECTL} -n kube-system get deployments,services -l k8s-app=kube-dns -o jsonpath='{{.items[*].spec}}'"
+    before = host(FIRST).check_output(objects)
+    assert "300Mi" in before
+    assert "coredns containers" not in succeed(cluster.play("upgrade")).output
+    assert host(FIRST).check_output(objects) == before
+
+
 def test_upgraded_cluster_is_healthy_and_its_kubelets_keep_their_settings(cluster):
     kept = ("maxPods", "address", "kubeReserved", "systemReserved", "shutdownGracePeriod", "clusterDNS", "failSwapOn")
     before = {name: settings(name) for name in (*NODES, NEW)}
     assert (before[WORKER]["maxPods"], before[NEW]["kubeReserved"]) == (90, before[FIRST]["kubeReserved"])
-    cluster.set(cluster_kubernetes_version=upgrade_target())
-    succeed(cluster.play("upgrade"))
+    upgrade_and_keep_coredns(cluster)
     for name, found in before.items():
         assert api().get(f"/api/v1/nodes/{name}")["status"]["nodeInfo"]["kubeletVersion"] == f"v{upgrade_target()}"
         assert [settings(name)[one] for one in kept] == [found[one] for one in kept]
