@@ -14,6 +14,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action.normal import ActionModule as Normal
 from ansible.utils.unsafe_proxy import wrap_var
 
@@ -26,6 +27,7 @@ CHECK = "__cluster_plan_check_in"
 
 _OF_HOST = ("node_name", "address", "etcd_data_dir", "etcd_client_port", "virtual_ip_interface")
 _VARIABLES = {"node_name": "cluster_node_name", "address": "cluster_node_address"}
+_SUDO_RS = "If the host has sudo-rs, as Ubuntu 26.04 does, set `ansible_become_exe: sudo.ws`."
 
 host_settings.read_roles()
 
@@ -59,7 +61,12 @@ class ActionModule(Normal):
         # For package repositories. Ansible would take braces in a password for a template.
         environment = wrap_var(proxy.environment(value("cluster_proxy") or {}))
         self._task.environment = [*(self._task.environment or ()), environment]
-        result = dict(super().run(tmp, task_vars))
+        try:
+            result = dict(super().run(tmp, task_vars))
+        except AnsibleConnectionFailure as error:
+            if "privilege escalation prompt" not in str(error):
+                raise
+            raise AnsibleConnectionFailure(f"{str(error).rstrip(': ')}. {_SUDO_RS}") from None
         if result.get("preparation") and host not in check["look"]["with_plan"]:
             result["preparation"] = preparation.shortened(result["preparation"])
         return result
