@@ -5,3 +5,5 @@ minor_changes:
 bugfixes:
   - upgrade - from Kubernetes 1.32 on, the CoreDNS of kubespray stays, also without ``dns.disabled``. For older versions, whose
     kubeadm cannot skip it, the plan warns.
+  - export - a cluster of kubespray without ``dns.disabled`` gets ``addon/coredns`` in ``cluster_kubeadm_skip_phases``. The plan
+    refused its ``clusterDNS`` before.

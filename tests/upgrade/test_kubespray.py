@@ -236,13 +236,16 @@ def upgrade_and_keep_coredns(cluster):
     recorded = yaml.safe_load(found["data"]["ClusterConfiguration"])
     recorded["dns"].pop("disabled", None)
     api().replace(path, found | {"data": {"ClusterConfiguration": yaml.safe_dump(recorded)}})
-    named = cluster.get("cluster_configuration")
+    folder = cluster.inventory.parent.with_name("again")
+    succeed(cluster.play("export", "-e", f"export_path={folder}"))
+    named, phases = cluster.get("cluster_configuration"), Exported(folder).get("cluster_kubeadm_skip_phases")
     named.get("dns", {}).pop("disabled", None)
-    cluster.set("cluster_kubeadm_skip_phases", cluster_kubernetes_version=upgrade_target(), cluster_configuration=named)
+    cluster.set(cluster_configuration=named, cluster_kubeadm_skip_phases=phases)
+    cluster.set(cluster_kubernetes_version=upgrade_target())
     objects = f"{KUBECTL} -n kube-system get deployments,services -l k8s-app=kube-dns -o jsonpath='{{.items[*].spec}}'"
     before = host(FIRST).check_output(objects)
     assert "300Mi" in before
-    assert "coredns containers" not in succeed(cluster.play("upgrade")).output
+    succeed(cluster.play("upgrade"))
     assert host(FIRST).check_output(objects) == before
 
 

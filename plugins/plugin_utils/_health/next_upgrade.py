@@ -13,7 +13,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.rewrites import TARGETS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 
 from . import drift
 from .finding import PASS, WARN, Finding, State, check
@@ -42,9 +41,6 @@ def rewritten(state: State) -> Iterator[Finding]:
     for host, shown in state.hosts.items():
         for name, change in shown.by_hand.items():
             if name in TARGETS and state.wanted.skips(f"addon/{name}"):
-                continue
-            recorded = state.looks[host].settings.get("cluster", "")
-            if name == "coredns" and dns.stays_in_upgrade(recorded, state.wanted.version.minor):
                 continue
             place = CLUSTER if name in TARGETS else host
             if change["error"]:

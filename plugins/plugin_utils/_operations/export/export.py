@@ -134,11 +134,12 @@ def _etcd(made: Export, record: Mapping[str, Any], seen: Mapping[str, Found]) ->
 def _objects(made: Export, recorded: Mapping[str, Any], api: Found) -> None:
     disabled = {"addon/coredns": find(recorded, "dns.disabled"), "addon/kube-proxy": find(recorded, "proxy.disabled")}
     managed = [phase for phase in _ADDONS if phase in api["finished_phases"] and not disabled[phase]]
+    if "addon/coredns" in managed and recorded.get("certificatesDir") == constants.KUBESPRAY_CERTIFICATES:
+        managed.remove("addon/coredns")  # before 1.31, kubespray cannot record that it has its own
+        made.note(SUPPLY, "An upgrade to 1.31 or older replaces kubespray's CoreDNS. Read docs/kubespray.md before it")
     made.variables["cluster_kubeadm_skip_phases"] = [phase for phase in _ADDONS if phase not in managed]
     for name in sorted({*api["workloads"]} - {_ADDONS[phase] for phase in managed}):
         made.note(UNMANAGED, f"The {name} in kube-system")
-    if "addon/coredns" in managed and recorded.get("certificatesDir") == constants.KUBESPRAY_CERTIFICATES:
-        made.note(SUPPLY, "An upgrade to 1.31 or older replaces kubespray's CoreDNS. Read docs/kubespray.md before it")
     if api["users"]:
         made.note(SUPPLY, "Set cluster_users. Otherwise site.yml removes the rights of these users", api["users"])
 

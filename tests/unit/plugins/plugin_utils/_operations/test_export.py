@@ -284,3 +284,4 @@ def test_coredns_of_kubespray_is_named_if_kubeadm_will_replace_it(folder, dns, i
     seen["cp1"]["api"]["finished_phases"] = ["addon/coredns"]
     seen["cp1"]["api"]["settings"]["cluster"] += f"certificatesDir: /etc/kubernetes/{folder}\ndns: {dns}\n"
     assert ("CoreDNS" in writing.report(made_of(seen))) == is_named
+    assert ("addon/coredns" in made_of(seen).variables["cluster_kubeadm_skip_phases"]) == (folder == "ssl")
