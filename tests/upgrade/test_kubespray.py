@@ -242,7 +242,9 @@ def upgrade_and_keep_coredns(cluster):
     named.get("dns", {}).pop("disabled", None)
     cluster.set(cluster_configuration=named, cluster_kubeadm_skip_phases=phases)
     cluster.set(cluster_kubernetes_version=upgrade_target())
-    objects = f"{KUBECTL} -n kube-system get deployments,services -l k8s-app=kube-dns -o jsonpath='{{.items[*].spec}}'"
+    # Each change of a spec raises the generation. Its text differs between versions of the API server.
+    fields = "{.items[*].metadata.uid} {..generation} {..limits} {..clusterIP}"
+    objects = f"{KUBECTL} -n kube-system get deployments,services -l k8s-app=kube-dns -o jsonpath='{fields}'"
     before = host(FIRST).check_output(objects)
     assert "300Mi" in before
     succeed(cluster.play("upgrade"))
