@@ -134,10 +134,12 @@ def _image(reference: str, programs: Path, root: Path) -> Image:
         library = {"lib/x86_64-linux-gnu/libc.so.6": root / "lib/x86_64-linux-gnu/libc.so.6"}  # for Debian's builds
         return Image(reference, {**files, **loader, **library} if files else _with_libraries(root, debian))
     if name == "kube-proxy":
-        filters = ["usr/sbin/xtables-legacy-multi", "usr/sbin/conntrack"]
+        filters = ["usr/sbin/xtables-legacy-multi", "usr/sbin/conntrack", "usr/sbin/nft", "usr/sbin/ipset", "bin/kmod"]
         filters += [str(extension.relative_to(root)) for extension in (root / LIBRARIES / "xtables").glob("lib*.so")]
         files = {**_with_libraries(root, {place: place for place in filters}), f"usr/local/bin/{name}": programs / name}
-        return Image(reference, files, {f"usr/sbin/{tool}": "xtables-legacy-multi" for tool in IPTABLES})
+        links = {f"usr/sbin/{tool}": "xtables-legacy-multi" for tool in IPTABLES}
+        files["etc/protocols"] = root / "etc/protocols"  # for ipset
+        return Image(reference, files, {**links, "usr/sbin/modprobe": "/bin/kmod"})
     if name == "coredns":
         program = programs / name
         if not program.exists():

@@ -8,7 +8,18 @@ from pathlib import Path
 from .. import chroot, packages
 from ..cache import Artifact
 
-PACKAGES = ("etcd-server", "etcd-client", "busybox-static", "iptables", "conntrack", "containernetworking-plugins")
+PACKAGES = (
+    "etcd-server",
+    "etcd-client",
+    "busybox-static",
+    "iptables",
+    "conntrack",
+    "nftables",
+    "ipset",
+    "kmod",
+    "netbase",
+    "containernetworking-plugins",
+)
 PINNED = {"busybox": "trixie"}
 """Debian 12's busybox crashes at `wget -T`."""
 
