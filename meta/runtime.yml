@@ -49,6 +49,7 @@ action_groups:
     - host_prepared
     - interrupted_packages
     - join_credentials
+    - kube_proxy_mode
     - kube_proxy_settings
     - kubeadm_config
     - kubeadm_init

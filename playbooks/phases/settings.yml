@@ -174,7 +174,7 @@
         configuration: "{{ cluster_plan_made.settings.kube_proxy }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
-      when: cluster_plan_made.settings.kube_proxy | length > 0
+      when: cluster_plan_made.settings.kube_proxy | length > 0 and groups.plan_cluster_proxy_mode is not defined
 
 - name: Change the endpoint in the cluster, after that of all nodes
   hosts: plan_cluster_endpoint
@@ -186,3 +186,26 @@
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
+
+- name: Begin to change the mode of kube-proxy
+  hosts: plan_cluster_proxy_mode
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Change its ConfigMap, and record the nodes that wait
+      kubeadm.ha.kube_proxy_mode:
+        step: begin
+        configuration: "{{ cluster_plan_made.settings.kube_proxy }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+
+- name: Change the mode of kube-proxy, one node at a time
+  hosts: plan_proxy_mode
+  gather_facts: false
+  order: sorted
+  serial: 1
+  max_fail_percentage: 0
+  tasks:
+    - name: Change the mode of this node
+      ansible.builtin.include_tasks: ../tasks/proxy_mode.yml
+      when: not ansible_check_mode

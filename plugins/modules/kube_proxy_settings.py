@@ -92,6 +92,14 @@ def objects(configuration: str, digest: str) -> list[Document]:
     ]
 
 
+def digest_of(configuration: str, config_map: Document) -> str:
+    """A change of the mode keeps the annotation, so that it can be that of an earlier configuration."""
+    digest, present = hashlib.sha256(configuration.encode()).hexdigest()[:12], settings_digest(config_map)
+    if config_map["data"]["config.conf"] == configuration:
+        return present if present.startswith(digest) else digest
+    return f"{digest}-again" if digest == present else digest
+
+
 def waiting(nodes: list[Document], pods: list[Document], digest: str) -> list[str]:
     """The Ready nodes without a Ready pod that has this digest."""
     ready = {
@@ -151,10 +159,10 @@ def main() -> None:
         supports_check_mode=True,
     )
     text, seconds = module.params["configuration"], module.params["timeout_seconds"]
-    digest = hashlib.sha256(text.encode()).hexdigest()[:12]
     with reported(module):
         api = kube_api.local_admin()
         before = api.get(CONFIG_MAP)
+        digest = digest_of(text, before)
         cluster = keep(api, objects(text, digest), check_mode=module.check_mode)
         left = left_after(api, digest, seconds) if cluster.changed and not module.check_mode else []
         if left:

@@ -13,6 +13,7 @@ description:
   - Runs C(kubeadm reset) if necessary, and removes what it leaves behind. This is the pod network's configuration,
     links and routes, and the cluster's iptables rules and kubeconfigs. It is also etcd's data, and the files of this
     collection.
+  - Removes kube-proxy's tables of nftables, and its sets of addresses.
   - Removes the rules that M(kubeadm.ha.host_firewall) has added. Those of a load balancer need O(load_balancer).
   - Keeps other iptables rules, CNI networks and kubeconfigs, the container runtime, and all programs. If the module
     empties a folder that is a mount point, the file system stays mounted.
@@ -104,6 +105,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     leftovers,
     local_proxy,
     mounts,
+    proxy_rules,
     static_pods,
     systemd,
 )
@@ -139,8 +141,6 @@ BALANCERS = {
     ),
     "haproxy.service": (constants.HAPROXY,),
 }
-FAMILIES = ("iptables", "ip6tables")
-VARIANTS = tuple(f"{family}-{kind}" for family in FAMILIES for kind in ("legacy", "nft"))
 NO_KUBECONFIG = "/nonexistent"
 NO_NETWORK = f"{constants.CNI_CONFIGURATIONS}/{leftovers.NO_NETWORK_FILE}"
 
@@ -176,6 +176,8 @@ class Reset:
             self._local_proxy,
             self._virtual_ip,
             self._rules,
+            proxy_rules.tables,
+            proxy_rules.sets,
             self._routes,
             self._links,
             self._cni,
@@ -348,8 +350,8 @@ class Reset:
             )
 
     def _rules(self) -> Iterator[Change]:
-        tools = [tool for tool in VARIANTS if self._find(f"{tool}-save")]
-        for tool in tools or FAMILIES:
+        tools = [tool for tool in iptables.VARIANTS if self._find(f"{tool}-save")]
+        for tool in tools or iptables.FAMILIES:
             removal = self._removal(tool)
             if removal:
                 names = iptables.names(removal)

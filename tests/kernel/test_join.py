@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -11,38 +10,18 @@ from typing import Any
 import pytest
 import testinfra
 from release import variables
-from support import INVENTORY, STATE, Run, api, eventually, host, lab, node_is_ready, playbook, rewritten, succeed
+from support import INVENTORY, Run, api, eventually, node_is_ready, playbook, rewritten, succeed
+from virtual_worker import MACHINE, SSH, as_worker
 
-CONTROL_PLANE, MACHINE = "cp1", "vm1"
+CONTROL_PLANE = "cp1"
 ENDPOINT = "10.210.0.21:6443"
-SSH = STATE / "vm" / "ssh_config"
-IMAGES = ("kube-proxy", "coredns", "pause")
 LIMIT = 64 * 1024 * 1024
-
-
-def copy_images() -> None:
-    """Copy a worker's images from the control plane. The machine reaches no registry."""
-    present = host(CONTROL_PLANE).check_output("ctr --namespace k8s.io images list --quiet").split()
-    names = [image for image in present if image.rpartition("/")[2].startswith(IMAGES)]
-    sent = ["ssh", "-F", STATE / "ssh_config", CONTROL_PLANE, "ctr --namespace k8s.io images export -", *names]
-    received = ["ssh", "-F", SSH, MACHINE, "ctr --namespace k8s.io images import -"]
-    with subprocess.Popen(sent, stdout=subprocess.PIPE) as source:
-        subprocess.run(received, stdin=source.stdout, stdout=subprocess.DEVNULL, check=True)
-    assert source.returncode == 0
 
 
 @pytest.fixture(scope="module")
 def machine(boot: Callable[..., None]) -> Iterator[testinfra.host.Host]:
-    """The machine on the lab's network, with containerd and its images."""
     boot(CONTROL_PLANE)
-    lab("vm", "up", "--in-lab")
-    found = testinfra.get_host(f"ssh://{MACHINE}", ssh_config=str(SSH))
-    resolvers = host(CONTROL_PLANE).file("/etc/resolv.conf").content_string
-    found.check_output(f"resize2fs /dev/nvme0n1 && echo '{resolvers}' > /etc/resolv.conf")
-    found.check_output("apt-get update && apt-get install --yes --no-install-recommends containerd")
-    copy_images()
-    yield found
-    lab("vm", "down")
+    yield from as_worker(CONTROL_PLANE)
 
 
 @pytest.fixture(scope="module")

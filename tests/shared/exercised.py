@@ -12,6 +12,7 @@ ELSEWHERE = {
     "tests/backup/test_timer.py": ("cluster_backup", "latest_snapshot", "snapshot_etcd_key"),
     "tests/endpoint/test_2_change.py": ("cluster_endpoint", "node_endpoint"),
     "tests/external/test_6_foreign.py": ("api_server_etcd",),
+    "tests/networks/test_proxy_mode.py": ("kube_proxy_mode",),
     "tests/offline/test_3_bundle.py": ("bundle_images", "offline_bundle"),
     "tests/operations/test_2_settings.py": ("kube_proxy_settings", "kubelet_settings"),
     "tests/operations/test_5_quorum.py": ("control_plane_pods", "etcd_restore", "etcd_wipe", "kubelet_restart"),

@@ -30,7 +30,16 @@ from .._etcd import probe as etcd_probe
 from .._etcd import static_pod
 from .._etcd.external import FILES
 from .._kubeadm import patches, phases
-from .._kubernetes import bridge, components, disruptions, kubeconfig, network_policies, node_labels, published_endpoint
+from .._kubernetes import (
+    bridge,
+    components,
+    disruptions,
+    kubeconfig,
+    network_policies,
+    node_labels,
+    proxy_mode,
+    published_endpoint,
+)
 from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
 from .._pki import files as pki
@@ -401,6 +410,7 @@ def cluster_settings(
 
     Returns:
         ``kubelet``, ``kube_proxy``, and whether the pods of kube-proxy have to restart to read it (``restarts``).
+        ``proxy_waiting`` has the nodes that a change of its mode has not reached.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -410,6 +420,7 @@ def cluster_settings(
     return {
         "kubelet": _without_headers((kubelet_map.get("data") or {}).get("kubelet")),
         "kube_proxy": (proxy_map.get("data") or {}).get("config.conf", ""),
+        "proxy_waiting": proxy_mode.waiting(api) if proxy_map else [],
         "restarts": components.settings_digest(proxy_map)
         != components.settings_digest((kube_proxy or {}).get("spec", {}).get("template", {})),
     }

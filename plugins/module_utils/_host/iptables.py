@@ -14,6 +14,9 @@ import shlex
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
+FAMILIES = ("iptables", "ip6tables")
+VARIANTS = tuple(f"{family}-{kind}" for family in FAMILIES for kind in ("legacy", "nft"))
+
 # kube-proxy and the kubelet; Calico; Flannel; Cilium, which renames its old ones while it starts.
 _CHAINS = ("KUBE-", "cali-", "FLANNEL-", "CILIUM_", "OLD_CILIUM_")
 # The CNI plugins bridge and portmap: a chain for each container, and the shared ones.
@@ -25,6 +28,15 @@ _COMMENTS = ("cali:", "flanneld ", "allow outbound node port traffic on node int
 _KUBE_ROUTER = ("kube-bridge", "kube-router-", "inet6:kube-router-")
 # The comment of the plugins on rules for a container (containernetworking/plugins, utils.FormatComment).
 _CONTAINER = re.compile(r'name: "([^"]*)" id: "')
+# The chains that only one mode of kube-proxy has, and those that both have. KUBE-FIREWALL in filter is the kubelet's.
+_OF_MODES = {
+    "iptables": r"nat KUBE-(SVC|SVL|EXT|FW|XLB|SEP)-\w{16}|\w+ KUBE-(NODEPORTS|PROXY-CANARY)"
+    r"|filter KUBE-(EXTERNAL-)?SERVICES",
+    "ipvs": r"\w+ KUBE-(NODE-PORT|LOAD-BALANCER|SOURCE-RANGES-FIREWALL|IPVS-(OUT-)?FILTER)|nat KUBE-FIREWALL",
+}
+_OF_BOTH = r"nat KUBE-(SERVICES|POSTROUTING|MARK-MASQ)|filter KUBE-(FORWARD|PROXY-FIREWALL)"
+# Each has its own jumps to KUBE-PROXY-FIREWALL.
+_JUMPS = {"kubernetes load balancer firewall": "iptables", "kube-proxy firewall rules": "ipvs"}
 
 
 @dataclass
@@ -82,13 +94,32 @@ def removal(saved: str, *, foreign_networks: Collection[str] = (), masquerade: s
     for table in _tables(saved):
         chains = _owned_chains(table, foreign_networks)
         rules = [line for words, line in table.rules if words[1] not in chains and _owned(words, chains, masquerade)]
-        if not chains and not rules:
-            continue
-        lines = [f"*{table.name}"]
-        lines += [f"-D {line[len('-A ') :]}" for line in rules]
-        lines += [f"-{step} {chain}" for step in "FX" for chain in table.chains if chain in chains]
-        text += "\n".join([*lines, "COMMIT", ""])
+        text += _without(table, chains, rules)
     return text
+
+
+def of_other_modes(saved: str, mode: str) -> str:
+    """Like ``removal``, for the rules that kube-proxy does not have in this mode."""
+    patterns = [one for name, one in _OF_MODES.items() if name != mode] + ([] if mode in _OF_MODES else [_OF_BOTH])
+    text = ""
+    for table in _tables(saved):
+        chains = {chain for chain in table.chains if re.fullmatch("|".join(patterns), f"{table.name} {chain}")}
+        if any(words[1] not in chains and _target(words) == "KUBE-MARK-MASQ" for words, _line in table.rules):
+            chains -= {"KUBE-MARK-MASQ", "KUBE-POSTROUTING"}  # the plugin portmap can use them for host ports
+        rules = [
+            line
+            for words, line in table.rules
+            if words[1] not in chains
+            and (_target(words) in chains or _JUMPS.get(_after(words, "--comment"), mode) != mode)
+        ]
+        text += _without(table, chains, rules)
+    return text
+
+
+def _without(table: _Table, chains: Collection[str], rules: Collection[str]) -> str:
+    lines = [f"-D {line[len('-A ') :]}" for line in rules]
+    lines += [f"-{step} {chain}" for step in "FX" for chain in table.chains if chain in chains]
+    return "\n".join([f"*{table.name}", *lines, "COMMIT", ""]) if lines else ""
 
 
 def names(saved: str) -> str:

@@ -168,8 +168,12 @@ def warnings(variables: Mapping[str, Any]) -> list[Problem]:
     proxy = variables.get("cluster_kube_proxy_configuration")
     if version is None or version.minor < 35 or not isinstance(proxy, Mapping) or proxy.get("mode") != "ipvs":
         return []
-    name, wanted = "cluster_kube_proxy_configuration.mode", "iptables or nftables"
-    return [Problem(CLUSTER, name, "'ipvs'", wanted, "Kubernetes 1.35 deprecates it.", "Deprecated")]
+    name, wanted = "cluster_kube_proxy_configuration.mode", "nftables"
+    action = (
+        "Kubernetes 1.35 deprecates it. Set nftables, or iptables with a kernel before 5.13. "
+        "plan.yml shows what differs, and site.yml changes one node at a time."
+    )
+    return [Problem(CLUSTER, name, "'ipvs'", wanted, action, "Deprecated")]
 
 
 _Contradictions = Iterator[tuple[str, str, str, str]]

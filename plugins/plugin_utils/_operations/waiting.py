@@ -44,6 +44,7 @@ AWAITED = {
     "helm_release": "Helm, and the pods of the release",
     "host_packages": _PACKAGES,
     "interrupted_packages": _PACKAGES,
+    "kube_proxy_mode": "the new pod of kube-proxy on this node, its rules, and a Service",
     "kube_proxy_settings": "the new pods of kube-proxy, one node at a time",
     "kubeadm_init": "images, etcd and the first API server",
     "kubeadm_join": "images, the kubelet's certificate, and on a control plane its turn to join etcd",

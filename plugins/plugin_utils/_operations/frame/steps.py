@@ -34,6 +34,7 @@ _OF_HOSTS = {
     "plan_control_plane_settings": "change the control plane's settings",
     "plan_kubelet_settings": "change the kubelet's settings",
     "plan_node_endpoint": "change the endpoint",
+    "plan_proxy_mode": "change the mode of kube-proxy",
     "plan_former_endpoint": "stop serving the former endpoint",
     "plan_former_proxy": "remove the node's proxy",
     "plan_labels": "change labels or taints",

@@ -43,7 +43,7 @@ from ..._subjects.control_plane import etcd_hosts
 from ..._subjects.control_plane.settings import Decision as ChangedSettings
 from ..._subjects.hosts import open_firewalls
 from ..._subjects.network import endpoint as endpoint_checks
-from ..._subjects.network import node_proxies, virtual_ip_placement
+from ..._subjects.network import node_proxies, proxy_move, virtual_ip_placement
 from ..._subjects.network.endpoint_move import Move
 
 BALANCE = "balance"
@@ -163,6 +163,7 @@ class Plan:
     unlisted: dict[str, str] = field(default_factory=dict)
     settings: ChangedSettings = field(default_factory=ChangedSettings)
     move: Move = field(default_factory=Move)
+    proxy_mode: proxy_move.Move = field(default_factory=proxy_move.Move)
     labels: dict[str, node_labels.Change] = field(default_factory=dict)
     firewalls: dict[str, Request] = field(default_factory=dict)
     security: dict[str, Any] = field(default_factory=dict)

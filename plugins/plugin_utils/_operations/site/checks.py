@@ -36,7 +36,7 @@ from ..._state.unfinished import cordoned, left_cordoned
 from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import certificates, etcd_hosts, settings
 from ..._subjects.hosts import host_changes, host_software, machine_checks, open_firewalls
-from ..._subjects.network import endpoint, endpoint_move, node_proxies, virtual_ip_placement
+from ..._subjects.network import endpoint, endpoint_move, node_proxies, proxy_move, virtual_ip_placement
 from ..export import kubespray
 from . import build, profile_steps
 from .effective import Effective
@@ -555,6 +555,19 @@ def _changed_settings(run: Run) -> Found:
     return conflicts.unfinished_ca(changing) + made.refusals + errors, warnings
 
 
+def _proxy_mode(run: Run) -> Found:
+    """What the mode needs is an error only in the run that introduces it."""
+    made, present = run.plan.proxy_mode, run.source.settings.get("kube_proxy", "")
+    configuration = {} if settings.damage(present) else settings.load(made.configuration or present)
+    is_new = bool(run.doing(phases.INITIALISE)) and not run.wanted.skips("addon/kube-proxy")
+    if is_new:
+        configuration = dict(run.wanted.details.applied["cluster_kube_proxy_configuration"])
+    found = [Finding(FAIL, one) for one in proxy_move.unmet(configuration, run.wanted.version, run.nodes)]
+    refused = {CLUSTER, *run.nodes} if is_new or made.configuration else ()
+    errors, warnings = machine_checks.sort_out(found, refused, run.wanted.needs)
+    return errors, [*warnings, *made.warnings()]
+
+
 def _profile(run: Run) -> Found:
     errors, warnings = profile_steps.check(run.effective, run.plan)
     if run.plan.move.runs and run.plan.move.uncertified and run.plan.settings.kubelets and run.wanted.profile.on:
@@ -637,6 +650,7 @@ OF_EVERY_RUN: tuple[Check, ...] = (
     _inventory,
     _fixed_settings,
     _changed_settings,
+    _proxy_mode,
     _profile,
     _drift,
 )

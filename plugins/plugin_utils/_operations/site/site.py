@@ -30,7 +30,7 @@ from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
 from ..._subjects.control_plane import certificates, settings
 from ..._subjects.hosts import host_software, labels, open_firewalls
-from ..._subjects.network import endpoint_move
+from ..._subjects.network import endpoint_move, proxy_move
 from .. import rolling
 from ..export import kubespray
 from . import build, checks, profile_steps
@@ -81,6 +81,9 @@ def make(
     plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
     plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
+    # A repair does not continue a change of the mode.
+    movable = {} if wanted.details.recovers and not plan.settings.kube_proxy else build.joined(plan, run.nodes)
+    plan.proxy_mode = proxy_move.decide(plan.settings.kube_proxy, wanted.version, run.source, movable)
     plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
     if wanted.details.only_repairs:
         needed = {host for host in plan.labels if host in wanted.control_plane or not plan.steps[host].prepared}
@@ -193,6 +196,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_kube_vip" if in_pods else "plan_virtual_ip": wanted.virtual_ip and host in plan.virtual_ip_hosts,
         **dict.fromkeys(plan.settings.groups(host), True),
         **plan.move.groups(host),
+        "plan_cluster_proxy_mode": step.role == build.CONTROL_PLANE and plan.proxy_mode.configuration,
+        "plan_proxy_mode": host in plan.proxy_mode.hosts,
         "plan_join": joins,
         f"plan_join_{step.role.replace(' ', '_')}": joins,
         "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
@@ -241,7 +246,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         lines.append(
             f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
         )
-    lines += plan.supply_lines + plan.move.lines(wanted.endpoint)
+    lines += plan.supply_lines + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 

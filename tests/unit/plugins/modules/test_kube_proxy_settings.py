@@ -37,3 +37,13 @@ def pod(digest: str, *, ready: bool = True, **metadata: str) -> dict[str, Any]:
 def test_each_node_needs_its_new_pod(pods: list[dict[str, Any]], waits: bool) -> None:
     nodes = [node("w1"), node("dead", ready=False), node("win", system="windows")]
     assert kube_proxy_settings.waiting(nodes, pods, "new") == (["w1"] if waits else [])
+
+
+def test_pods_restart_once_for_the_configuration_from_before_a_change_of_the_mode() -> None:
+    def digest(present: str, annotation: str) -> str:
+        found = {"metadata": {"annotations": {SETTINGS_DIGEST: annotation}}, "data": {"config.conf": present}}
+        return kube_proxy_settings.digest_of("wanted", found)
+
+    first = digest("other", "")
+    second = digest("other", first)
+    assert first != second == digest("wanted", second)

@@ -139,3 +139,36 @@ def test_removed_rules_and_chains_are_listed() -> None:
 def test_incomplete_output_removes_nothing(broken: Callable[[str], str]) -> None:
     text = saved("nat", {"OUTPUT": ["-j KUBE-SERVICES"], "KUBE-SERVICES": ["-j RETURN"]})
     assert iptables.removal(broken(text)) == ""
+
+
+MODES = """\
+*nat
+:KUBE-SERVICES - [0:0]
+:KUBE-MARK-MASQ - [0:0]
+:KUBE-SVC-NPX46M4PTMTKRN6Y - [0:0]
+:KUBE-NODE-PORT - [0:0]
+-A KUBE-SERVICES -j KUBE-MARK-MASQ
+COMMIT
+*filter
+:KUBE-FIREWALL - [0:0]
+:KUBE-KUBELET-CANARY - [0:0]
+:KUBE-ROUTER-FORWARD - [0:0]
+:KUBE-POD-FW-NPX46M4PTMTKRN6Y - [0:0]
+COMMIT
+"""
+
+
+@pytest.mark.parametrize(
+    ("mode", "removed"),
+    [
+        ("iptables", "KUBE-NODE-PORT"),
+        ("ipvs", "KUBE-SVC-NPX46M4PTMTKRN6Y"),
+        ("nftables", "KUBE-SERVICES KUBE-MARK-MASQ KUBE-SVC-NPX46M4PTMTKRN6Y KUBE-NODE-PORT"),
+    ],
+)
+def test_mode_keeps_its_chains_and_those_of_the_kubelet_and_of_policies(mode: str, removed: str) -> None:
+    assert iptables.names(iptables.of_other_modes(MODES, mode)).split() == removed.split()
+
+
+def test_chain_that_host_ports_use_stays() -> None:
+    assert "KUBE-MARK-MASQ" not in iptables.of_other_modes(MODES.replace("-A KUBE-SERVICES", "-A CNI-DN-1"), "nftables")

@@ -1,0 +1,96 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What each mode of kube-proxy has in the kernel of a node.
+
+kube-proxy removes nothing between ipvs and iptables, and ignores errors otherwise. Its option --cleanup would also
+remove the rules that serve, and the IPVS entries of other programs.
+"""
+
+from __future__ import annotations
+
+import functools
+import os
+import re
+from collections.abc import Callable, Collection, Iterator
+
+from .._common.changes import Change, ChangeFailed
+from .._common.files import find_program
+from . import iptables, netlink
+
+Runner = Callable[..., tuple[int, str, str]]
+
+_LINK = "kube-ipvs0"
+# kube-router's sets also begin with KUBE-.
+_SETS = re.compile(r"KUBE-(6-)?(LOOP-BACK|CLUSTER-IP|EXTERNAL-IP|LOAD-BALANCER|NODE-PORT|HEALTH-CHECK-NODE|IPVS-IPS)")
+# Both modes replace this chain in one step.
+_WRITTEN = {"iptables": r"-A KUBE-SERVICES .*-j KUBE-NODEPORTS", "ipvs": r"-A KUBE-SERVICES .*KUBE-(6-)?CLUSTER-IP"}
+
+
+def are_written(run: Runner, mode: str) -> bool:
+    if mode == "nftables":
+        return any(tables())
+    return any(re.search(_WRITTEN[mode], saved) for _tool, saved in _saved(run))
+
+
+def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[tuple[str, int]]]) -> Iterator[Change]:
+    """In the order of their removal: rules refer to sets, and the link shows which IPVS entries are the cluster's."""
+    if mode != "nftables":
+        yield from tables()
+    for tool, saved in _saved(run):
+        if removal := iptables.of_other_modes(saved, mode):
+            argv = (f"{tool}-restore", "--noflush", "--wait=10")
+            remove = functools.partial(_change, run, *argv, data=removal)
+            yield Change(f"rules of {tool}", iptables.names(removal), "", remove)
+    if mode != "ipvs":
+        yield from sets()
+    if mode != "ipvs" and os.path.exists(f"/sys/class/net/{_LINK}"):
+        shown, ports = _output(run, "ip", "-oneline", "address", "show", "dev", _LINK), node_ports()
+        addresses = {*re.findall(r" inet6? ([^/]+)", shown)}
+        for one, delete in netlink.virtual_servers().items():
+            if one.address in addresses or (one.protocol, one.port) in ports:
+                yield Change(f"IPVS entry {one.protocol} {one.address} port {one.port}", "there", "removed", delete)
+        yield Change(f"link {_LINK}", "there", "removed", lambda: _change(run, "ip", "link", "delete", _LINK))
+
+
+def tables() -> Iterator[Change]:
+    for name, delete in netlink.tables().items():
+        if name in ("ip kube-proxy", "ip6 kube-proxy"):
+            yield Change(f"table {name} of nftables", "there", "removed", delete)
+
+
+def sets() -> Iterator[Change]:
+    for name, delete in netlink.sets().items():
+        if _SETS.match(name):
+            yield Change(f"ipset {name}", "there", "removed", functools.partial(_destroy, name, delete))
+
+
+def _destroy(name: str, delete: netlink.Delete) -> None:
+    try:
+        delete()
+    except OSError as error:
+        raise ChangeFailed(
+            f"ipset {name}: found the kernel's error {error.errno}, expected its removal [CommandFailed]. "
+            "Remove your rules that use this set."
+        ) from error
+
+
+def _saved(run: Runner) -> Iterator[tuple[str, str]]:
+    """kube-proxy can use another variant of iptables than the host."""
+    variants = [tool for tool in iptables.VARIANTS if find_program(f"{tool}-save")]
+    for tool in variants or iptables.FAMILIES:
+        if program := find_program(f"{tool}-save"):
+            yield tool, run([program])[1]
+
+
+def _output(run: Runner, program: str, *arguments: str, data: str | None = None) -> str:
+    code, output, error = run([find_program(program) or program, *arguments], data=data)
+    if code:
+        raise ChangeFailed(
+            f"{program}: found exit code {code} ({error.strip()}), expected 0 [CommandFailed]. Run again."
+        )
+    return output
+
+
+def _change(run: Runner, *argv: str, data: str | None = None) -> None:
+    _output(run, *argv, data=data)

@@ -1,0 +1,117 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A change of kube-proxy's mode: the nodes of this run, what the mode needs, and what differs afterwards. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.proxy_mode import mode_of
+
+from ..._state.observation import Observation
+from ..control_plane.settings import load
+
+IPTABLES, IPVS, NFTABLES = "iptables", "ipvs", "nftables"
+
+
+@dataclass(frozen=True)
+class Move:
+    """What a run does.
+
+    Attributes:
+        configuration: the new one; empty if the run only continues.
+        hosts: their kube-proxy restarts.
+        left: the nodes that still wait after this run.
+        notes: what the user has to know before.
+    """
+
+    mode: str = ""
+    configuration: str = ""
+    hosts: tuple[str, ...] = ()
+    left: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+
+    def lines(self) -> list[str]:
+        if not self.hosts and not self.configuration:
+            return []
+        title = f"kube-proxy gets the mode {self.mode}, one node at a time: {some(self.hosts) or 'none is Ready'}"
+        return [title, *(f"  {note}" for note in self.notes)]
+
+    def warnings(self) -> Iterator[Problem]:
+        for names, action in (
+            (() if self.configuration else self.hosts, "This run continues it."),
+            (self.left, "Run site.yml with these nodes when they are Ready. They can have either mode until then."),
+        ):
+            if names:
+                found, expected = f"a change that has not reached {some(names)}", f"{self.mode} on all nodes"
+                yield Problem(CLUSTER, "mode of kube-proxy", found, expected, action, "ProxyMode")
+
+
+def decide(wanted: str, version: Version, cluster: Observation, nodes: Mapping[str, Observation]) -> Move:
+    """``wanted`` is the new configuration, if there is one. ``nodes`` are those on which this run can work."""
+    present = cluster.settings.get("kube_proxy", "")
+    old, new = mode_of(present), mode_of(wanted or present)
+    waiting = cluster.nodes.keys() & cluster.settings.get("proxy_waiting", ())
+    if (old == new and not waiting) or "userspace" in (old, new):
+        return Move()
+    # While nodes wait, a rolling update for another setting would change their mode without a check.
+    configuration = wanted if wanted and load(wanted) != load(present) else ""
+    names = {*cluster.nodes} if configuration else waiting
+    ready = {name for name in names if cluster.nodes[name]["ready"]}
+    hosts = sorted(host for host, look in nodes.items() if look.node_name in ready)
+    networks = " ".join(name for look in nodes.values() for name in look.machine.get("cni", ()))
+    notes = _notes(old, new, load(wanted), version, networks) if old != new else ()
+    left = sorted(names - {nodes[host].node_name for host in hosts})
+    return Move(new, configuration, tuple(hosts), tuple(left), tuple(notes))
+
+
+def _notes(old: str, new: str, configuration: Mapping[str, Any], version: Version, networks: str) -> Iterator[str]:
+    yield f"On each node, the run removes the rules of {old}, and tries a Service. It stops at the first failure."
+    yield "New connections to Services can fail for some seconds on that node."
+    if old == IPVS:
+        yield "Open connections through Services break on that node, and ipvs.scheduler has no effect afterwards."
+    if old == IPTABLES and find(configuration, "iptables.localhostNodePorts") is not False:
+        yield "Node ports no longer answer on 127.0.0.1."
+    sections = [NFTABLES if mode == NFTABLES else IPTABLES for mode in (old, new)]
+    for name, default in (("masqueradeAll", False), ("masqueradeBit", 14)):
+        before, after = (find(configuration, f"{section}.{name}") or default for section in sections)
+        if before != after:
+            yield f"{sections[1]}.{name} applies instead of {sections[0]}.{name}, and has another value."
+    if new == IPVS:
+        yield "kube-proxy deletes the IPVS entries of other programs, except those in ipvs.excludeCIDRs."
+    if new == NFTABLES:
+        if not configuration.get("nodePortAddresses"):
+            yield "Node ports answer only on the node's address. For others, or a virtual IP, set nodePortAddresses."
+        yield "kube-proxy no longer opens a firewall for forwarded packets and for the health checks of load balancers."
+        yield "At each start, kube-proxy deletes all IPVS entries, also those of keepalived or kube-vip."
+        if version.minor < 33:
+            yield f"The mode is stable from Kubernetes 1.33 on, and this cluster has {version}."
+    if "calico" in networks and NFTABLES in (old, new):
+        yield f"Calico needs its data plane for {sections[1]}. This run does not change it."
+    if "calico" in networks and IPVS in (old, new):
+        yield "Calico has its own rules for ipvs. Restart the pods of calico-node afterwards."
+
+
+def unmet(configuration: Mapping[str, Any], version: Version, nodes: Mapping[str, Observation]) -> Iterator[Problem]:
+    """Why kube-proxy would not start with this configuration."""
+    if configuration.get("mode") != NFTABLES:
+        return
+    if version.minor < 31 and not find(configuration, "featureGates.NFTablesProxyMode"):
+        subject, found = "cluster_kube_proxy_configuration.mode", f"nftables with Kubernetes {version}"
+        action = "Upgrade first, or set featureGates.NFTablesProxyMode in this variable."
+        yield Problem(CLUSTER, subject, found, "1.31 or later", action, "ProxyMode")
+    for host, look in sorted(nodes.items()):
+        release = look.machine.get("kernel", "")
+        if [] < [int(part) for part in re.findall(r"\d+", release)[:2]] < [5, 13]:
+            expected, action = (
+                "5.13 or later for kube-proxy's mode nftables",
+                "Install another kernel, or use iptables.",
+            )
+            yield Problem(host, "kernel", release, expected, action, "ProxyMode")
