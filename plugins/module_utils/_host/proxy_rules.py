@@ -14,6 +14,7 @@ import os
 import re
 from collections.abc import Callable, Collection, Iterator
 
+from .._common import wait
 from .._common.changes import Change, ChangeFailed
 from .._common.files import find_program
 from . import iptables, netlink
@@ -66,13 +67,20 @@ def sets() -> Iterator[Change]:
 
 
 def _destroy(name: str, delete: netlink.Delete) -> None:
-    try:
-        delete()
-    except OSError as error:
+    """With nftables, the kernel releases the sets of deleted rules a moment later."""
+
+    def error_number() -> int:
+        try:
+            delete()
+        except OSError as error:
+            return error.errno or -1
+        return 0
+
+    if number := wait.result(error_number, 5, done=lambda number: not number):
         raise ChangeFailed(
-            f"ipset {name}: found the kernel's error {error.errno}, expected its removal [CommandFailed]. "
+            f"ipset {name}: found the kernel's error {number}, expected its removal [CommandFailed]. "
             "Remove your rules that use this set."
-        ) from error
+        )
 
 
 def _saved(run: Runner) -> Iterator[tuple[str, str]]:
