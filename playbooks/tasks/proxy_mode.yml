@@ -13,13 +13,13 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       register: __site_proxy_pod
 
-    - name: Remove the rules of other modes, and try a Service
+    - name: Remove the rules of other modes, and try a Service # noqa: no-handler
       kubeadm.ha.kube_proxy_mode: &clean
         step: clean
         node: "{{ __probe_node }}"
       when: __site_proxy_pod is changed # the DaemonSet can leave a node out
 
-    - name: Try Services from a pod
+    - name: Try Services from a pod # noqa: no-handler
       ansible.builtin.import_tasks: probe.yml
       when: __site_proxy_pod is changed
 
