@@ -77,6 +77,7 @@ report:
   description:
     - The content of C(health.json), with C(schema_version), C(time), C(status), C(cluster), C(hosts) and C(findings).
     - A finding has C(code), C(status), C(host), C(subject), C(found), C(expected), C(action) and C(waived).
+    - Its C(documentation) is the page and the anchor of its code on the documentation site.
   returned: success
   type: dict
 paths:

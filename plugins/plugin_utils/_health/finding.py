@@ -35,9 +35,15 @@ __all__ = [
     "UNKNOWN",
     "WARN",
     "as_record",
+    "documentation",
     "check",
     "each",
 ]
+
+
+def documentation(code: str) -> str:
+    """The place on the documentation site that explains a code. ``Port-6443`` has the anchor ``Port``."""
+    return f"docs/messages.html#{code.partition('-')[0]}"
 
 
 def as_record(finding: Finding, waived: str = "") -> dict[str, str]:

@@ -17,6 +17,8 @@ import jinja2
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some, without_secrets
 
+from .finding import documentation
+
 Record = Mapping[str, Any]
 
 # Worst first.
@@ -29,11 +31,13 @@ _PAGE = Path(__file__).with_name("health.html.j2")
 
 
 def text(report: Record) -> str:
-    """A heading, and a line for each problem. ``report`` is the content of health.json."""
+    """A heading, a line for each problem, and the anchors of their codes. ``report`` is the content of health.json."""
     report = _printable(report)
     findings = _findings(report)
     heading = f"Health of cluster {report['cluster']['name']}: {report['status']}. Checks: {_counts(findings)}."
-    return "\n".join([heading, *lines(report["findings"])])
+    places = dict.fromkeys(documentation(one["code"]) for one in findings if one["status"] != "pass")
+    ending = [f"Documentation: {' '.join(places)}"] if places else []
+    return "\n".join([heading, *lines(report["findings"]), *ending])
 
 
 def lines(records: Iterable[Record]) -> list[str]:
@@ -115,6 +119,7 @@ def _page(report: Record, findings: list[Record]) -> str:
         groups={title: [host for host in hosts if group in host["groups"]] for group, title in _GROUPS.items()},
         merged=_merged,
         counts=_counts,
+        documentation=documentation,
     )
 
 
@@ -137,7 +142,7 @@ def _junit(report: Record, findings: list[Record]) -> str:
         case = ElementTree.SubElement(suite, "testcase", classname=host, name=name)
         if finding["status"] != "pass":
             result = ElementTree.SubElement(case, _JUNIT[finding["status"]])
-            result.text = _line(finding, host)
+            result.text = f"{_line(finding, host)}\nDocumentation: {documentation(finding['code'])}"
             if finding["status"] != "warn":
                 result.set("message", finding["waived"] or finding["found"])
     ElementTree.indent(root)

@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from .finding import FAIL, PASS, STATUSES, UNKNOWN, WARN, Finding, State, as_record
+from .finding import FAIL, PASS, STATUSES, UNKNOWN, WARN, Finding, State, as_record, documentation
 
 SCHEMA_VERSION = 1
 SNAPSHOT_DAYS = 7
@@ -86,7 +86,8 @@ def make(
             for host in sorted(state.seen)
         ],
         "findings": [
-            as_record(one, waivers.get(one.problem.code, "")) for one in sorted(findings, key=lambda one: one.order)
+            {**as_record(one, waivers.get(one.problem.code, "")), "documentation": documentation(one.problem.code)}
+            for one in sorted(findings, key=lambda one: one.order)
         ],
     }
 

@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import datetime
+import re
 from dataclasses import asdict, replace
+from pathlib import Path
 
 import pytest
 
@@ -243,6 +245,14 @@ def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members
     assert refused(dead, ["cp1"]) == ["EtcdMemberUnhealthy"]
     assert refused(state({"webhooks": [HOOK]}), PLANES) == []
     assert refused(state({"webhooks": [HOOK]}), PLANES, system_pods=True) == ["AdmissionWebhook"]
+
+
+def test_each_finding_names_an_anchor_of_the_manual():
+    page = (Path(__file__).parents[5] / "docs/messages.md").read_text()
+    anchors = {f"docs/messages.html#{code}" for code in re.findall(r"(?m)^\| `(\w+)", page)}
+    given = state({"conditions": {"w1": {"Ready": ""}}})
+    named = [one["documentation"] for one in report.make(given, checks.run(given), "a", {}, NOW)["findings"]]
+    assert (named[0], {*named} - anchors) == ("docs/messages.html#NodeNotReady", set())
 
 
 def test_waived_finding_stays_in_the_report_and_changes_no_status():

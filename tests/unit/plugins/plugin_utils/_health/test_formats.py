@@ -49,19 +49,28 @@ def test_text_has_the_worst_first_and_only_counts_passes() -> None:
         "Unknown: cluster: kubelet: found none, expected one [Down]. Start it.",
         "Warning: w1: kubelet: found none, expected one [Down]. Start it.",
         "Waived: w1: kubelet: found none, expected one [Old]. Start it. (waived: It goes soon.)",
+        "Documentation: docs/messages.html#Down docs/messages.html#Old",
     ]
+
+
+def test_formats_for_people_name_the_anchors_of_problems_only() -> None:
+    given = report(finding(code="Port-6443"), finding("pass"))
+    files = formats.files(given)
+    for content in (formats.text(given), files["health.html"], files["health.xml"]):
+        assert set(re.findall(r"docs/messages.html#([\w-]+)", content)) == {"Port"}
+    assert "\n" not in formats.text(report(finding("pass")))
 
 
 def test_text_has_one_line_for_the_same_problem_on_many_hosts() -> None:
     lines = formats.text(report(*(finding(host=f"w{n}") for n in [0, *range(300)]))).splitlines()
-    assert [line.partition(": kubelet")[0] for line in lines[1:]] == ["Error: w0, w1, w2, w3, w4 and 295 more"]
+    assert [line.partition(": kubelet")[0] for line in lines[1:-1]] == ["Error: w0, w1, w2, w3, w4 and 295 more"]
 
 
 def test_hostile_text_stays_text() -> None:
     hostile = dict.fromkeys(("code", "host", "subject", "found", "expected", "action", "waived"), HOSTILE)
     given = report(finding(**hostile), name=HOSTILE)
     lines, files = formats.text(given).split("\n"), formats.files(given)
-    assert [line.isprintable() for line in lines] == [True, True]
+    assert [line.isprintable() for line in lines] == [True, True, True]
     assert json.loads(files["health.json"].encode()) == given
     assert '<img src=x>]]>&"' in ElementTree.fromstring(files["health.xml"].encode()).findtext(".//skipped", "")
     assert b"<img" not in files["health.html"].encode()
