@@ -150,6 +150,10 @@ restore: $(VENV)/installed age ## test restores after losses, changes and interr
 offline: $(VENV)/installed ## test a private registry, charts and bundles; real add-ons need their files in ADDONS=DIR
 	pytest tests/offline
 
+.PHONY: production
+production: $(VENV)/installed age ## test the example for production with policies, storage and a gateway; needs ADDONS=DIR
+	pytest tests/production
+
 .PHONY: networks
 networks: $(VENV)/installed ## test common pod networks; needs their images in NETWORK_IMAGES=DIR
 	pytest tests/networks
@@ -184,11 +188,11 @@ test: age ## run the tests of CI
 	tests/run
 
 .PHONY: test-all
-test-all: $(VENV)/installed age ## run all tests of all suites; takes hours
+test-all: $(VENV)/installed age ## run all suites that have not passed with the present files; takes hours; SUITES='backup restore' selects some, LIST=1 runs none
 	tests/run all
 
 .PHONY: bench
-bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle, hosts or unchanged; KUBESPRAY=DIR compares with it
+bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle, presets, hosts, pods or unchanged; KUBESPRAY=DIR compares with it
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/bench/bench.py $(BENCH)
 
 .PHONY: docs
