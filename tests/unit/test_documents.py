@@ -71,3 +71,26 @@ def test_menu_of_the_site_has_each_page_once() -> None:
     menu = ROOT / "docs/docsite/index.md"
     listed = [ROOT / f"{name}.md" for name in re.findall(r"^docs/\S+$", menu.read_text(), re.MULTILINE)]
     assert sorted(listed) == sorted({*(ROOT / "docs").rglob("*.md")} - {menu})
+
+
+def possible_marks(place: str) -> set[str]:
+    """The marks that the tests in a suite or a file can have."""
+    path = ROOT / "tests" / place
+    if not path.exists():
+        return set()
+    in_ci = re.findall(r"(?m)^ *suite ([\w ]+)", (ROOT / "tests/run").read_text())
+    if place.partition("/")[0] not in " ".join(in_ci).split():
+        return {"on demand"}
+    texts = [one.read_text() for one in (path.glob("test_*.py") if path.is_dir() else [path])]
+    return {
+        *("on demand" for text in texts if "mark.on_demand" in text),
+        *("in CI" for text in texts if not re.search(r"(?m)^pytestmark = .*(\n .*)*on_demand", text)),
+    }
+
+
+def test_table_of_tests_has_the_marks_of_the_tests_that_it_names() -> None:
+    rows = re.findall(r"(?m)^\|.*\| (.+) \|(.*)\|$", (ROOT / "docs/tested.md").read_text())[1:]
+    assert {mark for mark, _where in rows} == {"in CI", "on demand", "untested"}
+    named = [(mark, place) for mark, where in rows for place in re.findall(r"`([a-z][\w/.]+)`", where)]
+    assert named
+    assert [(mark, place) for mark, place in named if mark not in possible_marks(place)] == []

@@ -64,14 +64,8 @@ def test_documentation_lists_the_proven_versions(page: str) -> None:
 
 def test_matrix_of_tests_has_a_build_with_each_proven_version_and_no_other() -> None:
     lines = (ROOT / "docs/tested.md").read_text(encoding="utf-8").splitlines()
-    titles, builds = (
-        next(line.split("|") for line in lines if line.startswith(start)) for start in ("| Operation |", "| Build |")
-    )
-    built: set[int] = set()
-    for title, cell in zip(titles, builds):
-        if cell.strip() == "✓":
-            named = [int(number) for number in re.findall(r"1\.(\d+)", title)]  # one version, or a range
-            built.update(range(named[0], named[-1] + 1))
+    builds = [line for line in lines if re.search(r"\| Builds .*\| (in CI|on demand) \|", line)]
+    built = {int(number) for line in builds for number in re.findall(r"1\.(\d+)", line)}
     assert built == {number for number, status in versions.MINORS.items() if status == versions.PROVEN}
 
 
