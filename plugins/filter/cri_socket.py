@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: cri_socket
 short_description: The socket of a container runtime
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Returns the socket of a container runtime in the form that this Kubernetes version needs. If kubeadm always gets it,
     it works on hosts with several runtimes.

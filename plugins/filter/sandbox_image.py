@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: sandbox_image
 short_description: The pause image of a Kubernetes version
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Returns the image of the container that keeps the namespaces of a pod. It is the default in this version of kubeadm.
 positional: _input

@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: endpoint
 short_description: Where the API of the cluster is reached
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Returns C(cluster_control_plane_endpoint), or its default if C(cluster_load_balancer) is V(local).
 author:

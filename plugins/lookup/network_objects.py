@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: network_objects
 short_description: The objects of a pod network
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Reads the manifests of a pod network on the controller, and returns their objects. In those of Calico and Flannel,
     it sets the pod subnet. The first object is a record of the network for later runs.
@@ -40,14 +40,17 @@ options:
   node_address:
     description: Whether V(flannel) and V(calico) use the address of each node. Otherwise they choose one of the host.
     type: bool
+    version_added: 1.1.0
     default: false
   chart:
     description: Whether a release of Helm has the objects. The lookup then returns only the record.
     type: bool
+    version_added: 1.1.0
     default: false
   bundle:
     description: A folder that C(bundle.yml) has written. It has the manifests with a URL.
     type: str
+    version_added: 1.1.0
     default: ""
 """
 

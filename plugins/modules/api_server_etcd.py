@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: api_server_etcd
 short_description: Change the etcd endpoints of this host's API server
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Sets the endpoints of external etcd in kubeadm's ClusterConfiguration and in the manifest of kube-apiserver. Then
     waits until the API server is ready again.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: bundle_images
 short_description: Import images of a bundle into containerd, and keep them there
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Copies the archives of those images from C(cluster_bundle) that the host lacks, and imports them with their digests.
   - Pins the images, so that the kubelet does not delete them. Old versions of containerd ignore this. So the host also

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: bundle_packages
 short_description: Install Debian packages from files of a bundle
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Lets apt choose from the packages in an index, without a server. The sources and lists of the host do not change.
   - M(kubeadm.ha.host_packages) calls it if C(cluster_bundle) is set, and copies the files that it asks for.

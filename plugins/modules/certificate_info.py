@@ -71,6 +71,7 @@ self_hosted:
   description: Whether the host shows that the control plane is self-hosted; see M(kubeadm.ha.self_hosting).
   returned: success
   type: bool
+  version_added: 1.1.0
 node:
   description: The name of the host's node. Empty if the kubelet has no certificate.
   returned: success

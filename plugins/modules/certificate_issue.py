@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: certificate_issue
 short_description: Sign requests for etcd certificates on the host with its CA
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Signs the requests that M(kubeadm.ha.certificate_request) has returned on other hosts. The key of etcd's CA stays on
     this host.

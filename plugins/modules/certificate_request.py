@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: certificate_request
 short_description: Request and install certificates for etcd
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - With O(state=requested), returns a request for each certificate that this host needs. These are missing, damaged and
     expired certificates, and those of another CA or without a required name. Missing keys are created.
@@ -44,6 +44,7 @@ options:
   renew_days:
     description: Also renew certificates that expire within this many days.
     type: int
+    version_added: 1.0.0
     default: 0
 seealso:
   - module: kubeadm.ha.certificate_issue

@@ -34,6 +34,7 @@ options:
       - Name of the variable in which each host registered its M(kubeadm.ha.node_info) with C(health).
       - With it, the module only refuses what keeps the pods of these hosts from restarting, and returns the warnings.
     type: str
+    version_added: 1.1.0
   days:
     description: Renew certificates that expire within this many days.
     type: int
@@ -104,6 +105,7 @@ summary:
   description: What the run has done, if it succeeds.
   returned: success
   type: str
+  version_added: 1.1.0
 signer:
   description: The host that signs requests for certificates of etcd. Empty if there is none.
   returned: success

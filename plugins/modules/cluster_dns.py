@@ -30,6 +30,7 @@ options:
   after_drains:
     description: The run has drained nodes, so that the scheduler had less choice. Then the module moves one more pod.
     type: bool
+    version_added: 1.1.0
     default: false
   timeout_seconds:
     description: How long to wait for nodes and pods.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_endpoint
 short_description: Let kube-proxy and kubeadm's ConfigMaps use another control plane endpoint
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Changes the ConfigMap C(kube-proxy), and replaces its pods, one node at a time. It does not wait for nodes that are
     not Ready. It changes nothing while the controller manager or the scheduler has no leader.

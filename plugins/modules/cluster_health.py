@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_health
 short_description: Wait until a cluster is healthy
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Checks nodes, API servers, etcd's members, cluster DNS and the endpoint from a control plane. Waits until all of
     them are healthy. Changes nothing.
@@ -50,6 +50,7 @@ options:
       - Also wait until the controller manager and the scheduler have a leader. This takes at least 2 seconds.
       - Use it before a drain. Without these leaders, Services send requests to evicted pods.
     type: bool
+    version_added: 1.0.0
     default: false
   works:
     description:
@@ -57,19 +58,23 @@ options:
         on the O(nodes). With O(ready), this host must also reach a Service, cluster DNS and its pods.
       - Other critical pods that are not Ready cause warnings.
     type: bool
+    version_added: 1.1.0
     default: false
   drains:
     description: Names of nodes that are drained next. RV(workloads) describes their pods.
     type: list
+    version_added: 1.1.0
     elements: str
     default: []
   workloads:
     description: RV(workloads) from before a drain. Wait until these workloads have as many Ready pods again.
     type: dict
+    version_added: 1.1.0
     default: {}
   ignored:
     description: Codes of the checks of O(works) and O(workloads) that only cause warnings, or V(all).
     type: list
+    version_added: 1.1.0
     elements: str
     default: []
   timeout_seconds:
@@ -101,6 +106,7 @@ workloads:
     - The controllers of the pods on the nodes of O(drains), as C(kind/namespace/name), with their Ready pods.
   returned: success
   type: dict
+  version_added: 1.1.0
 user_bindings:
   description:
     - The bindings of users that M(kubeadm.ha.user_access) has created, with C(name), C(namespace) and C(binding).
@@ -113,12 +119,14 @@ dns:
       C(crowded) is the node that has more than half of the pods.
   returned: success
   type: dict
+  version_added: 1.0.0
 network:
   description:
     - The pod network that this collection installed, with the name of the C(network) and the names of its C(objects).
     - If the network ignores NetworkPolicy objects, C(ignored_policies) has the names of those that exist.
   returned: success
   type: dict
+  version_added: 1.0.0
 members:
   description: etcd's members, with their health and the leader.
   returned: success

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_node
 short_description: Delete a node from the cluster
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Deletes a Node object through the API server of this control plane. Before Kubernetes 1.22, also deletes its entry
     in kubeadm's C(ClusterStatus).

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_plan
 short_description: Plan the actions for each host
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Compares the results of M(kubeadm.ha.node_info) with the inventory, prints a plan, and returns it.
   - If there are errors, it reports all of them at once, and the run changes nothing. The order of the inventory has no
@@ -53,6 +53,7 @@ collection:
   description: A digest of the collection's own files, for P(kubeadm.ha.host_settings#lookup).
   returned: without O(observation)
   type: str
+  version_added: 1.0.0
 network_objects:
   description: Names of the objects in the pod network's manifests.
   returned: without O(observation)
@@ -68,38 +69,46 @@ flags:
   description: The option C(flags) for M(kubeadm.ha.node_info) on control planes.
   returned: without O(observation)
   type: dict
+  version_added: 1.0.0
 downloads:
   description: The options C(packages) and C(programs) for M(kubeadm.ha.node_info), by host.
   returned: without O(observation)
   type: dict
+  version_added: 1.0.0
 endpoint:
   description: The control plane endpoint.
   returned: without O(observation)
   type: str
+  version_added: 1.1.0
 local_proxy:
   description:
     - Without O(observation), the option C(local_proxy) for M(kubeadm.ha.node_info).
     - With it, the C(servers) that the proxy of each node needs.
   returned: success
   type: dict
+  version_added: 1.1.0
 releases:
   description: The option C(releases) for M(kubeadm.ha.node_info).
   returned: without O(observation)
   type: list
+  version_added: 1.1.0
   elements: str
 charts:
   description: The releases that change, in this order. Each has a C(name), C(namespace), C(version) and C(action).
   returned: when a plan was made
   type: list
+  version_added: 1.1.0
   elements: dict
 network:
   description: What the role C(cni) needs from the plan. Its form may change.
   returned: when a plan was made
   type: dict
+  version_added: 1.1.0
 look:
   description: What the role C(cluster_plan) also needs for M(kubeadm.ha.node_info). Its form may change.
   returned: without O(observation)
   type: dict
+  version_added: 1.1.0
 outside:
   description: Hosts outside O(scope) for which the plan also needs M(kubeadm.ha.node_info).
   returned: without O(observation)
@@ -111,6 +120,7 @@ virtual_ip_hosts:
       C(router_id). In a plan, each has its C(interface) for the virtual address, and its own C(address) there.
   returned: success
   type: dict
+  version_added: 1.0.0
 virtual_ip:
   description:
     - The C(address), C(prefix_length) and C(router_id) of the virtual IP, and the C(first_kubeconfig) of kube-vip.
@@ -120,6 +130,7 @@ api_host:
   description: The control plane whose API server the run uses.
   returned: when a plan was made
   type: str
+  version_added: 1.0.0
 ca:
   description: The public key hash of the cluster's CA, or none if there is no cluster yet.
   returned: when a plan was made
@@ -128,6 +139,7 @@ cluster_id:
   description: The cluster's ID, or empty if there is no cluster yet.
   returned: when a plan was made
   type: str
+  version_added: 1.0.0
 control_plane_addresses:
   description: Addresses of the control planes, by host.
   returned: when a plan was made
@@ -140,6 +152,7 @@ is_complete:
   description: Whether the plan has results of all hosts of the inventory.
   returned: when a plan was made
   type: bool
+  version_added: 1.0.0
 nodes:
   description: Names of the nodes in this run.
   returned: when a plan was made
@@ -167,6 +180,7 @@ given:
   description: What the roles that prepare hosts get from this plan, for M(kubeadm.ha.host_prepared).
   returned: when O(observation) is given
   type: list
+  version_added: 1.0.0
   elements: str
 settings:
   description:
@@ -174,16 +188,19 @@ settings:
       planes, and C(kube_proxy) the new configuration of kube-proxy. C(objects) has the changed parts of ConfigMaps.
   returned: when a plan was made
   type: dict
+  version_added: 1.0.0
 security:
   description:
     - Without O(observation), the option of M(kubeadm.ha.node_info) with this name. With it, what the plays for the
       security profile need. Its form may change.
   returned: success
   type: dict
+  version_added: 1.1.0
 changed_settings:
   description: The settings that this run changes in the running cluster, as in the printed plan.
   returned: when a plan was made
   type: list
+  version_added: 1.0.0
   elements: str
 warnings_found:
   description: Warnings for the user.

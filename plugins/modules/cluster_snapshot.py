@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: cluster_snapshot
 short_description: Take an encrypted snapshot of a cluster
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Run it on a control plane. The snapshot contains the data of etcd, and the certificates and keys that the control
     planes share. It also contains the files that the control plane mounts or reads, such as encryption keys.
@@ -75,6 +75,7 @@ cluster_id:
   description: The ID of the cluster.
   returned: success
   type: str
+  version_added: 1.0.0
 revision:
   description: The revision of etcd. The snapshot has at least this one.
   returned: success
@@ -97,6 +98,7 @@ manifest:
       version and revision of C(etcd).
   returned: success, not in check mode
   type: dict
+  version_added: 1.0.0
 size_bytes:
   description: The size of the snapshot.
   returned: success, not in check mode

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: container_runtime
 short_description: Configure a container runtime for Kubernetes
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Writes the configuration of an installed container runtime for its version, and restarts the service if needed.
   - If the runtime does not work with the new files, restores the old ones and fails.
@@ -38,6 +38,7 @@ options:
       - CRI-O must be installed with this version. The module restarts it if an older program still runs.
       - If it is not set, the service keeps its programs.
     type: str
+    version_added: 1.1.0
   kubernetes_version:
     description: The Kubernetes version.
     type: str
@@ -71,6 +72,7 @@ options:
       - User names and passwords, by the host of the registry or mirror. Not with V(docker).
       - The file that contains them is readable only by root, and no diff shows it.
     type: list
+    version_added: 1.0.0
     elements: dict
     default: []
     suboptions:
@@ -96,6 +98,7 @@ options:
       - Environment variables of the service, such as those for a proxy. P(kubeadm.ha.proxy_environment#filter) makes
         them.
     type: dict
+    version_added: 1.0.0
     default: {}
   cri_settings:
     description:

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: control_plane_files
 short_description: Bring files to a control plane, encrypted for this host
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - The files come from the inventory, or from another control plane. No argument, result or diff has a secret file.
   - Restarts nothing. For a running control plane, pass the files to M(kubeadm.ha.control_plane_settings).

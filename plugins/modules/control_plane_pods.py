@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: control_plane_pods
 short_description: Stop or start the control plane's pods on this host
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Stops the API server, the controller manager and the scheduler by moving their manifests to
     C(/etc/kubernetes/kubeadm.ha-aside). To start them, the module moves the manifests back. Waits until the pods have

@@ -36,6 +36,7 @@ options:
       - V(etcd) applies C(etcd.local.extraArgs) and C(etcd.local.dataDir) to the etcd member of this host. The member
         restarts only while the others have a quorum. Its data moves to a new folder.
     type: list
+    version_added: 1.1.0
     elements: str
     choices: [etcd, kubernetes]
     default: [kubernetes]

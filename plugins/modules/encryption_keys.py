@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: encryption_keys
 short_description: Do one stage of encryption at rest on this control plane
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - M(kubeadm.ha.encryption_plan) chooses the stages, and the role C(encryption) runs each one on all control planes.
   - Keys leave a host only encrypted for another control plane. Arguments, results and diffs have only their names.

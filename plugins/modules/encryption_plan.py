@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: encryption_plan
 short_description: Show the state of encryption at rest, and plan its next stages
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Runs on the controller, and contacts no host. It reads C(cluster_encryption) from the inventory.
   - The stages follow from the files of the control planes and from etcd. So the plan continues an interrupted run.

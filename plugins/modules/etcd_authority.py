@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_authority
 short_description: Create etcd's CA on this host
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Runs C(kubeadm init phase certs) to create etcd's CA, and the certificates of this host for etcd and its clients.
     Valid files are not replaced.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_member
 short_description: Add, promote, move or remove a member of etcd
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Fails if a change would put the quorum at risk, and changes nothing.
   - Adds members as learners, and promotes them when they have the leader's data. Before etcd 3.4, there are no

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_member_info
 short_description: List the members of etcd and their health
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Reads the list that a quorum has confirmed, and the status of each member. Changes nothing.
   - Without a quorum, the list is that of one member, and RV(can_fail) is negative.

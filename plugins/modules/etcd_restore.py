@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_restore
 short_description: Restore etcd on this host after its quorum is lost
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Restores etcd as a cluster with this host's member only, from the member's own data or from a snapshot. Afterwards,
     the other hosts have to join again.
@@ -50,6 +50,7 @@ options:
       - The ID of a working etcd cluster, in hexadecimal, as confirmation that the snapshot replaces its data.
       - This host's member has to be the only one. Check mode accepts others, because they can leave afterwards.
     type: str
+    version_added: 1.1.0
     default: ''
   name:
     description: The expected name of the member. By default, any name is accepted.
@@ -112,6 +113,7 @@ key_count:
   description: The number of keys in the restored data.
   returned: when changed, and not in check mode
   type: int
+  version_added: 1.0.0
 keys:
   description: Deprecated. The same as RV(key_count).
   returned: when changed, and not in check mode

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_snapshot
 short_description: Take an unencrypted snapshot of etcd
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Does the same as C(etcdctl snapshot save), but does not need C(etcdctl). The file gets mode 0600.
   - By default, the member that sends the data first has to answer a read that needs the quorum. Then no confirmed

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_static_pod
 short_description: Run an etcd member on this host as a static pod
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - With O(initial_cluster), starts a member of a new cluster. Otherwise, adds the member to the running cluster as a
     learner, and promotes it when it has the leader's data.
@@ -69,6 +69,7 @@ options:
   timeout_seconds:
     description: How long to wait for each step of etcd. The alias is deprecated.
     type: int
+    version_added: 1.0.0
     default: 300
     aliases: [patience_seconds]
 """

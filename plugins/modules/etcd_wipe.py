@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_wipe
 short_description: Stop the etcd member of this host so that it can join again
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Stops etcd and, on a control plane, the API server, the controller manager and the scheduler. Moves their manifests
     and the member's data to another folder, and deletes nothing.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: export_info
 short_description: Read the settings of a host for an export
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Reads what M(kubeadm.ha.export_inventory) needs. Unlike M(kubeadm.ha.node_info), it needs no variables.
   - Changes nothing. Keys, and files that can have a secret, stay on the host.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: export_inventory
 short_description: Write the inventory of a running cluster
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Writes C(hosts.yml), C(group_vars/all.yml), copies of mounted files, and C(report.txt), which it also prints. The
     report lists what the user has to supply, and what no playbook manages.

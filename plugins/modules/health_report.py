@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: health_report
 short_description: Report whether a cluster works
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Judges what runs, what works, what is left and what differs, and prints the findings, the worst first.
   - Runs on the controller, after M(kubeadm.ha.node_info) has run on the hosts with its options C(health) and

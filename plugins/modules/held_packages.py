@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: held_packages
 short_description: Install packages of one version from a signed apt repository, and keep them at it
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Adds a flat repository with its key, pins the wanted versions of its packages, installs the packages and holds them.
   - Before it adds a repository, the module verifies the index with the key.

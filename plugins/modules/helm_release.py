@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: helm_release
 short_description: Install, upgrade or uninstall a release of Helm
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Runs Helm 4 on a control plane, and waits until the objects of the release are ready.
   - Changes nothing if the last revision is deployed, and has O(digest).

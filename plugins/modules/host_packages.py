@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: host_packages
 short_description: Install packages from the repositories of a host
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Runs the module of the host's package manager, such as M(ansible.builtin.apt).
   - With apt, it waits up to ten minutes for other processes, such as automatic updates. It never removes a package.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: interrupted_packages
 short_description: Complete an interrupted installation of packages
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - If a host loses power during an installation, apt does not work until dpkg has configured the unpacked packages. The
     module runs dpkg for this. It keeps changed configuration files.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: join_credentials
 short_description: Create and delete credentials for joining hosts
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Run it on a control plane. It creates a bootstrap token with a short lifetime, and computes the discovery hash. For
     joining control planes, it also uploads the certificates, encrypted with a new certificate key.

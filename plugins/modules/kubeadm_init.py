@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeadm_init
 short_description: Create a cluster on this host, or complete an interrupted kubeadm init
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Runs C(kubeadm init), unless this host already has a complete cluster. The configuration is only in memory, because
     it contains secrets.
@@ -55,6 +55,7 @@ options:
       - More C(extraArgs) and C(extraVolumes) below C(apiServer), C(controllerManager) and C(scheduler), and more fields
         below C(kubelet). O(cluster) and O(kubelet) have precedence. Also more C(apiServer.certSANs).
     type: dict
+    version_added: 1.1.0
     default: {}
   skip_phases:
     description: Phases of C(kubeadm init) to skip.
@@ -65,6 +66,7 @@ options:
     description:
       - Only run those of these phases whose ConfigMap is missing in the running cluster. This changes no file.
     type: list
+    version_added: 1.1.0
     elements: str
     choices: [upload-config/kubeadm, upload-config/kubelet, bootstrap-token]
     default: []

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeadm_join
 short_description: Make this host a node of a cluster
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Runs C(kubeadm join), unless this host is already a node. The configuration is only in memory, because it contains
     secrets.
@@ -74,6 +74,7 @@ options:
       - The kubelet's C(--resolv-conf), for a host on which the file in the cluster's configuration does not exist.
       - If it is empty, the kubelet uses the configuration.
     type: str
+    version_added: 1.0.0
   node:
     description: More fields of the JoinConfiguration for this node (C(kubeadm.k8s.io/v1beta4)).
     type: dict

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeadm_reset
 short_description: Remove a cluster from this host
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Runs C(kubeadm reset) if necessary, and removes what it leaves behind. This is the pod network's configuration,
     links and routes, and the cluster's iptables rules and kubeconfigs. It is also etcd's data, and the files of this

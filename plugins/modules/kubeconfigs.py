@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubeconfigs
 short_description: Write kubeconfigs of the administrator and of users on the controller
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Creates private keys on the controller, lets the cluster sign certificates for them, and writes kubeconfigs with
     mode 0600. The keys do not leave the controller, and C(admin.conf) stays on the control planes.
@@ -37,6 +37,7 @@ options:
       - The nodes, as M(kubeadm.ha.cluster_health) returns them. Without O(endpoint), the module chooses a control
         plane, and keeps it while it is Ready.
     type: dict
+    version_added: 1.1.0
     default: {}
   ca_hash:
     description:
@@ -47,6 +48,7 @@ options:
   trusted_ca:
     description: All CAs that the cluster trusts, PEM, to replace kubeconfigs with others. Empty if it has only one.
     type: str
+    version_added: 1.0.0
     default: ""
   cluster:
     description: The cluster's name.
@@ -99,6 +101,7 @@ options:
   oidc:
     description: The value of C(cluster_oidc). With it, the module writes a kubeconfig for all users to C(PATH-oidc).
     type: dict
+    version_added: 1.1.0
     default: {}
 """
 

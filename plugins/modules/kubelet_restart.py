@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubelet_restart
 short_description: Clear the caches of API objects on this node, while no API server answers
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Restarts the kubelet, then stops kube-proxy and CoreDNS. The kubelet starts them again when an API server answers.
     Other containers continue to run, and the rules of kube-proxy stay.

@@ -29,6 +29,7 @@ options:
       - The fields of O(configuration) that only this node has. They are written to C(/etc/kubernetes/patches), so that
         upgrades keep them. An empty mapping removes this patch. By default, it stays as it is.
     type: dict
+    version_added: 1.1.0
   endpoint:
     description: The control plane endpoint, C(host:port).
     type: str

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubernetes_objects
 short_description: Apply objects to the cluster
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Applies objects with server-side apply through the API server of this control plane. Fields that other managers set
     stay.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: kubespray_etcd
 short_description: Turn kubespray's etcd service on this control plane into a stacked member
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Runs one step. C(take_over_etcd.yml) runs them in the order of the choices of O(step), each on all control planes.
   - The member keeps its data, its ID, its CA and its release. If the cluster has a stacked etcd, nothing changes.

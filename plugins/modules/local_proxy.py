@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: local_proxy
 short_description: Run a proxy to the API servers on this node
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Runs HAProxy as C(local-proxy.service) on a loopback address. It forwards connections to API servers that are ready.
     HAProxy has to be installed. The module does not change C(haproxy.service).

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_drain
 short_description: Drain a node, or make it schedulable again
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Runs C(kubectl drain) on a control plane. PodDisruptionBudgets are respected.
   - If the drain fails, the module uncordons the node, unless it was cordoned before.
@@ -35,6 +35,7 @@ options:
         A node that was cordoned in another way stays cordoned.
       - V(noted) only records O(hook). This value was added in version 1.1.0.
     type: str
+    version_added: 1.0.0
     choices: [drained, schedulable, noted]
     default: drained
   hook:

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_endpoint
 short_description: Let the kubeconfigs and the kubelet of this node use another control plane endpoint
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - First checks that an API server of this cluster answers there, with a certificate for this name.
   - Changes the server in kubeadm's kubeconfigs. The kubelet, the controller manager and the scheduler of a control

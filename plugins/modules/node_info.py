@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_info
 short_description: Collect information about a host for the plan
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Collects information about the machine and its part of a cluster. This includes kubeadm's files, the CA, the control
     plane endpoint, and the installed programs of Kubernetes. It also includes the host's API server and etcd member.
@@ -40,6 +40,7 @@ options:
       - What to find out if O(endpoint) is a proxy on each node. M(kubeadm.ha.cluster_plan) returns it. The default of
         O(address) is then the source address of connections to a control plane.
     type: dict
+    version_added: 1.1.0
     default: {}
   external_etcd:
     description:
@@ -52,11 +53,13 @@ options:
     description:
       - Flags for the control plane pods, as C(name=value), by pod. The running programs check those that are new.
     type: dict
+    version_added: 1.0.0
     default: {}
   security:
     description:
       - What to find out on a control plane for the security profile. M(kubeadm.ha.cluster_plan) returns it.
     type: dict
+    version_added: 1.1.0
     default: {}
   etcd_prefix:
     description:
@@ -82,12 +85,14 @@ options:
       - Whether the run changes one node after the other, as an upgrade does. Then the module also reads which
         PodDisruptionBudgets allow no eviction.
     type: bool
+    version_added: 1.0.0
     default: false
   health:
     description:
       - Whether to also find out what runs and works. The module then sends requests to Services, cluster DNS, pods and
         kubelets, and asks the API to admit a pod in a dry run.
     type: bool
+    version_added: 1.1.0
     default: false
   patches:
     description:
@@ -99,26 +104,31 @@ options:
     description:
       - The host's settings, as M(kubeadm.ha.host_prepared) takes them. They are compared with those of the last run.
     type: str
+    version_added: 1.0.0
   packages:
     description:
       - Debian packages that the host needs, each with the URL of its repository. An empty URL means the repositories of
         the host. If a package is missing, apt asks the repositories for it, which takes a few seconds.
       - The module asks no repository if the host is as the last run prepared it. See O(settings).
     type: dict
+    version_added: 1.0.0
     default: {}
   programs:
     description:
       - Paths of programs that the host needs, each with the URL of its file. If a program does not exist, the module
         asks its server, on the same condition as for O(packages).
     type: dict
+    version_added: 1.0.0
     default: {}
   bundle:
     description: Whether the host gets its packages, programs and images from a bundle. The module then asks no server.
     type: bool
+    version_added: 1.1.0
     default: false
   releases:
     description: Releases of Helm, as C(namespace/name), whose version a control plane reads.
     type: list
+    version_added: 1.1.0
     elements: str
     default: []
   etcd_data_dir:
@@ -181,16 +191,19 @@ unavailable:
       answer, or an empty text if no repository has the package.
   returned: success
   type: dict
+  version_added: 1.0.0
 expired_keys:
   description: Files with expired keys of package repositories that this collection has added.
   returned: success
   type: list
+  version_added: 1.0.0
   elements: str
   sample: [/etc/apt/keyrings/kubernetes.asc]
 kubeadm_files:
   description: The files of kubeadm on this host.
   returned: success
   type: list
+  version_added: 1.0.0
   elements: str
 ca:
   description: The public key hash of the cluster's CA on this host, which is also kubeadm's discovery hash.
@@ -223,6 +236,7 @@ certificates:
     - Certificates that expire within 30 days or have expired, with their C(path), C(begins) and C(ends) (UTC).
   returned: success
   type: list
+  version_added: 1.0.0
   elements: dict
 cri_socket:
   description: The container runtime that the kubelet uses.
@@ -232,6 +246,7 @@ endpoint_use:
   description: The C(servers) in the host's kubeconfigs, and the C(ports) and virtual C(addresses) that it serves.
   returned: success
   type: dict
+  version_added: 1.1.0
 endpoint:
   description: Whether an API server answers at the endpoint (C(answers)), and its CA (C(ca)).
   returned: success
@@ -273,6 +288,7 @@ proxy_servers:
   description: The addresses of the servers of the node's own proxy. Empty without one.
   returned: success
   type: list
+  version_added: 1.1.0
   elements: str
 back_ends:
   description: The addresses of servers in the configuration of the host's HAProxy.
@@ -288,6 +304,7 @@ kubelet:
     - The fields that patches of kubeadm set (C(patched)), and the C(patch) with the settings of this node.
   returned: success
   type: dict
+  version_added: 1.0.0
 control_plane:
   description:
     - The settings of the control plane pods. Their C(arguments) and C(mounts) by pod, and the C(names) in the
@@ -295,12 +312,14 @@ control_plane:
       server.
   returned: success
   type: dict
+  version_added: 1.0.0
 missing_routes:
   description:
     - With the network C(bridge), nodes to which this host has no route, each with the reason. Of more than 20, only the
       first ones and the number of the others. None if the service for these routes does not run.
   returned: success
   type: list
+  version_added: 1.0.0
   elements: str
 preparation:
   description:
@@ -308,6 +327,7 @@ preparation:
       services. C(plan) is that run's plan, or its digest. None if no run has changed this host, or without O(settings).
   returned: success
   type: dict
+  version_added: 1.0.0
 programs:
   description:
     - The installed programs of kubeadm, kubelet and kubectl. Each has its C(path), its C(version) (none for unreleased
@@ -318,30 +338,37 @@ stray_manifests:
   description: By path, the name of the pod in each copy of a manifest of kubeadm that the kubelet also reads.
   returned: success
   type: dict
+  version_added: 1.1.0
 self_hosted:
   description: Whether the host shows that the control plane is self-hosted; see M(kubeadm.ha.self_hosting).
   returned: success
   type: bool
+  version_added: 1.1.0
 health:
   description: What runs and works, for M(kubeadm.ha.health_report). Its form may change. None without O(health).
   returned: success
   type: dict
+  version_added: 1.1.0
 security:
   description: What the host has of the security profile, and digests of its control plane's files. Its form may change.
   returned: success
   type: dict
+  version_added: 1.1.0
 releases:
   description: The state of all releases of Helm, with O(releases) or O(health). Its form may change.
   returned: success
   type: dict
+  version_added: 1.1.0
 backup:
   description: The state of the timer for C(cluster_backup), and the outcome of its last run. Its form may change.
   returned: success
   type: dict
+  version_added: 1.1.0
 offline:
   description: What the host has of a bundle. Its form may change. Empty without O(bundle).
   returned: success
   type: dict
+  version_added: 1.1.0
 kubelet_unit:
   description:
     - The C(path) of the kubelet's unit, the unit files from this collection (C(own)), and whether the unit

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_labels
 short_description: Set labels and taints of nodes
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Sets labels and taints of any number of nodes through the API server of this control plane.
   - Removes labels and taints that it has set earlier and that O(nodes) no longer has. It keeps those of others. For

@@ -26,6 +26,7 @@ options:
   runtime_version:
     description: Also wait until the node reports this release, or this minor version, of its container runtime.
     type: str
+    version_added: 1.1.0
   timeout_seconds:
     description: How long to wait.
     type: int

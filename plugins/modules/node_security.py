@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_security
 short_description: Apply the parts of the security profile that are outside of Kubernetes
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Gives etcd's data folder the mode 0700.
   - With the part V(CIS benchmark), only root can read the kubelet's files, and the user C(etcd) owns this folder.

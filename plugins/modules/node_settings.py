@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: node_settings
 short_description: Configure the kernel and swap of a host for Kubernetes
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Turns swap off, loads kernel modules, sets sysctls and selects the iptables variant. Makes SELinux permissive, and
     adds the cluster's hosts to C(/etc/hosts). All settings also apply after a reboot.
@@ -52,11 +52,13 @@ options:
   selinux_booleans:
     description: Booleans of the SELinux policy to turn on. They are ignored if SELinux is off, or does not have them.
     type: list
+    version_added: 1.1.0
     elements: str
     default: []
   unmanaged_interfaces:
     description: Names of interfaces that NetworkManager must not manage, if the host has it. They can end with C(*).
     type: list
+    version_added: 1.1.0
     elements: str
     default: []
   hosts:

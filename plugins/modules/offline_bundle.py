@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: offline_bundle
 short_description: List or download everything that an inventory needs from the internet
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Lists the programs, packages, images, manifests and charts of the inventory. It runs on the controller, and contacts
     no host. The controller must run Linux, because kubeadm names the images.

@@ -41,6 +41,7 @@ options:
   passphrase:
     description: The passphrase of a private key in PEM. It stays on the controller.
     type: str
+    version_added: 1.1.0
   cluster_id:
     description: The expected ID of the cluster. Snapshots of other clusters are refused.
     type: str

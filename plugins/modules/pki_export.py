@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: pki_export
 short_description: Encrypt the certificates and keys that control planes share
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Run it on a control plane. It reads the files that a new control plane needs. These are the CAs of the cluster, the
     front proxy and etcd, and the key pair for service accounts. With external etcd, it reads the client's files instead

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: pki_import
 short_description: Receive the certificates and keys that control planes share
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - With O(state=requested), creates a key pair for one transfer, and returns the public key. The private key is in
     memory on this host (C(/run), for root only). It stays until it is used, or until the next request replaces it.

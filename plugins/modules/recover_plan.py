@@ -102,6 +102,7 @@ findings:
   description: The findings of M(kubeadm.ha.health_report) that have not passed, in the same form.
   returned: success
   type: list
+  version_added: 1.1.0
   elements: dict
 actions:
   description:
@@ -137,6 +138,7 @@ config_maps:
       C(external_etcd). Empty if there are none.
   returned: success
   type: dict
+  version_added: 1.1.0
 snapshot:
   description: The path on C(etcd_host) of the snapshot before the first change. It is empty without changes.
   returned: success
@@ -201,13 +203,16 @@ anchor:
   description: Deprecated. The same as RV(api_host).
   returned: success
   type: str
+  version_added: 1.1.0
 speaker:
   description: Deprecated. The same as RV(etcd_host).
   returned: success
   type: str
+  version_added: 1.1.0
 passed_over:
   description: Deprecated. The same as RV(skipped_hosts).
   returned: success
   type: list
+  version_added: 1.1.0
   elements: str
 """

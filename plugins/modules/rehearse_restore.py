@@ -44,6 +44,7 @@ options:
   passphrase:
     description: The passphrase of a private key in PEM. It stays on the controller.
     type: str
+    version_added: 1.1.0
   timeout_seconds:
     description: How long to wait for each program to start, and for each answer of an API server.
     type: int

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: reset_plan
 short_description: Check whether hosts may be reset
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Compares the results of M(kubeadm.ha.node_info), and of M(kubeadm.ha.kubeadm_reset) in check mode, with the cluster
     ID from the user. Prints and returns what a reset removes.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: self_hosting
 short_description: Change a control plane of Kubernetes 1.20 to DaemonSets, or back to static pods
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Does on one control plane what C(kubeadm alpha selfhosting pivot) does, and keeps the manifests for the way back.
     etcd stays as it is.

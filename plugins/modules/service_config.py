@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: service_config
 short_description: Write the files of a service, and restart it if needed
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Writes the files of one systemd service, and enables, starts, restarts or reloads it if needed.
   - Compares the modification times of the files with the last start of the service. So the next run completes an
@@ -95,6 +95,7 @@ options:
   follows_program:
     description: Also restart the service if the file of its program was replaced after it started.
     type: bool
+    version_added: 1.0.0
     default: false
   runs_as:
     description:

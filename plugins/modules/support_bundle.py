@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: support_bundle
 short_description: Collect logs and configurations for a support case
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Writes one archive on the controller, in three steps. It has the health report, and the allowed files, journals and
     objects of the cluster. Each host removes the secrets from its text. Nothing changes on the hosts.

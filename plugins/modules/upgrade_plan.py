@@ -111,6 +111,7 @@ runtimes:
   description: By host whose container runtime is upgraded, its new version.
   returned: when O(decide) is true
   type: dict
+  version_added: 1.1.0
   sample: {cp1: 2.3.4}
 etcd_hosts:
   description:
@@ -121,10 +122,12 @@ images:
   description: With a bundle, the option O(kubeadm.ha.bundle_images#module:files) by host.
   returned: with O(decide)
   type: dict
+  version_added: 1.1.0
 lasting_images:
   description: The same without those that only the steps on the way need.
   returned: with O(decide)
   type: dict
+  version_added: 1.1.0
 etcd_images:
   description: By host, the image that its etcd member needs before the next minor version of etcd.
   returned: when O(decide) is true

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: user_access
 short_description: Sign client certificates with the cluster's CA, and bind users to roles
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Sends certificate signing requests to the API server of this control plane, approves them, and returns the
     certificates. It does not need the private keys.

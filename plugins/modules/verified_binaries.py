@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: verified_binaries
 short_description: Download programs and verify their checksums
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Downloads programs or archives, verifies their SHA-256 checksums, and installs them.
   - Tries a download up to three times, unless the server refuses it.
@@ -41,6 +41,7 @@ options:
       checksum_suffix:
         description: The suffix of the file with the checksum on the server.
         type: str
+        version_added: 1.1.0
         default: .sha256
       dest:
         description: The program's path, or the folder for the files of an archive.
@@ -54,6 +55,7 @@ options:
       versioned:
         description: Those of O(binaries[].members) that must have O(binaries[].version). If it is empty, all of them.
         type: list
+        version_added: 1.1.0
         elements: str
         default: []
       version:
@@ -93,6 +95,7 @@ architecture:
   description: That of the host.
   returned: success
   type: str
+  version_added: 1.1.0
   sample: amd64
 """
 

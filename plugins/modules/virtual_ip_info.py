@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: virtual_ip_info
 short_description: Check that exactly one machine has a virtual IP address
-version_added: 1.0.0
+version_added: 0.1.0
 description:
   - Finds out with ARP or neighbor discovery which machines have the address. Waits until it is exactly one, and until
     it accepts connections.
@@ -49,6 +49,7 @@ has_address:
   description: Whether this host has the address.
   returned: success
   type: bool
+  version_added: 1.0.0
 answered_by:
   description: MAC addresses of other machines that have the address.
   returned: success

@@ -4,7 +4,7 @@ argument_specs:
     short_description: Download all that the inventory needs into the folder cluster_bundle
     description:
       - Runs on the controller, and contacts no host.
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -9,7 +9,7 @@ argument_specs:
         C(site.yml) select.
       - Checks all variables in C(docs/variables.md) before it contacts any host. Unknown names, undefined names in
         templates and invalid values are errors.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -80,7 +80,7 @@ argument_specs:
         such as C(upgrade.yml).
       - Sets the variables C(cluster_plan_check) and, for each host, C(__cluster_plan_observation). Pass the name of the
         second one to the next role.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

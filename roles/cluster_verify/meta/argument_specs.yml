@@ -6,7 +6,7 @@ argument_specs:
       - Runs on one control plane. Waits until nodes, etcd members and the endpoint are healthy. Then writes an
         administrator's kubeconfig on the controller, and prints a summary. If something is not healthy in time, it
         lists all problems.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -46,6 +46,7 @@ argument_specs:
           - Codes of checks that only cause warnings, such as V(PodNetwork).
           - Defaults to C(cluster_kubeadm_ignore_preflight_errors), or to none.
         type: list
+        version_added: 1.1.0
         elements: str
       cluster_verify_timeout_seconds:
         description: How long to wait until the cluster is healthy.

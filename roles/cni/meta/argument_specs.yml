@@ -5,7 +5,7 @@ argument_specs:
     description:
       - For V(bridge), installs a service that writes the CNI configuration, and adds routes to the pods of other nodes.
         The other networks run in pods, and need nothing on the node.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -49,6 +49,7 @@ argument_specs:
         description:
           - Whether V(flannel) and V(calico) use the address of each node. Otherwise they choose one, which can be a virtual IP.
         type: bool
+        version_added: 1.1.0
         default: true
       cni_kubernetes_version:
         description:
@@ -60,7 +61,7 @@ argument_specs:
     description:
       - Run it on one control plane of a running cluster. For V(bridge), it applies a ClusterRole with which kubelets
         can read all nodes. For the other networks, it applies their manifests.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -94,6 +95,7 @@ argument_specs:
         description:
           - Whether V(flannel) and V(calico) use the address of each node. Otherwise they choose one, which can be a virtual IP.
         type: bool
+        version_added: 1.1.0
         default: true
       cni_kubernetes_version:
         description:

@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Installs containerd, CRI-O or Docker from packages, writes its configuration and C(/etc/crictl.yaml), and
         enables and starts the service. After a change, it restarts the service.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: &options
@@ -26,6 +26,7 @@ argument_specs:
             on that server. It does not drain a node before it changes the release.
           - Defaults to C(cluster_container_runtime_version). C(site.yml) and C(upgrade.yml) set it from their plans.
         type: str
+        version_added: 1.1.0
       container_runtime_kubernetes_version:
         description:
           - The Kubernetes version of the cluster.
@@ -52,6 +53,7 @@ argument_specs:
           - Whether dnf installs containerd from Docker's repository, if no other repository is set. The Red Hat family
             has no package of containerd.
         type: bool
+        version_added: 1.1.0
         default: false
       container_runtime_repository:
         description:
@@ -96,6 +98,7 @@ argument_specs:
           - By registry or mirror, a mapping of C(username) and C(password).
           - Defaults to C(cluster_registry_credentials), or to none.
         type: dict
+        version_added: 1.0.0
         no_log: true
       container_runtime_environment:
         description:
@@ -103,6 +106,7 @@ argument_specs:
           - Defaults to those for C(cluster_proxy). C(cluster_control_plane_endpoint), C(cluster_pod_subnet) and
             C(cluster_service_subnet) are exceptions.
         type: dict
+        version_added: 1.0.0
       container_runtime_cri_settings:
         description:
           - More settings of containerd's CRI plugin, with their names in containerd 1 below
@@ -125,7 +129,7 @@ argument_specs:
     description:
       - Downloads containerd into a folder of its own, and lets it read its new configuration. For CRI-O, asks the apt
         repository for the package. The running service and its files do not change.
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options: *options

@@ -6,7 +6,7 @@ argument_specs:
       - Runs C(kubeadm init), unless this host already has a complete cluster. kubeadm reads its configuration from
         memory.
       - Looks only at this host. P(kubeadm.ha.cluster_plan#role) checks that no other host has a cluster.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -32,6 +32,7 @@ argument_specs:
           - A C(node-ip) or a C(cloud-provider) in C(cluster_init_configuration) replaces it.
           - Defaults to O(control_plane_init_address).
         type: str
+        version_added: 1.0.0
       control_plane_init_cri_socket:
         description:
           - The container runtime's socket, for the default of O(control_plane_init_node).

@@ -6,7 +6,7 @@ argument_specs:
       - Runs C(kubeadm join), unless this host is already a control plane of the cluster. kubeadm reads its
         configuration from memory. After an interrupted join, the role resets the host, removes its etcd member, and
         joins again.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -44,10 +44,12 @@ argument_specs:
           - A C(node-ip) or a C(cloud-provider) in C(cluster_join_configuration) replaces it.
           - Defaults to O(control_plane_join_address).
         type: str
+        version_added: 1.0.0
       control_plane_join_resolv_conf:
         description:
           - The kubelet's C(--resolv-conf), for a host on which the file in the cluster's configuration does not exist.
         type: str
+        version_added: 1.0.0
         default: ""
       control_plane_join_cri_socket:
         description:
@@ -74,6 +76,7 @@ argument_specs:
       control_plane_join_next_ca:
         description: For the entry point C(certificates). Copy only the next CA of M(kubeadm.ha.cluster_ca).
         type: bool
+        version_added: 1.0.0
         default: false
       control_plane_join_package_manager:
         description: The name of the Ansible module that installs packages on this host.
@@ -108,7 +111,7 @@ argument_specs:
         They are encrypted for this host, so the machine that runs Ansible cannot read them.
       - Installs the distribution's package C(python3-cryptography) on both hosts. Use this entry point before the main
         one if the credentials have no certificate key.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -126,6 +129,7 @@ argument_specs:
       control_plane_join_next_ca:
         description: For the entry point C(certificates). Copy only the next CA of M(kubeadm.ha.cluster_ca).
         type: bool
+        version_added: 1.0.0
         default: false
       control_plane_join_package_manager:
         description: The name of the Ansible module that installs packages on this host.
@@ -147,7 +151,7 @@ argument_specs:
     description:
       - Copies the files that flags and volumes name, besides those of kubeadm. Use this entry point before the main one.
       - If this host lacks some, it installs the distribution's package C(python3-cryptography) on both hosts.
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

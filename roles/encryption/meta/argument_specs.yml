@@ -6,7 +6,7 @@ argument_specs:
       - Prints the keys of each control plane, and how many Secrets in etcd have each key. Then it does the stages that
         are left. Every API server confirms a stage before the next one begins.
       - Run it on all control planes, with C(any_errors_fatal). It reads C(cluster_encryption) from the inventory.
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -6,7 +6,7 @@ argument_specs:
       - Configures the kubelet to run static pods without a cluster, creates the member's certificates, and starts the
         member. New members start a new cluster together, or join the existing one. Waits until all members of the run
         are healthy.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -49,6 +49,7 @@ argument_specs:
       etcd_renew_days:
         description: Also renew certificates that expire within this many days.
         type: int
+        version_added: 1.0.0
         default: 0
       etcd_package_manager:
         description: The name of the Ansible module that installs packages on this host.
@@ -77,6 +78,7 @@ argument_specs:
       etcd_timeout_seconds:
         description: How long to wait for one step, such as the restart of a member.
         type: int
+        version_added: 1.0.0
         default: 300
       etcd_data_dir:
         description:
@@ -145,7 +147,7 @@ argument_specs:
       - Each host creates its private keys, which do not leave it. The authority signs the certificates.
       - The authority creates etcd's CA and its own certificates with kubeadm, or uses an existing CA.
       - Installs the distribution's package C(python3-cryptography).
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -188,6 +190,7 @@ argument_specs:
       etcd_renew_days:
         description: Also renew certificates that expire within this many days.
         type: int
+        version_added: 1.0.0
         default: 0
       etcd_package_manager:
         description: The name of the Ansible module that installs packages on this host.

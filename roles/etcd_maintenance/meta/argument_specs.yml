@@ -7,7 +7,7 @@ argument_specs:
         other, the leader last.
       - Run it on all control planes. It uses the first one that reaches etcd.
       - The result of the module C(kubeadm.ha.etcd_maintenance) is in the variable C(etcd_maintenance_made).
-    version_added: 0.2.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

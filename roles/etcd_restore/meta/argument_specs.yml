@@ -4,7 +4,7 @@ argument_specs:
     short_description: Restore etcd on this host, as its only member
     description:
       - The same as the entry point C(begin). The README has the order of the entry points.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -57,7 +57,7 @@ argument_specs:
     short_description: Check if the restore is possible
     description:
       - Run it on the host that restores etcd. It changes nothing.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -105,7 +105,7 @@ argument_specs:
     short_description: Stop the API server of this control plane
     description:
       - Run it on all control planes that answer, before C(nodes).
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -122,7 +122,7 @@ argument_specs:
     short_description: Restart the kubelet, kube-proxy and CoreDNS of a node
     description:
       - Run it on all nodes that answer, when all API servers are stopped. These programs have cached old data.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -135,7 +135,7 @@ argument_specs:
     short_description: Stop the etcd member of this host, and rename its data
     description:
       - Run it on the other etcd hosts that answer. Later, C(site.yml) joins them again.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -162,7 +162,7 @@ argument_specs:
     short_description: Restore etcd on this host, as its only member
     description:
       - Run it on the host that has the data or the snapshot.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -210,7 +210,7 @@ argument_specs:
     short_description: Start the API server of this control plane
     description:
       - Run it on the control planes with external etcd. With stacked etcd, C(site.yml) starts the other API servers.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

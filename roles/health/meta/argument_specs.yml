@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Prints the findings, writes the files of the report, and then fails according to C(health_fail_on).
       - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

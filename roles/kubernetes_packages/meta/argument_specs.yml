@@ -4,7 +4,7 @@ argument_specs:
     short_description: Install kubeadm, kubelet, kubectl, crictl and CNI plugins
     description:
       - Downloads the programs, installs packages, or uses the installed programs. Enables the kubelet.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -26,6 +26,7 @@ argument_specs:
       kubernetes_packages_only_kubeadm:
         description: Whether to install only kubeadm, as an upgrade does first.
         type: bool
+        version_added: 1.0.0
         default: false
       kubernetes_packages_architecture:
         description:

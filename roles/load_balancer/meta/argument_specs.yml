@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Installs and configures HAProxy, and replaces C(/etc/haproxy/haproxy.cfg). HAProxy forwards TCP connections to
         API servers that are ready.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -4,7 +4,7 @@ argument_specs:
     short_description: Run a proxy to the API servers on a node
     description:
       - Runs HAProxy on a loopback address, with its own unit and file. Its servers follow the cluster.
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -41,7 +41,7 @@ argument_specs:
     short_description: Let the proxies read the control planes
     description:
       - Lets kubelets read the Node objects. Run it once, on a control plane of the running cluster.
-    version_added: 1.0.0
+    version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

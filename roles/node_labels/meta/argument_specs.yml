@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Runs on one control plane, for all nodes. Sets labels and taints, and removes those that it has set earlier and
         that are no longer in the variables. It keeps those of others.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

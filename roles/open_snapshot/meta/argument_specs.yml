@@ -19,6 +19,7 @@ argument_specs:
       open_snapshot_passphrase_secret:
         description: The passphrase of a private key in PEM.
         type: str
+        version_added: 1.1.0
         default: ""
         no_log: true
       open_snapshot_dest:

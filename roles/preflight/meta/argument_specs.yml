@@ -6,7 +6,7 @@ argument_specs:
       - Installs packages, disables swap, loads kernel modules, and sets kernel parameters. Selects the iptables
         variant, and makes SELinux permissive. The settings persist after a reboot. On request, the role adds the
         cluster's hosts to C(/etc/hosts).
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -7,7 +7,7 @@ argument_specs:
       - Sets the variable C(reboot_made). Adds hosts to the groups C(reboot_one_by_one), C(reboot_workers) and
         C(reboot_end), which the plays of C(reboot.yml) select.
       - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
-    version_added: 0.2.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -73,7 +73,7 @@ argument_specs:
     description:
       - Waits until the other etcd members have a quorum, if this host has a member.
       - Run the entry point C(main) and drain the node before.
-    version_added: 0.2.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

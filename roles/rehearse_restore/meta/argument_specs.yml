@@ -15,6 +15,7 @@ argument_specs:
       rehearse_restore_passphrase_secret:
         description: The passphrase of a private key in PEM.
         type: str
+        version_added: 1.1.0
         default: ""
         no_log: true
       rehearse_restore_directory:

@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Runs C(kubeadm reset), and removes what it leaves of the cluster.
       - Does not remove the host's etcd member and Node object. In a running cluster, run C(remove_node.yml) instead.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Prints what a reset would remove. Fails with all errors at once.
       - Changes nothing. Sets the variable C(reset_plan_made).
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

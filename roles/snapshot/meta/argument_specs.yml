@@ -4,7 +4,7 @@ argument_specs:
     short_description: Take an encrypted snapshot of the cluster, and store it on the controller
     description:
       - Runs on one control plane. The snapshot is removed from there as soon as it is on the controller.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -23,6 +23,7 @@ argument_specs:
       snapshot_etcd_hosts:
         description: The hosts that run only etcd. The one with the key of etcd's CA encrypts it for the snapshot.
         type: list
+        version_added: 1.1.0
         elements: str
         default: []
       snapshot_keep:
@@ -30,6 +31,7 @@ argument_specs:
           - How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are removed after the
             new one is stored and verified.
         type: int
+        version_added: 1.0.0
         default: 0
       snapshot_package_manager:
         description: The name of the Ansible module that installs packages on this host.
@@ -43,7 +45,7 @@ argument_specs:
     short_description: Find a control plane that can take a snapshot
     description:
       - Run it on all control planes. It adds one of them to the group C(snapshot_source). The others may be down.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -59,6 +61,7 @@ argument_specs:
           - How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are removed after the
             new one is stored and verified.
         type: int
+        version_added: 1.0.0
         default: 0
       snapshot_timeout_seconds:
         description: How long to wait for each answer of etcd.
@@ -75,6 +78,7 @@ argument_specs:
       snapshot_etcd_hosts:
         description: The hosts that run only etcd. The one with the key of etcd's CA encrypts it for the snapshot.
         type: list
+        version_added: 1.1.0
         elements: str
         default: []
       snapshot_package_manager:

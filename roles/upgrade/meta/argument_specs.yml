@@ -7,7 +7,7 @@ argument_specs:
       - Sets the variable C(upgrade_made). Adds hosts to groups such as C(upgrade_workers), which the plays of
         C(upgrade.yml) select.
       - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
-    version_added: 0.2.0
+    version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Installs and configures keepalived, and replaces C(/etc/keepalived/keepalived.conf). The address moves if its
         host fails, or if HAProxy there fails or has no API server.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -74,7 +74,7 @@ argument_specs:
     description:
       - Creates the static pod of kube-vip. The host that runs C(kubeadm init) needs it before. Other control planes can
         get it after they have joined.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:

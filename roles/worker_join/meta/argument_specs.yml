@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Runs C(kubeadm join), unless this host is already a node of the cluster. kubeadm reads its configuration from
         memory. After an interrupted join, the role resets the host, and joins again.
-    version_added: 1.0.0
+    version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
@@ -37,10 +37,12 @@ argument_specs:
           - A C(node-ip) or a C(cloud-provider) in C(cluster_join_configuration) replaces it.
           - Defaults to C(cluster_node_address), or to the kubelet's choice.
         type: str
+        version_added: 1.0.0
       worker_join_resolv_conf:
         description:
           - The kubelet's C(--resolv-conf), for a host on which the file in the cluster's configuration does not exist.
         type: str
+        version_added: 1.0.0
         default: ""
       worker_join_cri_socket:
         description:
