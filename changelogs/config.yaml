@@ -13,10 +13,11 @@ new_plugins_after_name: removed_features
 sections:
   - [major_changes, Major changes]
   - [minor_changes, Minor changes]
-  - [breaking_changes, Breaking changes]
+  - [breaking_changes, Notes for upgrading]
   - [deprecated_features, Deprecated features]
   - [removed_features, Removed features]
   - [security_fixes, Security fixes]
   - [bugfixes, Bug fixes]
   - [known_issues, Known issues]
 use_fqcn: true
+changelog_nice_yaml: true

@@ -9,7 +9,7 @@ from sphinx.application import Sphinx
 project = "kubeadm.ha"
 copyright = "the kubeadm.ha developers"
 extensions = ["myst_parser", "sphinx_antsibull_ext"]
-exclude_patterns = ["README.md", "docs/docsite"]  # index.md includes the README
+exclude_patterns = ["README.md", "CHANGELOG.md", "docs/docsite"]  # index.md includes the README
 suppress_warnings = ["toc.not_included"]  # other pages link to the roles
 myst_heading_anchors = 4
 html_theme = "furo"

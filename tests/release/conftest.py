@@ -3,12 +3,11 @@
 
 from __future__ import annotations
 
-import re
 import tarfile
 from pathlib import Path
 
 import pytest
-from release_tools import ARCHIVE, ROOT, VERSION, run
+from release_tools import ARCHIVE, ROOT, run
 
 
 @pytest.fixture(scope="session")
@@ -16,11 +15,10 @@ def clone(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A clone with the commit of a release, and the release file."""
     folder = tmp_path_factory.mktemp("clone")
     run(folder, "git", "clone", "--quiet", str(ROOT), ".")
-    settings = folder / "galaxy.yml"
-    settings.write_text(re.sub(r"(?m)^version: .*", f"version: {VERSION}", settings.read_text()))
-    run(folder, "antsibull-changelog", "release")
+    run(folder, "antsibull-changelog", "release", "--update-existing")
     run(folder, "git", "add", "--all")
-    run(folder, "git", "-c", "user.name=T", "-c", "user.email=t@example.com", "commit", "--quiet", "--message=Release")
+    author = ("-c", "user.name=T", "-c", "user.email=t@example.com")
+    run(folder, "git", *author, "commit", "--quiet", "--allow-empty", "--message=Release")
     run(folder, ".ci/release")
     return folder
 

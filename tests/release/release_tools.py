@@ -7,8 +7,10 @@ import os
 import subprocess
 from pathlib import Path
 
+import surface
+
 ROOT = Path(__file__).parents[2]
-VERSION = "1.0.0"
+VERSION = surface.version(ROOT)
 ARCHIVE = f"kubeadm-ha-{VERSION}.tar.gz"
 TOOLS = dict(os.environ, PATH=f"{ROOT}/.venv/release/bin:{os.environ['PATH']}")
 TOOLS.pop("ANSIBLE_CONFIG", None)

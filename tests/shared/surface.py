@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Collect the public names of a checkout. It runs no code of the checkout.
 
-``python tests/shared/surface.py CHECKOUT`` adds them to the list of released names. See docs/compatibility.md.
+``python tests/shared/surface.py CHECKOUT`` records the new ones under the checkout's version. See MAINTAINERS.md.
 """
 
 from __future__ import annotations
 
+import argparse
 import ast
 import json
 import re
-import sys
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -85,7 +85,7 @@ def plugins(root: Path) -> Iterator[Name]:
 
 def statistics(root: Path) -> Iterator[Name]:
     """The results of playbooks for AWX and other programs."""
-    text = read([*root.glob("playbooks/*.yml"), *root.glob("roles/*/tasks/*.yml")])
+    text = read([*root.glob("playbooks/**/*.yml"), *root.glob("roles/*/tasks/*.yml")])
     for indent, block in re.findall(r"set_stats:\n( +)data:\n((?:\1 .*\n)+)", text + "\n"):
         yield from (("statistic", name) for name in re.findall(rf"^{indent}  (\w+):", block, re.MULTILINE))
 
@@ -119,20 +119,46 @@ def names(root: Path) -> set[Name]:
     }
 
 
+def version(root: Path) -> str:
+    return str(load(read([root / "galaxy.yml"]))["version"])
+
+
+def releases() -> dict[str, set[Name]]:
+    """By version, the names that it has added. The oldest version comes first."""
+    found = {}
+    for number, block in re.findall(r"^\[(.+)]\n((?:\w.*\n)*)", read([RELEASED]), re.MULTILINE):
+        lines = (line.partition(": ") for line in block.splitlines())
+        found[number] = {(owner, name) for owner, _colon, some in lines for name in some.split()}
+    return found
+
+
 def released() -> set[Name]:
-    lines = (line.partition(": ") for line in read([RELEASED]).splitlines() if not line.startswith("#"))
-    return {(owner, name) for owner, _colon, some in lines for name in some.split()}
+    return {name for added in releases().values() for name in added}
+
+
+def record(number: str, found: set[Name]) -> None:
+    recorded = releases()
+    recorded.setdefault(number, set()).update(found - released())
+    lines = [line for line in read([RELEASED]).splitlines() if line.startswith("#")]
+    for release, added in recorded.items():
+        by_owner: dict[str, list[str]] = {}
+        for owner, name in sorted(added):
+            by_owner.setdefault(owner, []).append(name)
+        lines += ["", f"[{release}]", *(f"{owner}: {' '.join(some)}" for owner, some in by_owner.items())]
+    RELEASED.write_text("\n".join(lines) + "\n", encoding="utf-8")
 
 
 def main() -> None:
-    if len(sys.argv) != 2 or not (Path(sys.argv[1]) / "galaxy.yml").is_file():
-        raise SystemExit("usage: surface.py CHECKOUT (the folder with galaxy.yml)")
-    by_owner: dict[str, list[str]] = {}
-    for owner, name in sorted(released() | names(Path(sys.argv[1]))):
-        by_owner.setdefault(owner, []).append(name)
-    comments = [line for line in read([RELEASED]).splitlines() if line.startswith("#")]
-    lines = [*comments, *(f"{owner}: {' '.join(some)}" for owner, some in by_owner.items())]
-    RELEASED.write_text("\n".join(lines) + "\n", encoding="utf-8")
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("checkout", type=Path, help="the folder with galaxy.yml")
+    parser.add_argument("--amend", action="store_true", help="add to a recorded version that is not published yet")
+    given = parser.parse_args()
+    if not (given.checkout / "galaxy.yml").is_file():
+        parser.error(f"{given.checkout} has no galaxy.yml")
+    number = version(given.checkout)
+    if number in releases() and not given.amend:
+        parser.error(f"{number} is recorded. Raise the version in galaxy.yml, or use --amend if it is not published.")
+    record(number, names(given.checkout))
 
 
 if __name__ == "__main__":
