@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: health_report
 short_description: Report whether a cluster works
-version_added: 1.0.0
+version_added: 1.1.0
 description:
   - Judges what runs, what works, what is left and what differs, and prints the findings, the worst first.
   - Runs on the controller, after M(kubeadm.ha.node_info) has run on the hosts with its options C(health) and
@@ -77,6 +77,7 @@ report:
   description:
     - The content of C(health.json), with C(schema_version), C(time), C(status), C(cluster), C(hosts) and C(findings).
     - A finding has C(code), C(status), C(host), C(subject), C(found), C(expected), C(action) and C(waived).
+    - Its C(documentation) is the page and the anchor of its code on the documentation site.
   returned: success
   type: dict
 paths:
