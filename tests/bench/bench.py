@@ -518,7 +518,7 @@ def over_kubespray() -> list[Figure]:
             lambda: theirs.prepare(control_planes, [*workers, new]),
             lambda: theirs.play("scale.yml", "--limit", new),
         )
-    goals = {"first_run": 6, "second_run": 50, "add_worker": 10}
+    goals = {"first_run": 7, "second_run": 70, "add_worker": 6}
     return [
         Figure(f"{key}_percent_of_kubespray", 100 / goal, 100 * one[0] / other[0], f"{one[1]} over {other[1]}")
         for (key, goal), one, other in zip(goals.items(), ours, others, strict=True)

@@ -34,6 +34,10 @@ def shop(boot, tmp_path_factory):
     lab("power-off", *NODES)
 
 
+def rules(node):
+    return host(node).check_output("iptables-nft-save && iptables-legacy-save")
+
+
 def test_check_mode_names_the_policies_and_respects_another_default_class(shop):
     cluster = shop.cluster
     with add_ons.repository() as url:
@@ -63,7 +67,7 @@ def test_application_answers_on_the_ports_of_the_nodes(shop):
 
 def test_report_finds_what_a_reload_of_firewalld_breaks_and_its_advice_helps(shop):
     host(WORKER).check_output("firewall-cmd --reload")
-    eventually(lambda: "KUBE-POD-FW" in host(WORKER).check_output("iptables-save"), "the rules for policies")
+    eventually(lambda: "KUBE-POD-FW" in rules(WORKER), "the rules for policies")
     found, text = shop.health()
     assert "GatewayController" in found["fail"], text
     shop.kubectl(re.search(r"`kubectl (--namespace traefik delete pod .*?)`", text)[1])
@@ -87,7 +91,7 @@ def test_rules_stay_while_a_node_has_no_pod_of_kube_router(shop):
     eventually(lambda: host(WORKER).run("pgrep -x kube-router").failed, "the end of the program")
     shop.kubectl("-n kube-system rollout status daemonset/kube-router-policies")
     assert f"{WORKER}: kube-router: found no Ready pod" in shop.health()[1]
-    assert "KUBE-POD-FW" in host(WORKER).check_output("iptables-save")
+    assert "KUBE-POD-FW" in rules(WORKER)
     for command in ("undo", "status"):
         shop.kubectl(f"-n kube-system rollout {command} daemonset/kube-router-policies")
 
@@ -97,7 +101,7 @@ def test_uninstallation_removes_the_rules_and_keeps_routes_and_data(shop):
     shop.cluster.variables["cluster_charts"] = [{"name": name, "state": "absent"} for name in names]
     succeed(shop.cluster.run("site"))
     for node in NODES:
-        eventually(lambda n=node: host(n).run("iptables-save | grep -E 'ROUTER|POD-FW|NWPLCY'").failed, "no rules")
+        eventually(lambda n=node: not re.search("ROUTER|POD-FW|NWPLCY", rules(n)), "no rules")
     eventually(lambda: add_ons.page(ADDRESS) != shop.text, "the end of the gateway")
     assert len(shop.kubectl("get httproutes,ingresses -o name").split()) == 2
     shop.expect_clients(blocked=False)
