@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from .._common.https_json import Document, RequestFailed
+from .._common.https_json import Document, NoAnswer, RequestFailed
 from .._common.problems import CLUSTER, Problem
 from .._kubernetes import client as kube_api
 from .._kubernetes import disruptions, dns
@@ -26,6 +26,7 @@ ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
 
 _NAMESPACES = 8
+_KUBELET_SECONDS = 10.0
 _WEBHOOK_SECONDS = 12.0  # by default, an API server waits 10 s for a webhook
 _REQUEST_SECONDS = 300  # until then, a certificate request is only waiting for its approver
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
@@ -209,8 +210,12 @@ def _conditions(node: Document) -> Iterator[tuple[str, str]]:
 
 
 def _ask_kubelet(api: KubeApi, node: str) -> str:
+    path = f"/api/v1/nodes/{node}/proxy/healthz"
     try:
-        api.request("GET", f"/api/v1/nodes/{node}/proxy/healthz")
+        try:
+            api.request("GET", path)
+        except NoAnswer:  # the kubelet asks the API who may read this page, so a short stall of either looks the same
+            api.request("GET", path, timeout=_KUBELET_SECONDS)
     except RequestFailed as error:
         if error.status != 404:  # a virtual kubelet lacks this page
             return str(error).partition("/proxy/healthz: ")[2]

@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import NoAnswer, RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
@@ -139,6 +140,10 @@ def test_read_without_an_answer_is_repeated(hanging_api: ApiAndServer) -> None:
     api, server = hanging_api
     assert api.find("/known") == {"answered": True}
     assert server.paths.count("/known") > 1
+
+
+def test_kubelet_with_one_late_answer_is_reachable(hanging_api):
+    assert cluster._ask_kubelet(hanging_api[0], "w1") == ""
 
 
 def test_read_with_a_slow_handshake_is_repeated(ca: Identity) -> None:
