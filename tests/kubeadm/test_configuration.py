@@ -53,9 +53,17 @@ def missing_in(wanted: Any, found: Any, path: str = "") -> list[str]:
     return [] if wanted == found or (wanted is False and found is None) else [f"{path}: {found!r} for {wanted!r}"]
 
 
+def without_variable(value, name):
+    if isinstance(value, list):
+        return [without_variable(one, name) for one in value if not isinstance(one, dict) or one.get("name") != name]
+    return {key: without_variable(one, name) for key, one in value.items()} if isinstance(value, dict) else value
+
+
 @pytest.mark.parametrize("command", ["init", "init with local etcd", "join", "join from a file"])
 def test_kubeadm_reads_every_field(config_migrate: Any, command: str) -> None:
     documents = configurations.golden(RELEASE.kubeadm_api)[command]
+    if RELEASE.minor < 34:  # variables of containers got this source in 1.34
+        documents = without_variable(documents, "FROM_FILE")
     for document in documents:
         if document["kind"] == "ClusterConfiguration":
             # Without a version, kubeadm reads the newest one from the internet. It rejects old ones.

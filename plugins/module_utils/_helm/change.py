@@ -29,6 +29,7 @@ _OWN_MANAGER = "kubeadm-ha-manager"
 # The pods of a webhook are Ready some seconds before the API server reaches them and trusts their certificate.
 _WEBHOOK_SECONDS = 90
 _ADVICE = {
+    "request did not complete within": "The API server was too slow for one request. See health.yml.",
     "invalid ownership metadata": "To let the release take over existing objects, set adopt: true in its entry.",
     "conflict occurred while applying": "Another program has changed these fields. To overwrite them, set adopt: true.",
     "deadline exceeded": "See the pods in its namespace. If they need more time, set timeout_seconds in its entry. "

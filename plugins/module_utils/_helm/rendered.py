@@ -35,8 +35,11 @@ def secrets(values: Any, *, is_secret: bool = False) -> Iterator[str]:
         for name, inner in values.items():
             says = f"{values.get('name', '')}" if name == "value" else str(name)  # as in a list of variables
             is_section = says == "auth" and isinstance(inner, Mapping)  # also has the names of users and databases
-            is_below = is_secret and says != "prefix"  # of the names of Secrets, and often the name of the application
-            yield from secrets(inner, is_secret=is_below or bool(_SECRET_NAME.search(says) and not is_section))
+            if says.startswith("tlsSecret") and isinstance(inner, Mapping) and not is_secret:
+                # Its prefix is that of the names of Secrets, and often the name of the application.
+                yield from secrets({key: one for key, one in inner.items() if key != "prefix"}, is_secret=True)
+                continue
+            yield from secrets(inner, is_secret=is_secret or bool(_SECRET_NAME.search(says) and not is_section))
     elif isinstance(values, list):
         for before, inner in zip([None, *values], values):
             yield from secrets(inner, is_secret=is_secret)

@@ -74,11 +74,12 @@ ALL: Sequence[Check] = (
 )
 
 
-def run(state: State, checks: Iterable[Check] = ALL) -> list[Finding]:
-    """The findings of these checks, the worst first."""
+def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
+    """The findings of these checks, or of all that concern the inventory. The worst come first."""
+    if checks is None:
+        checks = [*ALL, *(one for one, name in add_ons.PRESETS.items() if state.wanted.preset(name))]
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
-    apply += [one for one, name in add_ons.PRESETS.items() if checks is ALL and state.wanted.preset(name)]
     return sorted({finding for one in apply for finding in one(state)}, key=lambda finding: finding.order)
 
 

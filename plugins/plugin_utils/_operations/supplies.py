@@ -128,8 +128,8 @@ def _charts(
         return bool(decided)
     made.errors += steps.errors(decided, source)
     made.warnings += [*steps.warnings(decided, source), *steps.namesakes(releases, steps.installed(source))]
-    rendered: dict[str, list[Any]] = {}
-    made.add(_rendered(inventory, wanted, decided, store, rendered), wanted)
+    rendered, findings = _rendered(inventory, wanted, decided, store)
+    made.add(findings, wanted)
     made.add((one for step in decided for one in add_ons.conflicts(step, source, rendered)), wanted)
     decided = [add_ons.beside_others(step, source, rendered) for step in decided]
     made.charts = [{**step.as_dict(), "is_new_cluster": not source.api_answers} for step in decided]
@@ -138,21 +138,24 @@ def _charts(
 
 
 def _rendered(
-    inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step], store: Store, rendered: dict[str, list[Any]]
-) -> Iterable[Finding]:
-    """Fetch Helm and the charts, and let Helm check the values. ``rendered`` gets the objects by release."""
+    inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step], store: Store
+) -> tuple[add_ons.Rendered, list[Finding]]:
+    """Fetch Helm and the charts, and let Helm check the values."""
+    rendered = {}
+    findings: list[Finding] = []
     program = helm.Helm(inventory.cluster, store)
     for release in (step.release for step in decided if step.action != steps.UNINSTALL):
         try:
             objects = rendered[release.key] = program.objects(release, str(wanted.version))
         except Refusal as refusal:
             # A chart can depend on objects of the cluster, which Helm does not see here.
-            yield from (Finding(FAIL, one, ignorable=one.code == helm.INVALID) for one in refusal.problems)
+            findings += (Finding(FAIL, one, ignorable=one.code == helm.INVALID) for one in refusal.problems)
             continue
         if release.is_network:
             bin_dir = inventory.cluster["cluster_cni_bin_dir"]
             found = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, bin_dir)[1]
-            yield from (Finding(FAIL, one, ignorable=False) for one in found if one.code == "ManifestConflict")
+            findings += (Finding(FAIL, one, ignorable=False) for one in found if one.code == "ManifestConflict")
+    return rendered, findings
 
 
 def of_upgrade(

@@ -84,3 +84,8 @@ def test_switches_and_names_in_a_text_are_no_secrets():
     }
     assert [*rendered.secrets(values)] == []
     assert [*rendered.secrets({"tlsSecrets": {"prefix": "webs"}})] == []
+
+
+def test_prefix_of_a_credential_is_a_secret():
+    assert "abcdef" in rendered.secrets({"token": {"prefix": "abcdef"}})
+    assert "abcdef" in rendered.secrets({"tlsSecrets": {"prefix": "webs", "content": "abcdef"}})
