@@ -94,7 +94,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     certificates,
     cluster_ca,
-    facts,
+    own_node,
     pod_restart,
     self_hosted,
     static_pods,
@@ -118,7 +118,7 @@ def main() -> None:
             served=[one.as_dict() for one in certificates.served()],
             authority_keys=certificates.authority_keys(),
             outdated_pods=pod_restart.outdated(),
-            node=facts.identity() or "",
+            node=own_node.identity() or "",
             member=member(),
             cluster_ca=cluster_ca.look(),
             self_hosted=self_hosted.found(),

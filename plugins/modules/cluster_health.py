@@ -150,7 +150,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, own_node, pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, verdicts, verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
@@ -163,7 +163,7 @@ API_SERVER_PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3
 def etcd_members(external: dict[str, Any]) -> list[dict[str, Any]]:
     """etcd's members, or none if etcd does not answer."""
     if not external:
-        return facts.etcd_state(3.0)["members"]
+        return own_node.etcd_state(3.0)["members"]
     try:
         context = etcd.client_context(*pki.etcd_client_files(external))
         members = EtcdCluster(external["endpoints"], context, timeout=3.0).members()
@@ -227,7 +227,7 @@ def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
     problems += verdicts.of_nodes(nodes, options["nodes"], ready=options["ready"])
     problems += silent_api_servers(nodes, sorted(options["nodes"]))
     routes = [route for route in pod_routes.missing() or () if route.partition(":")[0] in options["nodes"]]
-    problems += pod_routes.check(facts.identity() or CLUSTER, routes)
+    problems += pod_routes.check(own_node.identity() or CLUSTER, routes)
     problems += cluster_dns.unavailable(api.get("dns", {})) if options["ready"] else []
     members = etcd_members(options["external_etcd"]) if options["members"] or options["external_etcd"] else []
     listed = [*map(etcd.Member.from_dict, members)]

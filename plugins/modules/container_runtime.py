@@ -155,7 +155,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     container_runtimes,
     containerd_imports,
-    facts,
+    own_node,
     runtime_files,
     runtime_releases,
     toml,
@@ -304,7 +304,7 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
     options, name = module.params, module.params["name"]
     kubernetes = versions.parse(options["kubernetes_version"])
     endpoint = container_runtimes.cri_socket(name, kubernetes, options["socket"])
-    used = facts.cri_socket(kubernetes)
+    used = own_node.cri_socket(kubernetes)
     if used and not container_runtimes.same_socket(used, endpoint):
         raise Refusal([container_runtimes.another("this host", used, endpoint)])
     mirrors = container_runtimes.parse_mirrors(options["registry_mirrors"])

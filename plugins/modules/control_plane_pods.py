@@ -66,7 +66,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption
@@ -110,7 +110,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     options: dict[str, Any] = module.params
-    host, patience = facts.identity() or "this host", float(options["timeout_seconds"])
+    host, patience = own_node.identity() or "this host", float(options["timeout_seconds"])
     with reported(module), alone(module.check_mode):
         if options["state"] == "stopped":
             refuse(restore_steps.check_cluster(host, restore.kubernetes_ca(), options["cluster_id"]))

@@ -69,7 +69,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, static_pods, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore, restore_steps
 
@@ -85,7 +85,7 @@ def check(options: dict[str, Any]) -> None:
     Raises:
         Refusal: it belongs to another cluster, or votes in a cluster with a quorum.
     """
-    host = facts.identity() or "this host"
+    host = own_node.identity() or "this host"
     problems = restore_steps.check_cluster(host, restore.kubernetes_ca(), options["cluster_id"])
     text = read_text(constants.ETCD_MANIFEST)
     if text is not None:
@@ -117,7 +117,7 @@ def wipe(options: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     result: dict[str, Any] = {"changed": True, "diff": {"before": "".join(lines), "after": ""}}
     if check_mode:
         return result
-    host, patience = facts.identity() or "this host", float(options["timeout_seconds"])
+    host, patience = own_node.identity() or "this host", float(options["timeout_seconds"])
     if stopped_pods.found_in_place([restore_steps.POD]):
         os.unlink(stopped_pods.manifest(restore_steps.POD))
     stopped_pods.put_aside(PODS)

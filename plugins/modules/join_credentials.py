@@ -126,7 +126,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply as kube_objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
@@ -164,7 +164,7 @@ def make(module: AnsibleModule) -> dict[str, Any]:
                 made["certificate_key"] = join_tokens.new_certificate_key()
                 upload(module, api, configuration, made["certificate_key"], token.id)
             made["cluster_configuration"] = configuration
-            members = facts.etcd_state(5.0)["members"] if etcd.has_client_certificate() else []
+            members = own_node.etcd_state(5.0)["members"] if etcd.has_client_certificate() else []
             made["etcd_endpoints"] = [url for member in members if member["healthy"] for url in member["client_urls"]]
         api.create(join_tokens.SECRETS, join_tokens.token_secret(token, now + lifetime, DESCRIPTION))
     except BaseException:

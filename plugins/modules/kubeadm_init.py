@@ -112,7 +112,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir as etcd_data
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.join import data_dir
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, facts, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -149,14 +149,14 @@ def reason_to_run(version: versions.Version, skip_phases: list[str], node_name: 
     Raises:
         KubeadmFailed: a cluster has run here, and its API server does not answer.
     """
-    if not set(facts.kubeadm_files()) - set(pki.ETCD_CLIENT_FILES):
+    if not set(own_node.kubeadm_files()) - set(pki.ETCD_CLIENT_FILES):
         return "no cluster on this host", False
     try:
         api = kube_api.local_admin()
         phase = phases.first_missing_phase(facts.finished_phases(api, version), skip_phases)
         registered = node_name is None or api.find(f"/api/v1/nodes/{node_name}") is not None
     except RequestFailed as error:
-        if facts.has_run():
+        if own_node.has_run():
             raise KubeadmFailed(
                 f"API server of this host: found no answer ({error}), expected one, because a cluster has run here "
                 "[NoAPIServer]. See the kubelet's journal, the container runtime, etcd's quorum, and the "
@@ -173,9 +173,9 @@ def incomplete_files(data: str, external_etcd: bool) -> list[str]:
 
     The list is empty if an API server may have run here. Its files are in use, so the user has to restore them.
     """
-    found = set(facts.kubeadm_files(data))
+    found = set(own_node.kubeadm_files(data))
     etcd_has_run = f"{data}/member" in found and not etcd_data.is_half_started(data)
-    if facts.has_run() or etcd_has_run or (external_etcd and constants.POD_MANIFESTS[0] in found):
+    if own_node.has_run() or etcd_has_run or (external_etcd and constants.POD_MANIFESTS[0] in found):
         return []
     of_etcd = {*pki.ETCD_CA.paths, *pki.ETCD_CLIENT.paths} if external_etcd else set()
     incomplete = pki.incomplete(read_each(path for path in pki.paths(pki.ALL) if path not in of_etcd))

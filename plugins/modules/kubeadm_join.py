@@ -117,7 +117,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_ca, facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_ca, own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -141,10 +141,10 @@ def decide(options: dict[str, Any]) -> tuple[str, str]:
         RequestFailed: the host has a node's certificate, but the API server does not answer.
         ValueError: the host is a node with another name.
     """
-    found = set(facts.kubeadm_files())
+    found = set(own_node.kubeadm_files())
     if not found or (options["control_plane"] and found <= pki.preinstalled(external_etcd=options["external_etcd"])):
         return JOIN, "not a member yet"
-    identity = facts.identity()
+    identity = own_node.identity()
     if identity and identity != options["node_name"]:
         raise ValueError(
             f"node name: found {identity} in the kubelet's certificate, expected {options['node_name']} "
@@ -167,11 +167,11 @@ def votes(options: dict[str, Any]) -> bool:
     Raises:
         RequestFailed: it exists, but does not answer. A wrong guess could lead to a reset.
     """
-    state = facts.etcd_state(5.0)
+    state = own_node.etcd_state(5.0)
     # A learner rejects the request for the list of members. After a power cut, an empty manifest starts no etcd, until
     # the join writes it again.
     silent = (
-        not state["answers"] and constants.ETCD_MANIFEST in facts.kubeadm_files() and "learner" not in state["error"]
+        not state["answers"] and constants.ETCD_MANIFEST in own_node.kubeadm_files() and "learner" not in state["error"]
     )
     if silent and read_text(constants.ETCD_MANIFEST) != "":
         raise RequestFailed(

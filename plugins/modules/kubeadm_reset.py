@@ -100,11 +100,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     container_runtimes,
-    facts,
     iptables,
     leftovers,
     local_proxy,
     mounts,
+    own_node,
     proxy_rules,
     static_pods,
     systemd,
@@ -233,7 +233,7 @@ class Reset:
                 self._try("umount", "--lazy", point)
 
     def _node(self) -> Iterator[Change]:
-        found = [path for path in facts.kubeadm_files() if not path.startswith(constants.ETCD_DATA_DIR)]
+        found = [path for path in own_node.kubeadm_files() if not path.startswith(constants.ETCD_DATA_DIR)]
         error, pods = self._kept_pods()[1], self._pods()
         if error and (pods or mounts.content(f"{constants.KUBELET}/pods")):
             raise ChangeFailed(
@@ -308,7 +308,7 @@ class Reset:
         if not self._kubeadm.installed:
             return wanted
         version = self._kubeadm.version
-        path = container_runtimes.socket_path(facts.cri_socket(version) or wanted)
+        path = container_runtimes.socket_path(own_node.cri_socket(version) or wanted)
         return f"unix://{path}" if version.minor >= 24 else path
 
     def _kept_pods(self) -> tuple[list[str], str]:

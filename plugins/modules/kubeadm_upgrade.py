@@ -77,10 +77,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     certificates,
-    facts,
     guarded,
     images,
     init_phase,
+    own_node,
     pod_restart,
     signing,
     stacked_etcd,
@@ -121,7 +121,7 @@ def look(api: kube_api.KubeApi) -> dict[str, Any]:
     Raises:
         RequestFailed: the API server does not answer.
     """
-    configuration = facts.cluster_configuration(api)
+    configuration = own_node.cluster_configuration(api)
     return components.describe(configuration, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
 
 
@@ -174,7 +174,7 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         KubeadmFailed: kubeadm failed, and has restored the previous pods.
         RequestFailed: the API server or etcd does not answer.
     """
-    host, version = facts.identity() or socket.gethostname(), versions.parse(module.params["version"])
+    host, version = own_node.identity() or socket.gethostname(), versions.parse(module.params["version"])
     manifests = {pod: read_text(path) or "" for pod, path in zip(constants.CONTROL_PLANE_PODS, constants.POD_MANIFESTS)}
     api = kube_api.local_admin()
     found = look(api)
@@ -189,7 +189,7 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         action = "Install this version first."
         raise Refusal([Problem(host, "kubeadm", str(kubeadm.version), str(version), action, "KubeadmVersion")])
     command = ["node"] if found["recorded"] == str(version) else ["apply", f"v{version}", "--yes"]
-    configuration = facts.cluster_configuration(api)
+    configuration = own_node.cluster_configuration(api)
     with stacked_etcd.patched(configuration) as folder:
         server = components.image_version(static_pods.image_of(manifests[constants.CONTROL_PLANE_PODS[0]]))
         if server != version and os.path.exists(constants.ETCD_MANIFEST):
@@ -224,7 +224,7 @@ def main() -> None:
                 result = upgrade(module, lock)
         except KubeadmFailed as error:
             problem = Problem(
-                host=facts.identity() or socket.gethostname(),
+                host=own_node.identity() or socket.gethostname(),
                 subject="kubeadm upgrade",
                 found="a failure",
                 expected=f"control plane pods of version {module.params['version']}",

@@ -73,8 +73,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     api_servers,
     certificates,
-    facts,
     guarded,
+    own_node,
     signing,
     stopped_pods,
 )
@@ -142,7 +142,7 @@ def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:
     patience = float(options["timeout_seconds"])
     try:
         if CLIENT in paths and os.path.exists(str(pki.CLUSTER_CA.private)):
-            signing.renew_kubelet_client(Kubeadm(module, lock), facts.identity() or node_name())
+            signing.renew_kubelet_client(Kubeadm(module, lock), own_node.identity() or node_name())
         elif CLIENT in paths and options["token"]:
             write_atomic(constants.BOOTSTRAP_CONF, bootstrap_kubeconfig(options["token"]).encode(), 0o600)
             if options["replace_client"]:

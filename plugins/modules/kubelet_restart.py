@@ -52,7 +52,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 KUBELET = "kubelet"
@@ -74,7 +74,7 @@ def main() -> None:
         argument_spec={"endpoint": {"type": "str", "required": True}},
         supports_check_mode=True,
     )
-    host = facts.identity() or "this host"
+    host = own_node.identity() or "this host"
     programs = [name for name in (KUBELET, *WATCHERS) if stopped_pods.runs(name)]
     if KUBELET not in programs or api_answers(module.params["endpoint"]):
         programs = []

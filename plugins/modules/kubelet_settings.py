@@ -73,7 +73,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
@@ -136,7 +136,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    name, after = facts.identity() or "", module.params["configuration"]
+    name, after = own_node.identity() or "", module.params["configuration"]
     with reported(module), alone(module.check_mode):
         before = read_text(PATH) or ""
         changed = before != after or facts.kubelet_is_outdated()

@@ -70,7 +70,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
@@ -95,7 +95,7 @@ class Upgrade:
         self._module, self._lock = module, lock
         self._version = versions.parse(module.params["version"])
         self._seconds = module.params["timeout_seconds"]
-        self._name = facts.identity() or ""
+        self._name = own_node.identity() or ""
         self._api = kube_api.kubelet_api(module.params["endpoint"])
 
     def run(self) -> dict[str, Any]:

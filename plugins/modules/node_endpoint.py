@@ -59,7 +59,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use, facts, guarded, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    endpoint_use,
+    facts,
+    guarded,
+    own_node,
+    pod_restart,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -76,7 +82,7 @@ def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) 
     Raises:
         Refusal: the endpoint does not answer, or a program does not work with it.
     """
-    name, endpoint, seconds = facts.identity() or "", module.params["endpoint"], module.params["timeout_seconds"]
+    name, endpoint, seconds = own_node.identity() or "", module.params["endpoint"], module.params["timeout_seconds"]
     api, subject = kube_api.kubelet_api(endpoint, 5.0), f"control plane endpoint {endpoint}"
     try:
         wait.result(lambda: api.get("/version"), seconds, repeats=lambda _error: True)

@@ -57,7 +57,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
@@ -80,7 +80,11 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    name, boot, seconds = facts.identity() or "", (read_text(BOOT_ID) or "").strip(), module.params["timeout_seconds"]
+    name, boot, seconds = (
+        own_node.identity() or "",
+        (read_text(BOOT_ID) or "").strip(),
+        module.params["timeout_seconds"],
+    )
     with reported(module):
         api = kube_api.kubelet_api(module.params["endpoint"], timeout=5.0)
         runtime, path = module.params["runtime_version"], f"/api/v1/nodes/{name}"

@@ -67,7 +67,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
@@ -79,7 +79,7 @@ def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
     """Return the paths of what changes."""
     options = module.params
     if options["questions"] and not module.check_mode:
-        found = new_programs.ask(api, facts.identity() or "", options["questions"])
+        found = new_programs.ask(api, own_node.identity() or "", options["questions"])
         errors, warnings = verdict.sort_out(found, options["ignored"])
         refuse(errors)
         for problem in warnings:

@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, protobuf
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, own_node
 
 HEAD_RECORDS = {1, 4, 5}
 
@@ -44,17 +44,17 @@ def test_cluster_counts_as_formed_after_the_first_election(
     for key in ("cluster_id", "member_id"):
         assert waiting[key] == formed[0][key] == status["header"][key]
     monkeypatch.setattr(etcd, "local_context", lambda: local_etcd.context)
-    state = facts.etcd_state(3.0, first.client_port)
+    state = own_node.etcd_state(3.0, first.client_port)
     assert (state["answers"], state["leader"], state["cluster_id"]) == (True, True, waiting["cluster_id"])
     second.kill()
-    local_etcd.wait_until(lambda: not facts.etcd_state(3.0, first.client_port)["leader"])
-    state = facts.etcd_state(3.0, first.client_port)
+    local_etcd.wait_until(lambda: not own_node.etcd_state(3.0, first.client_port)["leader"])
+    state = own_node.etcd_state(3.0, first.client_port)
     assert state["answers"]
     assert sum(bool(member["client_urls"]) for member in state["members"]) == 2
     # Without the others, a restarted etcd does not answer, as before the first election. Its log differs.
     first.kill()
     first.start(members, "new")
-    assert not facts.etcd_state(1.0, first.client_port)["answers"]
+    assert not own_node.etcd_state(1.0, first.client_port)["answers"]
     assert look(local_etcd, first.name)["formed"]
 
 

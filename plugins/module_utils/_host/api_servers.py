@@ -16,14 +16,14 @@ from .._etcd import endpoints as etcd_endpoints
 from .._etcd.cluster import EtcdCluster
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
-from . import facts, static_pods
+from . import own_node, static_pods
 
 NODES = "/api/v1/nodes"
 PORT = constants.API_PORT
 
 
 def own_name() -> str:
-    return facts.identity() or "this host"
+    return own_node.identity() or "this host"
 
 
 def answering_api() -> kube_api.KubeApi:

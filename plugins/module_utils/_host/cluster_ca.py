@@ -26,7 +26,7 @@ from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import expiry, x509
 from .._pki import files as pki
-from . import api_servers, certificates, facts, signing, static_pods
+from . import api_servers, certificates, own_node, signing, static_pods
 
 _CLIENT_CA = re.compile(r"^ +clientCAFile: *(\S+)", re.MULTILINE)
 # The flag for all signers, and those for single ones, such as --cluster-signing-kubelet-client-cert-file.
@@ -66,7 +66,7 @@ def look() -> dict[str, Any]:
             for path, certificate in certificates.parsed()
             if path in signed or path in expiry.ROTATED
         },
-        "node": facts.identity() or socket.gethostname().lower(),
+        "node": own_node.identity() or socket.gethostname().lower(),
         **_cluster(),
     }
 

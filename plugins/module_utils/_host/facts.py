@@ -47,11 +47,11 @@ from .._pki import x509
 from . import (
     apt,
     certificates,
-    container_runtimes,
     endpoint_use,
     kubespray_proxy,
     local_proxy,
     local_proxy_servers,
+    own_node,
     pod_routes,
     self_hosted,
     static_pods,
@@ -66,21 +66,6 @@ _OBJECTS_OF_PHASES = (
     "/api/v1/namespaces/kube-public/configmaps/cluster-info",
     "/apis/apps/v1/namespaces/kube-system/deployments/coredns",
     "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy",
-)
-
-# Files that kubeadm init or join create, in the order of messages.
-_KUBEADM_FILES = (
-    constants.KUBELET_CONF,
-    constants.BOOTSTRAP_CONF,
-    constants.ADMIN_CONF,
-    constants.SUPER_ADMIN_CONF,
-    constants.CONTROLLER_MANAGER_CONF,
-    constants.SCHEDULER_CONF,
-    *pki.paths(pki.ALL),
-    pki.SIGNING_CA,
-    *constants.POD_MANIFESTS,
-    constants.ETCD_MANIFEST,
-    constants.KUBELET_CONFIGURATION,
 )
 
 
@@ -136,8 +121,8 @@ def collect(
     asked = external_etcd or {}
     keys = look_at_certificates(tuple(asked[name] for name in FILES if name in asked))
     servers = etcd_endpoints.of_manifest(read_text(constants.POD_MANIFESTS[0]))
-    found = kubeadm_files(etcd_data_dir)
-    own_etcd = etcd_state(timeout, etcd_client_port, etcd_prefix) if constants.ETCD_MANIFEST in found else None
+    found = own_node.kubeadm_files(etcd_data_dir)
+    own_etcd = own_node.etcd_state(timeout, etcd_client_port, etcd_prefix) if constants.ETCD_MANIFEST in found else None
     return {
         "address": _address(endpoint),
         "package_manager": package_manager(),
@@ -148,10 +133,10 @@ def collect(
         "public_keys": keys.public_keys,
         "problems": [[one.subject, one.found, one.expected, one.action, one.code] for one in keys.problems],
         "certificates": [one.as_dict() for one in certificates.due()],
-        "has_run": has_run(),
-        "identity": identity(),
+        "has_run": own_node.has_run(),
+        "identity": own_node.identity(),
         "endpoint_addresses": _endpoint_addresses(endpoint),
-        "cri_socket": cri_socket(version),
+        "cri_socket": own_node.cri_socket(version),
         "endpoint": _endpoint(endpoint, timeout),
         "endpoint_use": endpoint_use.look() | kubespray_proxy.look(timeout),
         "api": api_state(version, timeout, budgets=rolling) if constants.ADMIN_CONF in found else None,
@@ -173,20 +158,6 @@ def _external_etcd(asked: dict[str, Any], servers: list[str], timeout: float) ->
     """Query the wanted endpoints, and those that the API server uses now."""
     endpoints = sorted({*asked["endpoints"], *servers})
     return etcd_probe.look(endpoints, *(asked[name] for name in FILES), asked["prefix"], timeout)
-
-
-def kubeadm_files(etcd_data_dir: str = constants.ETCD_DATA_DIR) -> list[str]:
-    """The existing files of kubeadm, and the data of etcd."""
-    return [path for path in (*_KUBEADM_FILES, f"{etcd_data_dir}/member") if os.path.lexists(path)]
-
-
-def cri_socket(version: versions.Version) -> str | None:
-    """The socket of the container runtime in the kubelet's configuration; None if it is not there."""
-    flags, instance = (
-        read_text(f"{constants.KUBELET}/kubeadm-flags.env"),
-        read_text(f"{constants.KUBELET}/instance-config.yaml"),
-    )
-    return container_runtimes.socket_of_kubelet(flags, instance, version)
 
 
 def package_manager() -> str:
@@ -249,15 +220,6 @@ def look_at_certificates(etcd_client: Sequence[str] = (), settle: float = 1.0) -
     return found
 
 
-def identity() -> str | None:
-    """The name of the node in the kubelet's client certificate; None without one."""
-    try:
-        name = x509.parse(read_text(constants.KUBELET_CERTIFICATE) or "").common_name
-    except x509.MalformedCertificate:
-        return None
-    return name[len(constants.NODE_USER) :] if name.startswith(constants.NODE_USER) else None
-
-
 def kubelet_ca() -> str | None:
     """The public key hash of the CA in the kubelet's kubeconfig. It also exists if the CA's own file is lost."""
     for path in (constants.KUBELET_CONF, constants.BOOTSTRAP_CONF):
@@ -266,11 +228,6 @@ def kubelet_ca() -> str | None:
         except ValueError:
             continue
     return None
-
-
-def has_run() -> bool:
-    """Whether the kubelet has a certificate from a running cluster. kubeadm then sets its path in kubelet.conf."""
-    return constants.KUBELET_CERTIFICATE in (read_text(constants.KUBELET_CONF) or "")
 
 
 def _endpoint(endpoint: str | None, timeout: float) -> dict[str, Any]:
@@ -334,7 +291,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         api = kube_api.local_admin(timeout)
         nodes = api.nodes()
         found = finished_phases(api, version) if version else []
-        configuration, network = cluster_configuration(api), cluster_network(api)
+        configuration, network = own_node.cluster_configuration(api), cluster_network(api)
         dns = cluster_dns.describe(api.get(cluster_dns.PODS)["items"], nodes)
         kube_proxy = api.find(components.KUBE_PROXY) if version else None
         running = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
@@ -426,15 +383,6 @@ def cluster_settings(
     }
 
 
-def cluster_configuration(api: kube_api.KubeApi) -> str:
-    """kubeadm's ClusterConfiguration in the cluster, as YAML; empty if there is none.
-
-    Raises:
-        RequestFailed: the API server does not answer.
-    """
-    return ((api.find(constants.KUBEADM_CONFIG) or {}).get("data") or {}).get("ClusterConfiguration", "")
-
-
 def cluster_etcd(configuration: str) -> dict[str, Any]:
     """The settings of etcd in a ClusterConfiguration.
 
@@ -499,38 +447,6 @@ def finished_phases(api: kube_api.KubeApi, version: versions.Version) -> list[st
         *_OBJECTS_OF_PHASES,
     )
     return [phase for phase, path in dict(zip(phases.INIT_PHASES, objects)).items() if api.find(path)]
-
-
-def etcd_state(timeout: float, port: int = constants.ETCD_CLIENT_PORT, prefix: str | None = None) -> dict[str, Any]:
-    """Read the members from this host's own etcd.
-
-    Args:
-        timeout: seconds for one answer.
-        port: its client port.
-        prefix: count the keys with this prefix; None to count none.
-
-    Returns:
-        - ``answers``: it lists its members.
-        - ``members``: see ``client.Member``. A learner lists none.
-        - ``cluster_id``: in decimal; empty without an answer.
-        - ``leader``: it has a leader.
-        - ``keys``: the number of keys; None if they were not counted. Counting needs the quorum.
-        - ``error``: only without an answer.
-    """
-    endpoint = https_json.url(etcd.local_address(), port)
-    found: dict[str, Any] = {"answers": False, "members": [], "cluster_id": "", "leader": False, "keys": None}
-    try:
-        context = etcd.local_context()
-        status = etcd.call(endpoint, context, "/maintenance/status", timeout)
-        found.update(cluster_id=status.get("header", {}).get("cluster_id", ""), leader=bool(status.get("leader")))
-        found["members"] = [member.as_dict() for member in etcd.members(endpoint, context, timeout)]
-    except (RequestFailed, OSError) as error:
-        return {**found, "error": str(error)}
-    if prefix and found["leader"]:
-        with contextlib.suppress(RequestFailed):
-            counted = etcd.call(endpoint, context, "/kv/range", timeout, etcd.count_below(prefix))
-            found["keys"] = int(counted.get("count", 0))
-    return {**found, "answers": True}
 
 
 def back_ends(configuration: str) -> list[str]:

@@ -13,7 +13,7 @@ from .._common.files import read_text
 from .._common.https_json import Document
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm.command import Kubeadm
-from . import facts, static_pods
+from . import own_node, static_pods
 
 _API = re.compile(r'^ *"?apiVersion"?: "?([\w./]+)', re.MULTILINE | re.ASCII)
 
@@ -35,7 +35,7 @@ def configuration(
         "apiVersion": api,
         "kind": "InitConfiguration",
         "localAPIEndpoint": endpoint or static_pods.local_endpoint_of(read_text(constants.POD_MANIFESTS[0]) or ""),
-        "nodeRegistration": {"name": node, "criSocket": facts.cri_socket(kubeadm.version)},
+        "nodeRegistration": {"name": node, "criSocket": own_node.cri_socket(kubeadm.version)},
     }
     if os.path.isdir(patches) and not api.endswith("/v1beta2"):
         init["patches"] = {"directory": patches}

@@ -16,7 +16,7 @@ from .._common.problems import Problem, Refusal
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import kubeconfig
 from .._pki.expiry import Expiry
-from . import api_servers, certificates, facts
+from . import api_servers, certificates, own_node
 
 _SIGNING = re.compile(r"^(encryptionAlgorithm|(?:caC|c)ertificateValidityPeriod): .*$", re.MULTILINE)
 
@@ -79,7 +79,7 @@ def configuration(kubeadm: versions.Version) -> str:
     newest version on the internet.
     """
     try:
-        cluster = facts.cluster_configuration(api_servers.answering_api())
+        cluster = own_node.cluster_configuration(api_servers.answering_api())
     except (RequestFailed, ValueError, OSError):
         cluster = ""
     lines = [

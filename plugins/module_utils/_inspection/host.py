@@ -21,7 +21,7 @@ from typing import Any
 from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
-from .._host import certificates, commands, facts, local_proxy, reboot, runtime_releases, static_pods
+from .._host import certificates, commands, local_proxy, own_node, reboot, runtime_releases, static_pods
 from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
@@ -106,7 +106,7 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
         of_kubelet = (constants.KUBELET_CERTIFICATE, constants.SERVICE_MANAGER)
         if constants.KUBELET_CONF in servers or any(map(os.path.exists, of_kubelet)):
             programs["kubelet"] = pool.submit(_kubelet, timeout)
-        runtime = (facts.cri_socket(version) or "").removeprefix("unix://") if "kubelet" in programs else ""
+        runtime = (own_node.cri_socket(version) or "").removeprefix("unix://") if "kubelet" in programs else ""
         containerd = pool.submit(_configuration_of_containerd, runtime)
         unmapped = pool.submit(network.unmapped_pods, timeout)
         served = pool.submit(certificates.served, timeout)
@@ -200,7 +200,7 @@ def _static_pod(pod: str, timeout: float) -> Program:
 
 
 def _answer(pod: str, flags: dict[str, str], timeout: float) -> str:
-    """The error of a static pod's own health check. ``facts.etcd_state`` asks etcd."""
+    """The error of a static pod's own health check. ``own_node.etcd_state`` asks etcd."""
     try:
         if pod == "kube-apiserver":
             kube_api.local_admin(timeout).request("GET", "/readyz")

@@ -12,7 +12,7 @@ from typing import Any
 
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
-from .._host import facts
+from .._host import own_node
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
 from . import probes
@@ -47,7 +47,7 @@ def unmapped_pods(timeout: float) -> list[str]:
         return []
     try:
         api = probes.as_kubelet(timeout)
-        listed = api.get(f"/api/v1/pods?fieldSelector=spec.nodeName={facts.identity()}")
+        listed = api.get(f"/api/v1/pods?fieldSelector=spec.nodeName={own_node.identity()}")
         if only_cilium and _cilium_maps_ports(api, listed["items"]):
             return []
     except (RequestFailed, ValueError):

@@ -23,7 +23,7 @@ from .._common import constants, versions
 from .._common.files import find_program, read_text
 from .._common.https_json import Document, RequestFailed
 from .._common.proxy import without_proxy
-from .._host import facts, static_pods
+from .._host import own_node, static_pods
 from .._kubeadm import patches
 from .._kubernetes import components, object_diff
 from .._kubernetes.client import KubeApi
@@ -54,7 +54,7 @@ class Change(NamedTuple):
 
 def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
     """By the name of a static pod or an add-on. Empty in the middle of an upgrade, where versions differ."""
-    cluster = facts.cluster_configuration(api)
+    cluster = own_node.cluster_configuration(api)
     found = components.describe(cluster, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
     version = versions.find(found["recorded"])
     if not version or {*found["control_planes"].values(), found["kube_proxy"]} - {"", str(version)}:
@@ -147,7 +147,7 @@ def _written(name: str, cluster: str, version: versions.Version, files: Mapping[
             "apiVersion": re.findall(r"kubeadm\.k8s\.io/v\w+", cluster)[0],
             "kind": "InitConfiguration",
             "localAPIEndpoint": static_pods.local_endpoint_of(read_text(constants.POD_MANIFESTS[0]) or ""),
-            "nodeRegistration": {"name": facts.identity(), "criSocket": facts.cri_socket(version)},
+            "nodeRegistration": {"name": own_node.identity(), "criSocket": own_node.cri_socket(version)},
             "patches": {"directory": folder},
         }
         phase = ["etcd", "local"] if name == "etcd" else ["control-plane", name.removeprefix("kube-")]

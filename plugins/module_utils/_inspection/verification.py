@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from .._common.problems import CLUSTER, Problem, some
-from .._host import facts
+from .._host import own_node
 from .._kubernetes import leaders
 from .._kubernetes.client import KubeApi
 from . import cluster, components, probes
@@ -39,7 +39,7 @@ def check(
     sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
     for kind, results in sent.items():
         ours = {target: error for target, error in results.items() if kind != probes.POD or target.split()[-1] in own}
-        for problem in probes.problems(facts.identity() or CLUSTER, kind, ours):
+        for problem in probes.problems(own_node.identity() or CLUSTER, kind, ours):
             is_silence = kind in (probes.DNS, probes.POD) and not problem.found.startswith(probes.WRONG_ANSWER)
             if is_silence and (policies := cluster.policies_for_dns(api)):
                 action = f"A network policy ({some(policies)}) may keep hosts from cluster DNS. Try it from a pod."

@@ -24,7 +24,7 @@ from .._common import constants
 from .._common.files import finish_together, read_text, write_atomic
 from .._etcd import data_dir as etcd_data
 from .._etcd import static_pod
-from .._host import container_runtimes, endpoint_use, facts, leftovers, static_pods, stopped_pods
+from .._host import container_runtimes, endpoint_use, leftovers, own_node, static_pods, stopped_pods
 from .._host.virtual_ip_probe import KUBE_VIP_MANIFEST
 from .._pki import files as pki
 from .._pki import x509
@@ -80,7 +80,7 @@ def _remove_pods(module: AnsibleModule, own: Mapping[str, Any]) -> None:
     program = module.get_bin_path("crictl", opt_dirs=["/usr/local/bin", "/opt/bin"])
     crictl = [program, "--timeout=30s", "--runtime-endpoint", f"unix://{container_runtimes.socket_path(own['socket'])}"]
     code, output, _error = module.run_command([*crictl, "pods", "--output", "json"]) if program else (1, "", "")
-    static = {("kube-system", f"{pod}-{name}") for pod in _PODS for name in (own["name"], facts.identity())}
+    static = {("kube-system", f"{pod}-{name}") for pod in _PODS for name in (own["name"], own_node.identity())}
     for pod in json.loads(output)["items"] if code == 0 else ():
         named = pod["metadata"]
         if own["loses_pods"] or (named["namespace"], named["name"]) in static:
@@ -113,7 +113,7 @@ def _move_files(own: Mapping[str, Any]) -> list[str]:
     paths += [os.path.dirname(pki.NEXT_CA.public)]
     # An older kubelet does not start with the checkpoints of a newer one.
     paths += glob.glob(f"{constants.KUBELET}/*_state") if own["other_version"] else []
-    paths += [path for path in facts.kubeadm_files() if not path.endswith("/member")]
+    paths += [path for path in own_node.kubeadm_files() if not path.endswith("/member")]
     found = [path for path in dict.fromkeys(paths) if os.path.lexists(path) and path not in own["keeps"]]
     # A reset empties this folder, so no key outlasts the cluster.
     place = f"{constants.KUBERNETES}/before-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"

@@ -18,7 +18,7 @@ from .._common import constants
 from .._common.changes import difference
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
-from .._host import facts, static_pods
+from .._host import own_node, static_pods
 from .._pki import sealing
 
 LARGEST = 1 << 20
@@ -83,7 +83,7 @@ def _by_hand(manifest: str) -> Iterator[str]:
         has_others = is_below(constants.CLUSTER_CA, [path]) or any(is_below(log, [mount]) for log in logs)
         if not _VOLUMES_OF_KUBEADM.fullmatch(name) and not has_others and not is_below(path, _OF_EACH_HOST):
             paths += _in(path)
-    others = {*map(os.path.realpath, (*facts.kubeadm_files(), *of_etcd))}  # kubespray's pki is a link
+    others = {*map(os.path.realpath, (*own_node.kubeadm_files(), *of_etcd))}  # kubespray's pki is a link
     return (path for path in paths if os.path.realpath(path) not in others and _is_small_file(path))
 
 

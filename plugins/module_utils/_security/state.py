@@ -11,7 +11,7 @@ from typing import Any
 
 from .._common import constants
 from .._common.https_json import RequestFailed
-from .._host import facts, static_pods, systemd
+from .._host import own_node, static_pods, systemd
 from .._kubernetes import client as kube_api
 from . import encryption, files, node, pod_security
 from .encryption import Keyring
@@ -53,7 +53,7 @@ def look(run: systemd.Runner, asked: Mapping[str, Any], timeout: float, *, api_a
     """A ``Security`` as a dictionary. ``asked`` is the option ``security`` of ``node_info``."""
     parts, manifests = node.recorded(), {pod: text for pod, text in files.manifests().items() if text}
     faults = {one.subject: [one.before, one.after] for one in node.permissions(parts, run)}
-    if node.KUBELET_CERTIFICATES in parts and facts.has_run():
+    if node.KUBELET_CERTIFICATES in parts and own_node.has_run():
         if error := node.serving_error():
             faults["kubelet's port 10250"] = [error, "a certificate from the cluster's CA"]
         if manifests and (error := node.approver_error(run)):

@@ -16,7 +16,7 @@ from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
 from .._etcd import client as etcd
 from .._etcd import protobuf
-from .._host import api_servers, facts, init_phase
+from .._host import api_servers, init_phase, own_node
 from .._kubeadm import patches
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import kubeconfig
@@ -40,7 +40,7 @@ def cluster_configuration(node: str) -> str:
         Refusal: neither has it.
     """
     with contextlib.suppress(RequestFailed):
-        if text := facts.cluster_configuration(api_servers.answering_api()):
+        if text := own_node.cluster_configuration(api_servers.answering_api()):
             return text
     with contextlib.suppress(RequestFailed, OSError, KeyError, ValueError):
         endpoint = https_json.url(etcd.local_address(), constants.ETCD_CLIENT_PORT)

@@ -26,6 +26,7 @@ from .._host import (
     facts,
     guarded,
     init_phase,
+    own_node,
     stacked_etcd,
     static_pods,
     stopped_pods,
@@ -63,7 +64,7 @@ class Service:
         self._of_api = static_pods.flags_of(manifest)
         self._address = static_pods.local_endpoint_of(manifest).get("advertiseAddress", "")
         self._api = api_servers.answering_api()
-        self.recorded = facts.cluster_configuration(self._api)
+        self.recorded = own_node.cluster_configuration(self._api)
         self.is_done = facts.cluster_etcd(self.recorded).get("topology") == "stacked"
         if not self.is_done and "data-dir" not in self._flags:
             expected, action = "the settings of a member of kubespray", "This etcd stays an existing etcd."

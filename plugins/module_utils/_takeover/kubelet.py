@@ -18,7 +18,7 @@ from .._common import constants
 from .._common.changes import Change, file_change
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
-from .._host import facts, programs, static_pods, stopped_pods, systemd
+from .._host import own_node, programs, static_pods, stopped_pods, systemd
 
 UNIT = "/etc/systemd/system/kubelet.service"
 DROP_IN = f"{UNIT}.d/10-kubeadm.conf"
@@ -47,7 +47,7 @@ def flags_file(arguments: Sequence[str], former: str, configuration: str = "") -
         if re.search(r"""[\s"'\\$`]""", one):
             action = "Move it to the kubelet's configuration with kubespray first."
             found, expected = f"spaces or quotes in {one.partition('=')[0]}", "flags without them"
-            raise Refusal([Problem(facts.identity() or "", "kubelet", found, expected, action, "KubeletUnit")])
+            raise Refusal([Problem(own_node.identity() or "", "kubelet", found, expected, action, "KubeletUnit")])
     socket = [] if _SOCKET.search(" ".join(kept)) else _SOCKET.findall(former)[:1]
     if socket and (configured := _CONFIGURED_SOCKET.search(configuration)):
         socket = [f"--container-runtime-endpoint={configured[1]}"]
@@ -59,7 +59,7 @@ def _arguments() -> list[str]:
         if _USUAL.items() <= flags.items():
             return (read_text(f"/proc/{pid}/cmdline") or "").split("\0")[1:-1]
     expected = f"a process that reads {' and '.join(_USUAL.values())}"
-    raise Refusal([Problem(facts.identity() or "", "kubelet", "none", expected, "Start it.", "KubeletUnit")])
+    raise Refusal([Problem(own_node.identity() or "", "kubelet", "none", expected, "Start it.", "KubeletUnit")])
 
 
 def switch(run: systemd.Runner, drop_in: str, unit: str | None, *, check_mode: bool) -> Iterator[Change]:
@@ -99,4 +99,4 @@ def finish(run: systemd.Runner) -> Iterator[Change]:
 
 def _restart(run: systemd.Runner) -> None:
     systemd.control(run, "daemon-reload")
-    stopped_pods.restart_kubelet(facts.identity() or "", run)
+    stopped_pods.restart_kubelet(own_node.identity() or "", run)

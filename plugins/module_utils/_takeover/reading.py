@@ -17,7 +17,17 @@ from .._common import constants, versions
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import static_pod
-from .._host import facts, kubespray_proxy, local_proxy, programs, runtime_releases, settings, static_pods, systemd
+from .._host import (
+    facts,
+    kubespray_proxy,
+    local_proxy,
+    own_node,
+    programs,
+    runtime_releases,
+    settings,
+    static_pods,
+    systemd,
+)
 from .._kubeadm import patches
 from .._kubernetes import client as kube_api
 from .._kubernetes import users
@@ -35,7 +45,7 @@ _SERVICES = ("etcd.service", "etcd-events.service", "k8s-certs-renew.timer", "ha
 
 def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
     """Everything about this host. Flags and configurations are as they are, so the result must not be logged."""
-    installed, present = programs.collect(), facts.kubeadm_files()
+    installed, present = programs.collect(), own_node.kubeadm_files()
     releases = (versions.find(one["version"]) for one in installed["programs"].values())
     version = next(filter(None, releases), None) or versions.parse(f"1.{versions.NEWEST_MINOR}.0")
     is_control_plane = constants.POD_MANIFESTS[0] in present
@@ -44,7 +54,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
     return {
         **installed,
         "hostname": socket.gethostname().lower(),
-        "identity": facts.identity(),
+        "identity": own_node.identity(),
         "ca": facts.kubelet_ca(),
         "api": api and {**api, **(_objects(timeout) if api["answers"] else {})},
         "control_plane": facts.control_plane() if is_control_plane else None,
@@ -53,7 +63,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "etcd_configuration": read_text(static_pod.CONFIGURATION) or "",
         "kubelet": facts.kubelet(),
         "kubelet_flags": next((flags for _pid, flags in static_pods.processes("kubelet")), {}),
-        "cri_socket": facts.cri_socket(version),
+        "cri_socket": own_node.cri_socket(version),
         "patches": {os.path.basename(path): _public(path) for path in sorted(glob.glob(f"{patches.FOLDER}/*"))},
         "containerd": containerd.look(run),
         "containerd_release": runtime_releases.number(runtime_releases.selected()),

@@ -85,7 +85,7 @@ class EtcdLook:
 
     @classmethod
     def from_results(cls, etcd: Mapping[str, Any], files: Mapping[str, Any]) -> EtcdLook:
-        """From the results of ``facts.etcd_state`` and ``facts.etcd_files``."""
+        """From the results of ``own_node.etcd_state`` and ``facts.etcd_files``."""
         data = files["data"]
         others = {
             **{name: etcd[name] if etcd else None for name in ("answers", "leader", "keys")},

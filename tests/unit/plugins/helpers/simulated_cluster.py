@@ -185,7 +185,7 @@ class SimulatedCluster:
         return next(host.ca for host in self.hosts.values() if self.api_answers(host))
 
     def etcd_of(self, host: Host) -> dict[str, Any]:
-        """The members as this host's etcd returns them, in the form of ``facts.etcd_state``."""
+        """The members as this host's etcd returns them, in the form of ``own_node.etcd_state``."""
         if not self.etcd_answers(host):
             return {"answers": False, "error": "connection refused", "members": []}
         return {"answers": True, "members": [self.as_result(member) for member in self.members]}

@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.modules import api_server_etcd
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates, https_server
@@ -123,7 +123,7 @@ def cp1(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Host:
     monkeypatch.setattr(api_servers, "etcd_of", lambda _flags: host)
     monkeypatch.setattr("time.sleep", lambda _seconds: None)
     monkeypatch.setattr(etcd_probe, "look", host.look)
-    monkeypatch.setattr(facts, "identity", lambda: "cp1")
+    monkeypatch.setattr(own_node, "identity", lambda: "cp1")
     return host
 
 

@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore
 from ansible_collections.kubeadm.ha.plugins.modules import control_plane_pods, etcd_wipe
 
@@ -69,7 +69,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
     made = Host(tmp_path)
     monkeypatch.setattr(constants, "MANIFESTS", str(made.manifests))
     monkeypatch.setattr(constants, "ETCD_MANIFEST", str(made.manifests / "etcd.yaml"))
-    monkeypatch.setattr(facts, "identity", lambda: "cp2")
+    monkeypatch.setattr(own_node, "identity", lambda: "cp2")
     monkeypatch.setattr(stopped_pods, "FOLDER", str(made.aside))
     monkeypatch.setattr(stopped_pods, "pids", made.pids)
     monkeypatch.setattr(restore, "kubernetes_ca", lambda: CA)

@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init
 
@@ -26,8 +26,8 @@ def incomplete_files(
         return {path: files[path] for path in paths if path in files}
 
     with (
-        mock.patch.object(facts, "has_run", return_value=has_run),
-        mock.patch.object(facts, "kubeadm_files", return_value=[*files, *kubeadm_files]),
+        mock.patch.object(own_node, "has_run", return_value=has_run),
+        mock.patch.object(own_node, "kubeadm_files", return_value=[*files, *kubeadm_files]),
         mock.patch.object(kubeadm_init, "read_each", read_each),
         mock.patch.object(kubeadm_init, "read_text", files.get),
     ):

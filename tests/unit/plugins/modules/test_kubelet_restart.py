@@ -11,7 +11,7 @@ import pytest
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.modules import kubelet_restart
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
@@ -39,7 +39,7 @@ def node(monkeypatch: pytest.MonkeyPatch) -> Node:
         made.done.append(" ".join(argv))
         return made.code, "", "no such unit"
 
-    monkeypatch.setattr(facts, "identity", lambda: "w1")
+    monkeypatch.setattr(own_node, "identity", lambda: "w1")
     monkeypatch.setattr(kube_api, "cluster_info", info)
     monkeypatch.setattr(stopped_pods, "pids", lambda name, **_flags: [1] if name in made.running else [])
     monkeypatch.setattr(stopped_pods, "end", lambda _host, names, _seconds: made.done.append(f"end {' '.join(names)}"))

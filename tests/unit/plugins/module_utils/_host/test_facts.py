@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, pod_logs
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, own_node, pod_logs
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -135,8 +135,8 @@ def test_finished_phases_of_kubeadm_init_are_found_by_their_objects(version: str
 @pytest.fixture
 def empty_host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A host without files of kubeadm. Their paths are in a folder of the test."""
-    moved = {name: str(tmp_path / name.strip("/").replace("/", "_")) for name in facts._KUBEADM_FILES}
-    monkeypatch.setattr(facts, "_KUBEADM_FILES", tuple(moved.values()))
+    moved = {name: str(tmp_path / name.strip("/").replace("/", "_")) for name in own_node._KUBEADM_FILES}
+    monkeypatch.setattr(own_node, "_KUBEADM_FILES", tuple(moved.values()))
     monkeypatch.setattr(facts.time, "sleep", lambda _seconds: None)
     monkeypatch.setattr(facts.static_pods, "processes", lambda _name: [])  # because this machine may run a lab
     monkeypatch.setattr(constants, "CLUSTER_CA", moved[constants.CLUSTER_CA])
@@ -286,9 +286,9 @@ def test_name_of_the_node_is_read_from_the_kubelet_certificate(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, ca: Identity, name: str | None, node: str | None
 ) -> None:
     monkeypatch.setattr(constants, "KUBELET_CERTIFICATE", str(tmp_path / "kubelet.pem"))
-    assert facts.identity() is None
+    assert own_node.identity() is None
     (tmp_path / "kubelet.pem").write_text(ca.issue(name).pem, encoding="ascii")
-    assert facts.identity() == node
+    assert own_node.identity() == node
 
 
 @pytest.mark.usefixtures("empty_host")
@@ -349,7 +349,7 @@ def test_etcd_without_client_certificates_does_not_answer(monkeypatch: pytest.Mo
     monkeypatch.setattr(facts.etcd, "local_context", lambda: None)
     monkeypatch.setattr(facts.etcd, "call", refuse)
     silent = {"answers": False, "members": [], "cluster_id": "", "leader": False, "keys": None}
-    assert facts.etcd_state(1) == {**silent, "error": "connection refused"}
+    assert own_node.etcd_state(1) == {**silent, "error": "connection refused"}
 
 
 MANIFEST = """\
@@ -463,8 +463,8 @@ backend api_servers
 
 def test_files_of_etcd_can_be_in_another_folder(tmp_path: Path) -> None:
     (tmp_path / "member").mkdir()
-    assert f"{tmp_path}/member" in facts.kubeadm_files(str(tmp_path))
-    assert f"{tmp_path}/member" not in facts.kubeadm_files()
+    assert f"{tmp_path}/member" in own_node.kubeadm_files(str(tmp_path))
+    assert f"{tmp_path}/member" not in own_node.kubeadm_files()
 
 
 class FakeApi:
@@ -523,7 +523,7 @@ networking:
 
 def test_cluster_configuration_is_read_from_kubeadms_config_map() -> None:
     for kubeadm, kept in ((None, ""), ({}, ""), ({"ClusterConfiguration": CONFIGURATION}, CONFIGURATION)):
-        assert facts.cluster_configuration(FakeApi(kubeadm=kubeadm)) == kept  # type: ignore[arg-type]
+        assert own_node.cluster_configuration(FakeApi(kubeadm=kubeadm)) == kept  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize("ready", [True, False])

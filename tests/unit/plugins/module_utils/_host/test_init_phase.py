@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, init_phase
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import init_phase, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config
 
 SOCKET = "unix:///run/containerd/containerd.sock"
@@ -37,7 +37,7 @@ class Kubeadm:
 def test_patches_are_applied_with_every_api(
     version: str, is_json: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(facts, "cri_socket", lambda _version: SOCKET)
+    monkeypatch.setattr(own_node, "cri_socket", lambda _version: SOCKET)
     cluster, kubeadm = {"apiVersion": f"kubeadm.k8s.io/{version}", "kind": "ClusterConfiguration"}, Kubeadm()
     text = config.dump([cluster]) if is_json else yaml.safe_dump(cluster)
     configuration = init_phase.configuration(kubeadm, "cp1", text, str(tmp_path))

@@ -22,6 +22,6 @@ def test_host_port_with_cilium(monkeypatch, replaces, more, unmapped):
 
     answer = {"items": [pod("web", {"hostPort": 80}), pod("cilium", {})], "data": {"kube-proxy-replacement": replaces}}
     monkeypatch.setattr(network, "plugins", lambda *_: [{"type": "cilium-cni"}, *more])
-    monkeypatch.setattr(network.facts, "identity", lambda: "w1")
+    monkeypatch.setattr(network.own_node, "identity", lambda: "w1")
     monkeypatch.setattr(network.probes, "as_kubelet", lambda _timeout: Mock(get=lambda _path: answer))
     assert network.unmapped_pods(1) == unmapped

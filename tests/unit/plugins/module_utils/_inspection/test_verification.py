@@ -19,7 +19,7 @@ def verify(monkeypatch):
     """Returns the codes of the errors, and those of the warnings."""
     monkeypatch.setattr(components, "without_leader", lambda _api: [])
     monkeypatch.setattr(cluster, "dns_service", lambda _api: "")
-    monkeypatch.setattr(verification.facts, "identity", lambda: "cp1")
+    monkeypatch.setattr(verification.own_node, "identity", lambda: "cp1")
 
     def run(pods=(), policies=(), sent=()):
         def each(path):
