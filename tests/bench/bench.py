@@ -29,6 +29,7 @@ from types import ModuleType
 from typing import Any
 
 import add_ons
+import distance
 import hosts as many_hosts
 import kubespray
 import pods as many_pods
@@ -325,6 +326,18 @@ def presets():
     return [ratio("noop_with_presets_over_without", 1.3, with_them, without)]
 
 
+def delay():
+    """A build and a run without changes with round trips of 50 ms to the hosts, divided by those without a delay."""
+
+    def runs(way):
+        new_lab("stacked")
+        with way:
+            return seconds(site), statistics.median(seconds(site) for _round in range(5))
+
+    near, far = runs(contextlib.nullcontext()), runs(distance.delayed(0.05))
+    return [ratio(f"{key}_50_ms_over_0", 1.3, *took) for key, *took in zip(("install", "noop"), far, near, strict=True)]
+
+
 def external() -> list[Figure]:
     """The same figures for external etcd. Their names begin with ``external_``."""
     figures = [install_over_bare("external_etcd"), *without_changes("external_etcd")]
@@ -544,6 +557,7 @@ PARTS = {
     "hosts": growth,
     "pods": pods,
     "presets": presets,
+    "delay": delay,
     "kubespray": over_kubespray,
 }
 
