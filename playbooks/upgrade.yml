@@ -34,6 +34,24 @@
         files: "{{ upgrade_made.images[inventory_hostname] }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
 
+- name: Download and pull on all hosts before the first restart
+  hosts: upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Download the binaries
+      ansible.builtin.import_role:
+        name: kubeadm.ha.kubernetes_packages
+        tasks_from: _download
+
+    - name: Pull the images
+      kubeadm.ha.upgrade_settings:
+        step: pull
+        images: "{{ upgrade_made.pulls[inventory_hostname] }}"
+        ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+      when: inventory_hostname in upgrade_made.pulls
+
 - name: Check the settings before the first restart
   hosts: upgrade_round_1:upgrade_round_2:upgrade_round_3
   gather_facts: false

@@ -87,6 +87,8 @@ class ActionModule(PlanAction):
         result |= {"snapshot": back.snapshot, "snapshot_hosts": back.hosts, "rollback": back.advice}
         result |= {"hooks": {host: files[host] for host in files if host in made.names}}
         result |= {"questions": new_version.questions(looks, made.api_host, made.path, made.rounds)}
+        pulls = new_version.pulls(looks[made.api_host], made.path, made.rounds, made.kubelets)
+        result |= {"pulls": {} if inventory.cluster["cluster_bundle"] else pulls}
         notes.write("turns", **({} if self._task.check_mode else result["turns"]))
         for host, names in () if self._task.check_mode else supplied.groups.items():
             result["groups"][host] += [

@@ -455,6 +455,7 @@ class Reset:
         for path in sorted(units.keys() & {BRIDGE_UNIT, APPROVER_UNIT}):
             yield from self._disabled(os.path.basename(path))
         yield from _tree(OWN_FOLDER)
+        yield from _tree(constants.DOWNLOADS)
         for path, text in units.items():
             yield Change(path, text, "", lambda path=path: self._remove_unit(path))
         known = (systemd.show(self._module.run_command, name) for name in (BRIDGE_NETWORK, KUBELET_SERVICE))

@@ -152,6 +152,11 @@ hooks:
   returned: success
   type: dict
   version_added: 1.1.0
+pulls:
+  description: By node, the images that it pulls before the first restart.
+  returned: when O(decide) is true
+  type: dict
+  version_added: 1.1.0
 questions:
   description: By control plane, the questions for M(kubeadm.ha.upgrade_settings).
   returned: when O(decide) is true

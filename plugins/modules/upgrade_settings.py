@@ -21,10 +21,17 @@ extends_documentation_fragment:
   - kubeadm.ha._attributes.actor
 options:
   step:
-    description: V(end) applies the stored changes a last time, and deletes their record.
+    description:
+      - V(pull) only pulls the O(images), on any node. A failure is a warning, because kubeadm and the kubelet try again.
+      - V(end) applies the stored changes a last time, and deletes their record.
     type: str
-    choices: [begin, end]
+    choices: [pull, begin, end]
     default: begin
+  images:
+    description: The images for the step V(pull).
+    type: list
+    elements: str
+    default: []
   questions:
     description: Each has an C(image), a C(command) with flags, and the C(place) of these flags for messages.
     type: list
@@ -61,18 +68,32 @@ kept:
 """
 
 import json
+from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import images, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kept_changes
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import new_programs, verdict
+
+
+def pull(module: AnsibleModule) -> list[str]:
+    """Return the images that the host did not have."""
+    pulled: list[str] = []
+    if {"imagepull", "all"} & {name.lower() for name in module.params["ignored"]}:
+        return pulled
+    try:
+        for image in module.params["images"]:
+            pulled += [image] * images.pull(module, image, "Make it available to all nodes.", required=False)
+    except Refusal as refusal:
+        module.warn(str(replace(refusal.problems[0], host=own_node.identity() or "")))
+    return pulled
 
 
 def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
@@ -110,7 +131,8 @@ def end(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "step": {"type": "str", "choices": ["begin", "end"], "default": "begin"},
+            "step": {"type": "str", "choices": ["pull", "begin", "end"], "default": "begin"},
+            "images": {"type": "list", "elements": "str", "default": []},
             "questions": {"type": "list", "elements": "dict", "default": []},
             "patches": {"type": "str", "no_log": True},
             "ignored": {"type": "list", "elements": "str", "default": []},
@@ -118,6 +140,9 @@ def main() -> None:
         supports_check_mode=True,
     )
     with reported(module):
+        if module.params["step"] == "pull":
+            diff = [difference(image, "", "pulled") for image in pull(module)]
+            module.exit_json(changed=bool(diff), diff=diff, kept=[])
         api, begins = kube_api.local_admin(), module.params["step"] == "begin"
         changed = begin(module, api) if begins else end(module, api)
         diff = [difference(path, "", "written" if begins else "deleted") for path in changed]

@@ -69,6 +69,13 @@ options:
         type: list
         elements: str
         default: [--version]
+  download_only:
+    description:
+      - Only download and verify the files, into C(/var/cache/kubeadm.ha). A later call installs and deletes them.
+      - A failed download is then a warning, because the later call tries again.
+    type: bool
+    default: false
+    version_added: 1.1.0
   timeout_seconds:
     description: How long to wait for an answer of a server.
     type: int
@@ -109,7 +116,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import download
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
@@ -119,6 +126,11 @@ PAUSE_SECONDS = 2.0
 
 def is_archive(url: str) -> bool:
     return url.endswith((".tgz", ".tar.gz"))
+
+
+def kept_path(binary: dict[str, Any]) -> str:
+    """It has no version, so a later upgrade replaces what an abandoned one has left."""
+    return os.path.join(constants.DOWNLOADS, os.path.basename([*binary["members"], binary["dest"]][0]))
 
 
 class Installer:
@@ -169,22 +181,39 @@ class Installer:
             ChangeFailed: the download, or the program in it, is not the expected one.
         """
         url, dest = platforms.for_this_host(binary["url"]), binary["dest"]
+        path = self._verified(binary)
+        if is_archive(url):
+            self._unpack(path, dest)
+        else:
+            self._place(path, dest, 0o755)
+        Path(path).unlink(missing_ok=True)
+        if self.found(binary) != self.wanted(binary):
+            raise ChangeFailed(
+                f"{dest}: found {self.found(binary)}, expected {self.wanted(binary)} [WrongProgram]. "
+                f"Correct the file at {url}."
+            )
+
+    def keep(self, binary: dict[str, Any]) -> bool:
+        """Download a file for a later ``install``. Return whether the host did not have it."""
+        if self._module.check_mode:
+            return not os.path.exists(kept_path(binary))
+        path = self._verified(binary)
+        if path != kept_path(binary):
+            self._place(path, kept_path(binary), 0o600)
+        return path != kept_path(binary)
+
+    def _verified(self, binary: dict[str, Any]) -> str:
+        url, kept = platforms.for_this_host(binary["url"]), kept_path(binary)
         expected = binary["sha256"] or self._published_checksum(url + binary.get("checksum_suffix", ".sha256"))
+        if os.access(kept, os.R_OK) and self._module.sha256(kept) == expected:
+            return kept
         path = self._fetch(url)
         digest = self._module.sha256(path)
         if digest != expected:
             raise ChangeFailed(
                 f"{url}: found SHA-256 {digest}, expected {expected} [Checksum]. Check the mirror and the proxy."
             )
-        if is_archive(url):
-            self._unpack(path, dest)
-        else:
-            self._place(path, dest, 0o755)
-        if self.found(binary) != self.wanted(binary):
-            raise ChangeFailed(
-                f"{dest}: found {self.found(binary)}, expected {self.wanted(binary)} [WrongProgram]. "
-                f"Correct the file at {url}."
-            )
+        return path
 
     def _fetch(self, url: str) -> str:
         # With pipelining, Ansible's default folder is missing on a new host. Ansible would create it with a warning.
@@ -242,6 +271,7 @@ def main() -> None:
                     "version_command": {"type": "list", "elements": "str", "default": ["--version"]},
                 },
             },
+            "download_only": {"type": "bool", "default": False},
             "timeout_seconds": {"type": "int", "default": 30},
         },
         supports_check_mode=True,
@@ -252,6 +282,13 @@ def main() -> None:
         found, wanted = installer.found(binary), installer.wanted(binary)
         if found == wanted:
             continue
+        if module.params["download_only"]:
+            try:
+                diffs += [difference(kept_path(binary), "", wanted)] * installer.keep(binary)
+            except (ChangeFailed, OSError) as error:
+                module.warn(without_secrets(str(error)))
+                break  # each further file would wait for the same server
+            continue
         installed.append(binary["dest"])
         diffs.append(difference(binary["dest"], found, wanted))
         try:
@@ -259,7 +296,7 @@ def main() -> None:
                 installer.install(binary)
         except (ChangeFailed, OSError, tarfile.TarError) as error:
             module.fail_json(msg=str(error), installed=installed[:-1])
-    module.exit_json(changed=bool(installed), installed=installed, architecture=platforms.architecture(), diff=diffs)
+    module.exit_json(changed=bool(diffs), installed=installed, architecture=platforms.architecture(), diff=diffs)
 
 
 if __name__ == "__main__":

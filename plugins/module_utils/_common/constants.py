@@ -60,6 +60,7 @@ CONTROL_PLANE_PORTS = (API_PORT, *KUBELET_PORTS, 10257, 10259)
 ETCD_PORTS = (ETCD_CLIENT_PORT, 2380, 2381)
 NODE_PORTS = (30000, 32767)
 
+DOWNLOADS = "/var/cache/kubeadm.ha"
 HAPROXY = "/etc/haproxy/haproxy.cfg"
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 # Where runs keep snapshots of etcd before they change it.

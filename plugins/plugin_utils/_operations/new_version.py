@@ -39,10 +39,29 @@ def questions(
                 (place, "kube-controller-manager", [flag]) for flag, place in gates.items() if version == path[-1]
             ]
             for place, program, flags in (one for one in asked if one[2]):
-                image = re.sub(r"kube-apiserver:.*", f"{program}:v{version}", own["image"])
+                image = _image(own["image"], program, version)
                 command = [program, *(f"--{flag}" for flag in flags)]
                 found.setdefault((image, *command), (host, {"place": place, "image": image, "command": command}))
     return {host: [one for other, one in found.values() if other == host] for host, _one in found.values()}
+
+
+def pulls(
+    source: Observation, path: Sequence[Version], rounds: Sequence[Collection[str]], nodes: Collection[str]
+) -> dict[str, list[str]]:
+    """By host, the images of Kubernetes that it gets. Only the new kubeadm knows those of etcd and CoreDNS."""
+    found: dict[str, list[str]] = {}
+    for version, hosts in zip(path, rounds) if source.control_plane else ():
+        places = dict.fromkeys(control_plane.SECTIONS, hosts)
+        if source.versions.get("kube_proxy"):
+            places["kube-proxy"] = {*hosts, *nodes}
+        for program, owners in places.items():
+            for host in sorted(owners):
+                found.setdefault(host, []).append(_image(source.control_plane["image"], program, version))
+    return found
+
+
+def _image(of_api_server: str, program: str, version: Version) -> str:
+    return re.sub(r"kube-apiserver:.*", f"{program}:v{version}", of_api_server)
 
 
 def _gates(looks: Mapping[str, Observation], recorded: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

@@ -202,3 +202,24 @@ def test_archive_with_the_checksum_and_version_of_containerd(host: Host, server:
     Path(f"{source}.sha256").rename(f"{source}.sha256sum")
     host.install(host.binary(source, version="2.3.4", checksum_suffix=".sha256sum"))
     assert not host.is_wanted(host.binary(source, version="3.4"))
+
+
+@pytest.fixture
+def downloads(tmp_path, monkeypatch):
+    monkeypatch.setattr(verified_binaries.constants, "DOWNLOADS", str(tmp_path / "kept"))
+    return tmp_path / "kept"
+
+
+@pytest.mark.parametrize("make", [program, archive])
+def test_earlier_download_is_installed_and_deleted(host, server, downloads, make):
+    binary = host.binary(source := make(server, "v1.20.2"))
+    assert [host._installer.keep(binary) for _call in range(2)] == [True, False]
+    source.unlink()
+    host.install(binary)
+    assert [*downloads.iterdir()] == []
+
+
+def test_earlier_download_with_another_checksum_is_not_installed(host, server, downloads):
+    host._installer.keep(host.binary(program(server, "v1.21.0"), version="v1.21.0"))
+    host.install(host.binary(program(server)))
+    assert "v1.21.0" in (downloads / "kubelet").read_text()  # an upgrade by two versions still needs it

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.machine_needs import Needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, turns, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import new_version, reboot, turns, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.plan import among
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
@@ -506,3 +506,13 @@ def test_coredns_of_kubespray_is_named_if_kubeadm_cannot_skip_it(present, target
     cluster.more = {"settings": {"cluster": f"certificatesDir: /etc/kubernetes/{folder}\n"}}
     made = upgrade.decide(cluster.wanted(NEWEST[target]), cluster.looks(), upgrade.Ask())
     assert (made.refusals, "CoreDNS" in {one.subject for one in made.warnings}) == ([], is_named)
+
+
+def test_hosts_pull_the_images_of_each_version_from_the_registry_of_the_cluster():
+    own = {"image": "registry.example.com:5000/k8s/kube-apiserver:v1.33.4"}
+    source = replace(Cluster.of("1.33.4").looks()["cp1"], control_plane=own)
+    asked = ([Version(34, 9), Version(35, 9)], [["cp2"], ["cp1", "cp2"]], ["cp1", "cp2", "w1"])
+    found = new_version.pulls(source, *asked)
+    assert found["w1"] == [f"registry.example.com:5000/k8s/kube-proxy:v1.{minor}.9" for minor in (34, 35)]
+    assert (len(found["cp1"]), len(found["cp2"])) == (5, 8)
+    assert "w1" not in new_version.pulls(replace(source, versions={}), *asked)  # Cilium can replace kube-proxy
