@@ -22,7 +22,7 @@ extends_documentation_fragment:
 options:
   step:
     description:
-      - V(pull) only pulls the O(images), on any node. A failure is a warning, because kubeadm and the kubelet try again.
+      - V(pull) only pulls the O(images), on any node. A failure is a warning, because the kubelet tries again.
       - V(end) applies the stored changes a last time, and deletes their record.
     type: str
     choices: [pull, begin, end]

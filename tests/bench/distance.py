@@ -17,6 +17,7 @@ from kubelab.settings import CONTROLLER_ADDRESS, SUBNET
 from kubelab.shell import output
 
 DEVICE, TABLE = "kubelab-far", "210"
+UNMASKED = f"iptables -w -t nat {{}} POSTROUTING -o {DEVICE} -j ACCEPT"  # the lab masquerades all but its bridge
 TUNSETIFF, IFF_TUN_NO_PI = 0x400454CA, 0x1001
 
 
@@ -39,8 +40,8 @@ def delayed(seconds, hosts=SUBNET):
     with open("/dev/net/tun", "r+b", buffering=0) as tunnel:
         fcntl.ioctl(tunnel, TUNSETIFF, struct.pack("16sH22x", DEVICE.encode(), IFF_TUN_NO_PI))
         output(f"ip link set {DEVICE} txqueuelen 10000 up".split())
-        output(f"ip address add {CONTROLLER_ADDRESS}/32 dev {DEVICE}".split())  # the lab masquerades other devices
         output(f"ip route add {hosts} dev {DEVICE} src {CONTROLLER_ADDRESS} table {TABLE}".split())
+        output(UNMASKED.format("-I").split())
         output(["ip", "rule", "add", *rule])
         (worker := threading.Thread(target=_forward, args=(tunnel, seconds, over))).start()
         try:
@@ -49,3 +50,4 @@ def delayed(seconds, hosts=SUBNET):
             over.set()
             worker.join()
             output(["ip", "rule", "del", *rule])
+            output(UNMASKED.format("-D").split())
