@@ -27,6 +27,10 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
             yield from _inside(name, value)
         elif isinstance(value, str) and re.fullmatch(r".*\s[#;].*", value):
             yield _doubt(name, "a comment in the value", "only the value", "Put a comment on a line of its own.")
+    for address in cluster["cluster_kube_proxy_configuration"].get("nodePortAddresses") or ():
+        if re.fullmatch(r"[\da-fA-F.:]+", str(address)):
+            subject, action = "cluster_kube_proxy_configuration.nodePortAddresses", "Add a prefix length, such as /32."
+            yield _doubt(subject, "an address, with which kube-proxy does not start", "a subnet", action)
     if cluster["cluster_helm_version"] == "v4.2.1":
         found = "v4.2.1, in which hooks of charts can hang"
         yield _doubt("cluster_helm_version", found, "another release", "Remove it to use the default.")

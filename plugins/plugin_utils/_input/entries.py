@@ -21,6 +21,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from . import documents, limits, variables
 
 _TYPES = {"adopt": bool, "skip_crds": bool, "wait": bool, "secret": bool, "timeout_seconds": int}
+_ENCRYPTED_PARTS = re.compile(r"!vault +\|-?\s+\$ANSIBLE_VAULT;|(?m:^sops:)(?s:.*)\bmac: ENC\[")
+_NOT_OF_ANSIBLE = "Correct the file. Only Helm reads it: put {{ in quotes, and remove !unsafe."
 
 
 @dataclass(frozen=True)
@@ -49,6 +51,8 @@ class Reader:
             if entry.get("content") is not None:
                 raise self._wrong(here, "src and content", "only one of them", "Remove the other.")
             entry["content"] = self._text(f"{here}.src", path)
+            if not entry["content"]:
+                raise self._wrong(f"{here}.src", f"nothing in {path}", "text", "Correct the file.")
         return entry
 
     def _values(self, here: str, path: Any) -> dict[str, Any]:
@@ -59,7 +63,8 @@ class Reader:
             raise Refusal([error.problem(self.host, here)]) from None
         except ValueError as error:  # it can quote a password that begins with * or !
             line = "".join(re.findall(r" in line \d+$", str(error)))
-            raise self._wrong(here, f"{path} with a mistake{line}", "YAML", "Correct the file.") from None
+            action = _NOT_OF_ANSIBLE if re.search(r": +(!unsafe\b|{{)", text) else "Correct the file."
+            raise self._wrong(here, f"{path} with a mistake{line}", "YAML", action) from None
         if not all(isinstance(one, dict) for one in found):
             raise self._wrong(here, f"no mapping in {path}", "the values of a chart", "Correct the file.")
         return {"text": text, "documents": found}
@@ -73,7 +78,8 @@ class Reader:
             with open(place, "rb") as stream:
                 content = stream.read(limits.VARIABLE.size + 1)
             limits.VARIABLE.check(len(content))
-            return documents.decoded(self.decrypt(content) if content.startswith(b"$ANSIBLE_VAULT;") else content)
+            if (text := documents.decoded(content)).lstrip().startswith("$ANSIBLE_VAULT;"):
+                text = documents.decoded(self.decrypt(text.lstrip().encode()))
         except limits.TooLarge as error:
             raise Refusal([error.problem(self.host, here)]) from None
         except OSError as error:
@@ -83,6 +89,10 @@ class Reader:
             raise self._wrong(here, f"other data in {place}", "text in UTF-8", "Correct the file.") from None
         except AnsibleError:
             raise Refusal([variables.unresolved(self.host, here, "decrypt", "")]) from None
+        if _ENCRYPTED_PARTS.search(text):
+            action = "Decrypt them, and encrypt the whole file with ansible-vault."
+            raise self._wrong(here, f"single encrypted values in {place}", "values that programs can read", action)
+        return text
 
     def _wrong(self, here: str, found: str, expected: str, action: str) -> Refusal:
         return Refusal([Problem(self.host, here, found, expected, action, "InvalidVariable")])

@@ -163,3 +163,29 @@ def test_example_of_the_manual_passes_the_checks(load, tmp_path, text):
     groups = {"load_balancers": ["lb1", "lb2"]} if "cluster_virtual_" in text and "kube-vip" not in text else {}
     found = load(re.sub(r"ansible\.builtin\.|\.\./files/", "", text), groups, **more)
     assert [*map(str, action.input_problems(found))] == []
+
+
+@pytest.mark.parametrize(("before", "encoding"), [("", "utf-8-sig"), ("", "utf-16"), ("\r\n", "utf-8")])
+def test_file_of_ansible_vault_is_decrypted_after_an_editor_has_saved_it(load, tmp_path, before, encoding):
+    (tmp_path / "a").write_text(before + VaultLib(VAULT).encrypt("geheim").decode(), encoding)
+    assert [one.content for one in load(FILE + "src: a").profile.files] == ["geheim"]
+
+
+@pytest.mark.parametrize(
+    ("entry", "text", "words"),
+    [
+        (FILE + "src: a", "a: !vault |\n  $ANSIBLE_VAULT;1.1;AES256\n  3030", "the whole file"),
+        (FILE + "src: a", "", "nothing in a"),
+        (CHART + "values_files: [a]", "a: ENC[AES256_GCM]\nsops:\n  mac: ENC[AES256_GCM]", "the whole file"),
+        (CHART + "values_files: [a]", "a: {{ b }}", "in quotes"),
+    ],
+)
+def test_file_that_no_program_could_use_is_refused(load, tmp_path, entry, text, words):
+    (tmp_path / "a").write_text(text)
+    assert words in " ".join(map(str, action.input_problems(load(entry))))
+
+
+@pytest.mark.parametrize(("address", "count"), [("192.0.2.1", 1), ("192.0.2.1/32", 0), ("primary", 0)])
+def test_address_for_node_ports_needs_a_prefix_length(load, address, count):
+    found = load(f"cluster_kube_proxy_configuration: {{nodePortAddresses: [{address}]}}").details({}).warnings
+    assert [one.code for one in found] == ["DoubtfulValue"] * count
