@@ -85,6 +85,15 @@ def test_deleted_objects_fail_the_report_until_a_run_restores_them(shop):
     shop.expect_clients(blocked=True)
 
 
+def test_report_finds_a_deleted_definition_and_a_run_restores_it(shop):
+    shop.kubectl("delete customresourcedefinition tlsroutes.gateway.networking.k8s.io")
+    found, text = shop.health()
+    assert "GatewayController" in found["fail"], text
+    succeed(shop.cluster.run("site"))
+    shop.kubectl("-n traefik delete pods --all")
+    shop.expect_served(ADDRESS)
+
+
 def test_rules_stay_while_a_node_has_no_pod_of_kube_router(shop):
     patch = '{"spec": {"template": {"spec": {"nodeSelector": {"node-role.kubernetes.io/control-plane": ""}}}}}'
     shop.kubectl(f"-n kube-system patch daemonset kube-router-policies -p '{patch}'")

@@ -18,7 +18,17 @@ POLICIES, STORAGE, GATEWAY_API, GATEWAY = NAMES = ("kube-router", "local-path-pr
 _CLASSES = {STORAGE: "/apis/storage.k8s.io/v1/storageclasses", GATEWAY: "/apis/networking.k8s.io/v1/ingressclasses"}
 _OF_CLUSTER = ("ClusterRole", "ClusterRoleBinding", "GatewayClass", "IngressClass", "StorageClass")
 _OF_NAMESPACE = ("ConfigMap", "DaemonSet", "Deployment", "Gateway", "Role", "RoleBinding", "Service", "ServiceAccount")
-_DEFINITIONS = ("GatewayClass", "Gateway", "HTTPRoute", "GRPCRoute")
+_GROUP = "gateway.networking.k8s.io"
+# After its next start, Traefik serves no route at all without one of these.
+_DEFINITIONS = {
+    "gatewayclasses",
+    "gateways",
+    "httproutes",
+    "grpcroutes",
+    "tlsroutes",
+    "referencegrants",
+    "backendtlspolicies",
+}
 
 
 def look(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
@@ -31,8 +41,10 @@ def look(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
     namespace, _slash, name = key.partition("/")
     found = {title: api.find(path) for title, path in paths(manifest, namespace)}
     if name == GATEWAY_API:
-        served = (api.find("/apis/gateway.networking.k8s.io/v1") or {}).get("resources", ())
-        found |= {f"the definition of {kind}": None for kind in {*_DEFINITIONS} - {one["kind"] for one in served}}
+        served = (api.find(f"/apis/{_GROUP}/v1") or {}).get("resources", ())
+        for plural in sorted(_DEFINITIONS - {one["name"] for one in served}):
+            path = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.{_GROUP}"
+            found[f"CustomResourceDefinition {plural}.{_GROUP}"] = api.find(path)
     return {
         "missing": sorted(title for title, one in found.items() if one is None),
         "faults": [[title, *fault] for title, one in found.items() if one for fault in faults(one)],
@@ -60,6 +72,8 @@ def faults(found: Document) -> Iterator[tuple[str, bool]]:
         wanted = found["spec"].get("replicas", status.get("desiredNumberScheduled", 0))
         if ready < max(wanted, 1):
             yield f"{ready} of {wanted} pods Ready", ready > 0
+    elif kind == "CustomResourceDefinition":
+        yield "no version v1, which Gateway API 1.5 has", False
     elif kind == "Service":
         if found["spec"]["type"] == "LoadBalancer" and not find(status, "loadBalancer.ingress"):
             yield "no external address", False
