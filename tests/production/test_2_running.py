@@ -85,12 +85,18 @@ def test_deleted_objects_fail_the_report_until_a_run_restores_them(shop):
     shop.expect_clients(blocked=True)
 
 
-def test_report_finds_a_deleted_definition_and_a_run_restores_it(shop):
+def test_report_finds_a_deleted_definition_and_a_lost_volume_and_its_advice_helps(shop):
+    host(WORKER).check_output("rm -r /opt/local-path-provisioner")
+    shop.kubectl("delete pods -l app=shop")
+    eventually(lambda: "does not exist" in shop.kubectl("get events"), "a failed mount")
     shop.kubectl("delete customresourcedefinition tlsroutes.gateway.networking.k8s.io")
     found, text = shop.health()
     assert "GatewayController" in found["fail"], text
+    assert f"Error: {WORKER}: claim shop/data: found no /opt/local-path-provisioner/" in text
     succeed(shop.cluster.run("site"))
     shop.kubectl("-n traefik delete pods --all")
+    shop.kubectl("delete deployment/shop persistentvolumeclaim/data")
+    shop.deploy()
     shop.expect_served(ADDRESS)
 
 

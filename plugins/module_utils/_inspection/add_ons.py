@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import socket
 from collections.abc import Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +22,17 @@ def waiting_claims(api: KubeApi) -> Iterator[list[str]]:
     for claim in api.each("/api/v1/persistentvolumeclaims") if last else ():
         if claim["status"].get("phase") == "Pending" and (error := last.get(claim["metadata"]["uid"])):
             yield [claim["spec"].get("storageClassName", ""), "{namespace}/{name}".format(**claim["metadata"]), error]
+
+
+def lost_volumes(api: KubeApi) -> Iterator[list[str]]:
+    """The class, the claim, the node and the folder of each local volume for whose missing folder a pod waits."""
+    for event in api.each("/api/v1/events?fieldSelector=reason=FailedMount"):
+        if lost := re.search(r'volume "([\w.-]+)" : path "(.*)" does not exist', event.get("message", "")):
+            pod = api.find("/api/v1/namespaces/{namespace}/pods/{name}".format(**event["involvedObject"]))
+            volume = (api.find(f"/api/v1/persistentvolumes/{lost[1]}") or {}).get("spec", {})
+            if pod and pod["status"]["phase"] == "Pending" and "claimRef" in volume:
+                claim = "{namespace}/{name}".format(**volume["claimRef"])
+                yield [volume.get("storageClassName", ""), claim, event["source"].get("host", ""), lost[2]]
 
 
 def closed_ports(api: KubeApi, namespaces: Collection[str], nodes: Collection[str]) -> list[list[str]]:

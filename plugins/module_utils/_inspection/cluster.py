@@ -71,7 +71,7 @@ class Cluster:
         stuck, full: see ``stuck_pods.look``.
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
-        waiting_claims, closed_ports: see ``add_ons``.
+        waiting_claims, lost_volumes, closed_ports: see ``add_ons``.
     """
 
     conditions: dict[str, dict[str, str]]
@@ -94,6 +94,7 @@ class Cluster:
     token_keys: list[str] = field(default_factory=list)
     old_apis: dict[str, int] = field(default_factory=dict)
     closed_ports: list[list[str]] = field(default_factory=list)
+    lost_volumes: list[list[str]] = field(default_factory=list)
     waiting_claims: list[list[str]] = field(default_factory=list)
 
     @classmethod
@@ -123,6 +124,7 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
         found = Cluster(
             dns_policies=policies_for_dns(api),
             waiting_claims=[*add_ons.waiting_claims(api)],
+            lost_volumes=[*add_ons.lost_volumes(api)],
             closed_ports=add_ons.closed_ports(api, {pod.name.partition("/")[0] for pod in critical}, sample),
             stuck=stuck,
             full=full,

@@ -59,6 +59,11 @@ def storage(state: State) -> Iterator[Finding]:
         action = "Set the annotation storageclass.kubernetes.io/is-default-class of the others to false."
         yield Finding(WARN, Problem(CLUSTER, "default StorageClass", some(defaults), "only one", action, _STORAGE))
     own = {one["name"] for one in classes if release and one["release"] == release.key}
+    for kind, claim, node, folder in state.cluster.lost_volumes:
+        if kind in own:
+            action = "Restore the folder. For an empty volume, delete the claim and its pod, and create them again."
+            lost = Problem(state.host_of(node), f"claim {claim}", f"no {folder}", "its data", action, _STORAGE)
+            yield Finding(FAIL, lost)
     for kind, claim, error in state.cluster.waiting_claims:
         if kind in own:
             # The other errors are those of the claim, such as the access mode ReadWriteMany.

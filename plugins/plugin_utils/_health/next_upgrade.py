@@ -15,11 +15,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 
 from . import drift
-from .finding import PASS, WARN, Finding, State, check
+from .finding import PASS, WARN, Finding, NotObserved, State, check
+
+
+def _expect_api(state: State) -> None:
+    if not state.control_planes:
+        raise NotObserved("no API server that shows the cluster")
 
 
 @check("RemovedAPI", "APIs that clients request", "none that the inventory's version lacks")
 def removed_apis(state: State) -> Iterator[Finding]:
+    _expect_api(state)
     asked: dict[tuple[str, int], list[str]] = {}
     for host, look in state.control_planes.items():
         for api in look.cluster_health.old_apis.items() if look.cluster_health else ():
@@ -34,6 +40,7 @@ def removed_apis(state: State) -> Iterator[Finding]:
 @check("ChangedByHand", "static pods, CoreDNS and kube-proxy", "what kubeadm would write")
 def rewritten(state: State) -> Iterator[Finding]:
     """A finding passes if the user can do nothing about it. The plan of an upgrade still names it."""
+    _expect_api(state)
     if not any(shown.by_hand for shown in state.hosts.values()):
         return
     known = {(one.problem.host, one.problem.subject) for one in drift.changed_by_hand(state)}

@@ -88,7 +88,8 @@ class Reader:
         except UnicodeError:
             raise self._wrong(here, f"other data in {place}", "text in UTF-8", "Correct the file.") from None
         except AnsibleError:
-            raise Refusal([variables.unresolved(self.host, here, "decrypt", "")]) from None
+            action = "Give its password, for example with --ask-vault-pass, and check that the file is complete."
+            raise self._wrong(here, f"no password that decrypts {place}", "one", action) from None
         if _ENCRYPTED_PARTS.search(text):
             action = "Decrypt them, and encrypt the whole file with ansible-vault."
             raise self._wrong(here, f"single encrypted values in {place}", "values that programs can read", action)

@@ -32,6 +32,7 @@ from .release import ABSENT, Release
 
 CILIUM, METRICS_SERVER, METALLB, POOL = pod_network.CILIUM, "metrics-server", "metallb", "metallb-pool"
 _OWN_CHARTS = Path(__file__).resolve().parents[3] / "playbooks/files"
+_WITHOUT_VARIABLE = "To change a preset, also set its variable. If you have turned the preset off, delete this entry."
 _PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
 _OPEN_END = 99
 
@@ -254,7 +255,7 @@ def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Pro
                 CLUSTER, one.subject, "state: absent for the pod network", "that it stays", action, "FixedSetting"
             )
         elif one.state != ABSENT and not one.chart:
-            action = "Add it. To change a preset, also set its variable." if one.name in PRESETS else "Add it."
+            action = _WITHOUT_VARIABLE if one.name in PRESETS else "Add it."
             yield _wrong(one, "no chart", "a name, an address or a path", action)
         elif one.state != ABSENT and not one.version and not one.path and not is_archive:
             yield _wrong(one, "no version", "one, so that each run installs the same", "Add it.")

@@ -77,7 +77,8 @@ def surprises(state: State, rewritten: Collection[str], path: Sequence[Version])
     """The warnings, if kubeadm upgrades these control planes to these versions."""
     if not rewritten:
         return
-    found = [*next_upgrade.removed_apis.function(state), *next_upgrade.rewritten.function(state)]
+    checks = (next_upgrade.removed_apis, next_upgrade.rewritten) if state.control_planes else ()
+    found = [one for check in checks for one in check.function(state)]
     yield from (one.problem for one in found if one.problem.host in (CLUSTER, *rewritten))
     recorded = state.api.settings.get("cluster", "") if state.control_planes else ""
     if path and dns.is_of_kubespray(recorded) and not dns.stays_in_upgrade(recorded, path[0].minor):

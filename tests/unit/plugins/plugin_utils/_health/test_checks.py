@@ -85,6 +85,11 @@ def test_dns_without_a_ready_pod_fails_also_if_the_rest_of_the_cluster_is_unknow
     assert ("fail", "cluster", "ClusterDNSNotReady") in found(state(planes={"cluster_health": None, "dns": dns}))
 
 
+def test_without_the_api_the_checks_for_an_upgrade_do_not_pass():
+    passed = {one.problem.code for one in checks.run(state(planes={"api_answers": False})) if one.status == "pass"}
+    assert not passed & {"RemovedAPI", "ChangedByHand"}
+
+
 def test_without_any_answer_nothing_that_needs_one_passes():
     given = State(WANTED, dict.fromkeys(NODES))
     assert {one.problem.code for one in checks.run(given) if one.status == "pass"} == set()
