@@ -107,8 +107,16 @@ class ControlGroup:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             self.set_frozen(False)
+            self._thaw_containers()
             time.sleep(0.02)
         return set()
+
+    def _thaw_containers(self) -> None:
+        """runc freezes a container for a moment. With cgroup v1, no signal ends a frozen process."""
+        switch, _frozen, thawed = self._freezer()
+        for below, _folders, _files in os.walk(switch.parent):
+            with contextlib.suppress(OSError):
+                Path(below, switch.name).write_text(thawed)
 
     def remove(self, seconds: float = 5) -> None:
         """Remove the empty group. The kernel may keep it for a moment after the last process has ended."""
