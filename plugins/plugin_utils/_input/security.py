@@ -62,7 +62,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
         if not isinstance(one, Mapping):
             yield _wrong(here, "no mapping", "one with path and content", "See the example in docs/variables.md.")
             continue
-        yield from unknown_keys(here, one, _FILE_KEYS)
+        yield from unknown_keys(here, one, _FILE_KEYS, {"dest": "Did you mean path?"})
         path, content, pods = one.get("path"), one.get("content"), one.get("pods", [])
         if not isinstance(path, str) or not re.fullmatch(r"(/[\w.-]{1,200}){2,12}", path, re.ASCII):
             shown = show(path) if re.fullmatch(r"[/~.].*", str(path)) else "no path, or a relative one"
