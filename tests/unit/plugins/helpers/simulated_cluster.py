@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -291,10 +291,10 @@ class SimulatedCluster:
         if joins and not (self.works and self.finished_phases >= {"upload-config/kubeadm", "bootstrap-token"}):
             raise Failed("no cluster to join yet")
         with (
+            mock.patch.object(facts, "finished_phases", lambda _api, _version: self.finished_phases),
             mock.patch.multiple(
-                facts,
+                own_node,
                 kubeadm_files=lambda: sorted(host.files),
-                finished_phases=lambda _api, _version: self.finished_phases,
                 has_run=lambda: host.has_run,
                 identity=lambda: host.identity,
                 etcd_state=lambda _timeout: self.etcd_of(host),
