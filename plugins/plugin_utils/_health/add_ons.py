@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_pol
 from .._subjects import add_ons, chart_steps
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
-_POLICIES, _STORAGE, _GATEWAY = (add_ons.CODES[one] for one in (POLICIES, STORAGE, GATEWAY))
+_POLICIES, _STORAGE, _GATEWAY = "PolicyEnforcement", "LocalStorage", "GatewayController"
 
 
 def _objects(state: State, preset: str, code: str) -> Iterator[Finding]:
