@@ -2,3 +2,5 @@
 minor_changes:
   - upgrade - all hosts download the new binaries and pull the images of Kubernetes before the first restart.
   - verified_binaries - the option ``download_only`` keeps a verified file for a later installation.
+bugfixes:
+  - health - asks a kubelet a second time before it reports ``KubeletUnreachable``.

@@ -100,4 +100,4 @@ def cluster_configuration(api: kube_api.KubeApi) -> str:
     Raises:
         RequestFailed: the API server does not answer.
     """
-    return ((api.find(constants.KUBEADM_CONFIG) or {}).get("data") or {}).get("ClusterConfiguration", "")
+    return str(((api.find(constants.KUBEADM_CONFIG) or {}).get("data") or {}).get("ClusterConfiguration", ""))
