@@ -52,6 +52,8 @@ _OFF = ("none", "", "false", "no", "off", "0", "show")
 # Ansible loads this file once, and then forks for each task and host. Each of these processes would search all that is
 # loaded for garbage, and so copy its memory.
 gc.freeze()
+# They end after one task. The first one for each module parses all its files, which makes many objects and no garbage.
+os.register_at_fork(after_in_child=lambda: gc.set_threshold(200_000))
 
 
 class ActionModule(PlanAction):

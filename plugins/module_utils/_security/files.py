@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import base64
+import functools
 import glob
 import hashlib
 import os
@@ -41,6 +42,7 @@ _OF_EACH_HOST = (
 )
 
 
+@functools.lru_cache(maxsize=64)
 def digest(path: str, content: bytes) -> str:
     """It appears in logs and manifests. So it is slow to compute, because a file can have a weak password."""
     return hashlib.pbkdf2_hmac("sha256", content, path.encode(), 20_000).hex()[:12]
