@@ -35,12 +35,14 @@ import kubespray
 import pods as many_pods
 import sites
 from kubelab.artifacts.images import Image
+from kubelab.releases import order
 from kubelab.settings import TOPOLOGIES
 from owner import create_owner
 from release import RELEASE, newest
 from support import INVENTORY, ROOT, STATE, api, cluster_id, executions, extended, host, rewritten
 
 DEAD = "cp3"
+CONTROL_PLANES, WORKERS, NEW = ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
 RELEASED = "9a8a4ced"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
 INSTALL_GOALS = {"stacked": 1.25, "external_etcd": 1.5}
@@ -283,14 +285,15 @@ def pods():
     return [*figures, Figure("module_mb_with_5000_pods", 150, memory, "the largest process of any module")]
 
 
+def idle(tree: Path = ROOT, inventory: Path = INVENTORY) -> None:
+    output = run("ansible-playbook", "site.yml", "-i", inventory, tree=tree)
+    if {*re.findall(r": ok=\d+\s+changed=(\d+)", output)} != {"0"}:
+        sys.exit(f"{output}\nThis run of {tree} should have changed nothing.")
+
+
 def unchanged() -> list[Figure]:
     """A run without changes, divided by that of the release. The trees take turns, because the load varies."""
     command = ("ansible-playbook", "site.yml", "-i", INVENTORY)
-
-    def idle(tree: Path) -> None:
-        output = run(*command, tree=tree)
-        if {*re.findall(r": ok=\d+\s+changed=(\d+)", output)} != {"0"}:
-            sys.exit(f"{output}\nThis run of {tree} should have changed nothing.")
 
     with tempfile.TemporaryDirectory() as folder:
         released = Path(folder)
@@ -307,23 +310,27 @@ def unchanged() -> list[Figure]:
 
 
 def presets():
-    """A run without changes with the presets for policies, storage and the gateway, divided by one before them."""
+    """A run without changes with the presets for policies, storage and the gateway, divided by one without them.
+
+    The two inventories take turns on one cluster, because the machine's speed changes within minutes. The pods of the
+    presets run during both, so the result also says how busy the processors are at rest, without and with these pods.
+    """
     if not add_ons.PRESENT:
         say("the presets need ADDONS=DIR")
         return []
-
-    def idle(inventory):
-        run("ansible-playbook", "site.yml", "-i", inventory)
-        time.sleep(30)  # new pods settle
-        return statistics.median(seconds(lambda: site(inventory=inventory)) for _round in range(5))
-
     new_lab("stacked")
     with tempfile.TemporaryDirectory() as folder, add_ons.repository() as url:
-        given = add_ons.mirrors()
-        without = idle(rewritten(Path(folder), lambda everything: everything["vars"].update(given)))
-        given |= {**add_ons.ALL, "cluster_charts": add_ons.entries(url)}
-        with_them = idle(rewritten(Path(folder), lambda everything: everything["vars"].update(given)))
-    return [ratio("noop_with_presets_over_without", 1.3, with_them, without)]
+        mirrors, inventories, at_rest = add_ons.mirrors(), [], []
+        for given in (mirrors, {**mirrors, **add_ons.ALL, "cluster_charts": add_ons.entries(url)}):
+            own = Path(tempfile.mkdtemp(dir=folder))
+            inventories.append(rewritten(own, lambda everything, given=given: everything["vars"].update(given)))
+            site(inventory=inventories[-1])
+            time.sleep(10)  # new pods settle
+            at_rest.append(with_load(lambda: time.sleep(15))[1])
+        rounds = [[seconds(lambda one=one: idle(inventory=one)) for one in inventories] for _round in range(5)]
+    without, with_them = map(statistics.median, zip(*rounds, strict=True))
+    found = ratio("noop_with_presets_over_without", 1.3, with_them, without)
+    return [dataclasses.replace(found, how=f"{found.how}; at rest {' and '.join(at_rest)}")]
 
 
 def delay():
@@ -494,13 +501,39 @@ def with_load(work: Callable[[], None]) -> tuple[float, str]:
     return took, text
 
 
-def three_runs(
-    build: Callable[[], None], prepare: Callable[[], None], add: Callable[[], None]
-) -> list[tuple[float, str]]:
-    """The first run, the second, and one for a further worker."""
-    took = [with_load(build), with_load(build)]
-    prepare()
-    return [*took, with_load(add)]
+def our_runs(folder, target):
+    lab("up", *CONTROL_PLANES, *WORKERS, NEW)
+    groups = {"control_plane": CONTROL_PLANES, "workers": WORKERS}
+    own = sites.Site(folder, groups, {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""})
+    inventory = own.inventory()
+    yield from [lambda: site(inventory=inventory)] * 2
+    groups["workers"] = [*WORKERS, NEW]
+    own.inventory()
+    yield lambda: site("--limit", NEW, inventory=inventory)
+    own.inventory(cluster_kubernetes_version=target)
+    yield lambda: run("ansible-playbook", "playbooks/upgrade.yml", "-i", inventory)
+
+
+def runs_of_kubespray(folder, target):
+    lab("up", *CONTROL_PLANES, *WORKERS, NEW)
+    with kubespray.ready(folder) as theirs:
+        theirs.prepare(CONTROL_PLANES, WORKERS)
+        yield from [lambda: theirs.play("cluster.yml")] * 2
+        theirs.prepare(CONTROL_PLANES, [*WORKERS, NEW])
+        yield lambda: theirs.play("scale.yml", "--limit", NEW)
+        given = theirs.upgrade_arguments(target)
+        yield lambda: theirs.play("upgrade-cluster.yml", *given)
+
+
+def plain_runs(_folder, target):
+    """The floor. Plain commands have no second run, so one module that does nothing takes its place."""
+    lab("up", "--topology", "stacked")
+    lab("up", NEW)
+    commands = plain_commands()
+    yield lambda: commands.build("stacked")
+    yield lambda: run("ansible", "control_plane:workers", "-m", "ping", "-i", INVENTORY)
+    yield lambda: commands.add_worker(NEW)
+    yield lambda: commands.upgrade(target)
 
 
 def over_kubespray() -> list[Figure]:
@@ -508,33 +541,31 @@ def over_kubespray() -> list[Figure]:
     if not kubespray.CHECKOUT:
         say("no comparison with kubespray: set KUBESPRAY=DIR")
         return []
-    control_planes, workers, new = ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
-    lab("down")
-    lab("up", *control_planes, *workers, new)
-    with tempfile.TemporaryDirectory() as folder, kubespray.ready(Path(folder)) as theirs:
-        say("three runs of site.yml ...")
-        local = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
-        groups = {"control_plane": control_planes, "workers": workers}
-        (Path(folder) / "ours").mkdir()
-        inventory = (own := sites.Site(Path(folder) / "ours", groups, local)).inventory()
-        ours = three_runs(
-            lambda: site(inventory=inventory),
-            lambda: (groups.update(workers=[*workers, new]), own.inventory()),
-            lambda: site("--limit", new, inventory=inventory),
-        )
-        say("three runs of kubespray, on new hosts ...")
+    goals, target = {"first_run": 7, "second_run": 70, "add_worker": 6, "upgrade": 3}, max(RELEASE.offered, key=order)
+    if target == RELEASE.version:
+        say("no upgrade: set KUBERNETES_VERSION=OLDER:NEWER")
+        del goals["upgrade"]
+
+    def measure(name, runs):
+        say(f"{name}, on new hosts: {', '.join(goals)} ...")
         lab("down")
-        lab("up", *control_planes, *workers, new)
-        theirs.prepare(control_planes, workers)
-        others = three_runs(
-            lambda: theirs.play("cluster.yml"),
-            lambda: theirs.prepare(control_planes, [*workers, new]),
-            lambda: theirs.play("scale.yml", "--limit", new),
-        )
-    goals = {"first_run": 7, "second_run": 70, "add_worker": 6}
+        with tempfile.TemporaryDirectory() as folder, contextlib.closing(runs(Path(folder), target)) as each:
+            took = [with_load(next(each)) for _goal in goals]
+        nodes = json.loads(host("cp1").check_output(f"{plain_commands().KUBECTL} get nodes -o json"))["items"]
+        found = [one["status"]["nodeInfo"]["kubeletVersion"] for one in nodes]
+        if found != [f"v{target}"] * len([*CONTROL_PLANES, *WORKERS, NEW]):
+            sys.exit(f"{name} has not done the same work: the nodes have {found}")
+        return took
+
+    sides = {"this collection": our_runs, "plain commands": plain_runs, "kubespray": runs_of_kubespray}
     return [
-        Figure(f"{key}_percent_of_kubespray", 100 / goal, 100 * one[0] / other[0], f"{one[1]} over {other[1]}")
-        for (key, goal), one, other in zip(goals.items(), ours, others, strict=True)
+        Figure(
+            f"{key}_percent_of_kubespray",
+            100 / goal,
+            100 * ours[0] / theirs[0],
+            f"{ours[1]} over {theirs[1]}; plain commands {plain[1]}",
+        )
+        for (key, goal), ours, plain, theirs in zip(goals.items(), *map(measure, sides, sides.values()), strict=True)
     ]
 
 

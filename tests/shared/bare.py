@@ -16,7 +16,7 @@ import sys
 from collections.abc import Callable, Collection, Iterable
 from concurrent.futures import ThreadPoolExecutor
 
-from kubelab.settings import STATE
+from kubelab.settings import HOSTS, STATE
 from release import RELEASE, variables
 
 FOUND = variables()
@@ -382,6 +382,18 @@ def replace(name: str) -> None:
         line = ssh("cp1", "kubeadm token create --print-join-command").strip()
         prepared.result()
     join(name, line, re.findall(r"\b[0-9a-f]{64}\b", printed)[-1])
+    connect_later(name)
+
+
+def add_worker(name: str) -> None:
+    NODES[name] = str(HOSTS[name].address)
+    prepare(name, "stacked")
+    join(name, ssh("cp1", "kubeadm token create --print-join-command").strip(), "")
+    connect_later(name)
+
+
+def connect_later(name: str) -> None:
+    """Add a node to the network of a running cluster, and wait until it is Ready."""
     found = networks()
     connect(name, found)
     route = f"ip route replace {found[name]} via {NODES[name]}"

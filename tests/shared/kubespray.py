@@ -141,10 +141,10 @@ def _runtime(folder, files):
     }
 
 
-def _downloads(files, of_runtime):
+def _downloads(files, of_runtime, version=RELEASE.version):
     """The variables with the addresses and checksums of all that it downloads."""
     lab = variables()
-    programs = f"{lab['cluster_release_url']}/{RELEASE.tag}/bin/linux/amd64"
+    programs = f"{lab['cluster_release_url']}/v{version}/bin/linux/amd64"
     urls = {name: f"{programs}/{name}" for name in ("kubelet", "kubectl", "kubeadm")}
     urls |= dict.fromkeys(("runc", "containerd", "nerdctl"), f"{files}/unused.tar.gz") | of_runtime
     urls["etcd"] = f"{files}/etcd.tar.gz"
@@ -192,6 +192,10 @@ class Kubespray:
         given = {"FILES": self._files, "CRICTL": self._downloads["crictl_download_url"]}
         bare.in_parallel(lambda name: (bare.ssh(name, script, **given), bridge(name)), new)
         routes(*control_planes, *workers)
+
+    def upgrade_arguments(self, version):
+        """The arguments of upgrade-cluster.yml, for an inventory without the container runtime."""
+        return "-e", json.dumps({"kube_version": version, **_downloads(self._files, {}, version)})
 
     def play(self, book, *argv):
         environment = {
