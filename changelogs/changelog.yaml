@@ -432,16 +432,22 @@ releases:
         - container_runtime - removes a byte order mark from the CA of a mirror.
         - etcd_restore - the folder of an interrupted earlier restore does not make
           the next one report success without restoring.
+        - export - a cluster of kubespray without ``dns.disabled`` gets ``addon/coredns``
+          in ``cluster_kubeadm_skip_phases``. The plan refused its ``clusterDNS``
+          before.
         - export - only the present hosts keep containerd's ``base_runtime_spec``
           and the path of runc, because new hosts lack these files. In an earlier
           export of a cluster of kubespray, move both from ``group_vars/all.yml``
           to the present hosts.
         - health - a virtual kubelet without ``/healthz`` no longer fails the report.
+        - health - asks a kubelet a second time before it reports ``KubeletUnreachable``.
         - health - checks cluster DNS and the pod network also if the Service has
           the name ``coredns``.
         - health, upgrade - find volumes that were mounted by hand into a control
           plane pod. The upgrade refuses to drop them.
         - health.yml - reports a ``hostPort`` that has no effect with Cilium.
+        - helm_release - the run no longer hangs on a chart with a large folder ``crds``,
+          or on a large chart in check or diff mode.
         - kubeadm_init - continues once if a proxy or load balancer closes the connection
           of kubeadm.
         - kubeadm_join - the reset before a repeated join no longer empties ``/var/lib/etcd``
@@ -487,6 +493,7 @@ releases:
         - remove_node, certificates, recover - changes in the inventory wait for ``site.yml``.
           A changed port of the load balancers does not close the endpoint during
           the removal of a control plane.
+        - reset - removes kube-proxy's tables of nftables, and its sets of addresses.
         - site - a kubelet setting that all kubelets have, and that only ``kubelet-config``
           lacks, is no longer among the changed settings.
         - site - accepts the kernel of the Red Hat family 9. It refuses new hosts
@@ -530,6 +537,9 @@ releases:
         - snapshot - runs for two clusters can use one folder at the same time.
         - upgrade - does not restart etcd with a newer patch release if ``imageTag``
           keeps it at its minor version.
+        - upgrade - from Kubernetes 1.32 on, the CoreDNS of kubespray stays, also
+          without ``dns.disabled``. For older versions, whose kubeadm cannot skip
+          it, the plan warns.
         - upgrade - refuses changed settings of the container runtime and of etcd
           hosts, which its plan does not show. Run ``site.yml`` first, or add ``UnappliedChange``
           to ``cluster_kubeadm_ignore_preflight_errors``.
@@ -564,6 +574,10 @@ releases:
           JUnit and metrics for Prometheus.
         - The playbook ``take_over_etcd.yml`` turns kubespray's etcd service into
           a stacked etcd, one member at a time, with the module ``kubespray_etcd``.
+        - The presets ``cluster_network_policy``, ``cluster_storage`` and ``cluster_gateway``
+          enforce network policies with kube-router, give a StorageClass with local-path-provisioner,
+          and serve Gateway API and Ingress with Traefik. ``inventories/sites/production.yml``
+          combines them with the hardened profile and backups.
         - bundle.yml - downloads all that an inventory needs. With ``cluster_bundle``,
           hosts need no server. ``artifacts.yml`` prints the list.
         - encryption - shows the state of encryption at rest, rotates its key, or
@@ -597,6 +611,8 @@ releases:
         - upgrade, reboot, remove_node - the plan asks the API what the drains would
           do, and names data that is lost or left behind.
       minor_changes:
+        - If Ansible waits in vain for the password prompt of sudo-rs, the plan names
+          the setting for Ubuntu 26.04.
         - Manifests, patches and variables have limits for their size and nesting.
           Input beyond them has the code ``InputLimit``.
         - Operations that change a cluster refuse a self-hosted control plane with
@@ -604,6 +620,9 @@ releases:
         - The module ``host_firewall`` opens firewalld or ufw for a cluster.
         - The module ``host_packages`` installs packages also if the lists of apt
           are empty, and waits ten minutes for its locks.
+        - The module ``kube_proxy_mode`` does the steps of such a change.
+        - The plan names a ``base_runtime_spec`` or a ``BinaryName`` in ``cluster_containerd_cri_settings``
+          that a host lacks (``RuntimeFile``).
         - The plan names hosts that are in none of the four groups, and variables
           that look like its own or those of kubespray.
         - The role and the module ``local_proxy`` run this proxy on a node. The lookup
@@ -611,6 +630,11 @@ releases:
         - With more than 20 hosts, equal hosts share a line in plans, messages, summaries
           and the recap.
         - bundle - ``bundle_systems`` accepts ``ubuntu-26.04``, which is untested.
+        - bundle - ``cluster_bundle_skip_images`` leaves out images of charts and
+          manifests.
+        - bundle - a bundle also has the images that charts and manifests name in
+          arguments, variables, custom resources and ConfigMaps. If one of them is
+          missing, the run only warns.
         - certificates - gives a kubelet a new client certificate if its file is lost.
         - cluster_charts - an entry can have ``values_files``, ``skip_crds`` and ``wait``.
         - cluster_control_plane_files - ``src`` names a file on the controller.
@@ -640,8 +664,12 @@ releases:
           and lost permissions, with which a program would not start again. Reboots
           and upgrades refuse to restart it.
         - health.yml - reports failed and missing releases of Helm.
+        - helm_release - the option ``force`` upgrades a release that has not changed,
+          to create its deleted objects again.
         - kubeconfigs - with the option ``only_renew``, it creates no kubeconfig and
           changes no binding.
+        - modules - they need less processor time, because hosts compile each of their
+          files once instead of twice.
         - node_drain - the option ``owner`` names who has cordoned the node. The playbooks
           leave the nodes of other owners cordoned.
         - node_drain - waits until volumes are detached, and does not wait for pods
@@ -683,6 +711,10 @@ releases:
           to a running cluster.
         - site - asks the servers for the files that new hosts need, and asks repositories
           with dnf, too.
+        - site - changes the mode of kube-proxy one node at a time, removes the rules
+          of the former mode, and tries a Service on each node. A node that fails
+          gets the former mode again. Nodes outside of the run now wait for a later
+          one.
         - site - downloads the programs for the architecture of each host, and repeats
           a failed download.
         - site - etcd's data folder gets the mode 0700.
@@ -710,6 +742,8 @@ releases:
         - snapshot - ``snapshot_public_key`` can be the path of a file.
         - snapshot - a snapshot also has the files that the control plane mounts or
           reads, and with etcd hosts the key of etcd's CA.
+        - upgrade - all hosts download the new binaries and pull the images of Kubernetes
+          before the first restart.
         - upgrade - asks the new binaries about flags and feature gates, and names
           requested APIs that the new version lacks.
         - upgrade - ends with a summary.
@@ -717,6 +751,8 @@ releases:
           patch that keeps those of static pods.
         - upgrade - prints the command for a rollback. The name of its snapshot has
           the former version.
+        - upgrade - the new controller manager and scheduler start as soon as the
+          old ones have ended, without the kubelet's pause.
         - upgrade - upgrades the container runtime while a node is drained, also without
           a new Kubernetes. CRI-O follows the minor version of Kubernetes.
         - upgrade - warns if CRI-O has another minor version than Kubernetes.
@@ -724,6 +760,8 @@ releases:
           ``reboot_max_nodes`` end a run early.
         - upgrade, reboot - refuse a drain after which pods could not start again,
           and wait for the workloads after each node.
+        - verified_binaries - the option ``download_only`` keeps a verified file for
+          a later installation.
       release_summary: This release adds a health report, scheduled backups, a restore
         after a total loss, a hardened profile, Helm charts, offline bundles for an
         air gap, node-local load balancers, and the move from kubespray. Only one
@@ -737,11 +775,17 @@ releases:
           ``erlangCookie``.
         - health, export - the support bundle and the export hide values with names
           such as ``dbPass``.
+        - helm_release - diffs and errors also hide secrets in flags and in embedded
+          files of the values, and below ``secureJsonData``.
         - recover - deletes the decrypted snapshot ``/var/backups/kubeadm.ha/recover.db``,
           which has all Secrets, after the restore. Each run with ``recover_apply``
           also deletes such a file of earlier runs, unless ``recover_snapshot`` names
           it.
         - reset - deletes snapshots that an interrupted restore or rehearsal has decrypted.
+        - site - the audit log has exec, attach, port-forward and proxy requests of
+          the service accounts in ``kube-system``. A running cluster gets this policy
+          with its next upgrade, or its next change of the control plane's settings.
+          Until then, the plan warns.
     fragments:
       - 1.1.0.yml
       - applications.yml
@@ -761,11 +805,16 @@ releases:
       - inputs.yml
       - local-proxy.yml
       - operations.yml
+      - presets.yml
+      - proxy-mode.yml
+      - public-charts.yml
+      - real-hosts.yml
       - restore.yml
       - runtimes.yml
       - scale.yml
       - security.yml
       - self-hosting.yml
+      - speed.yml
       - upstream.yml
     modules:
       - description: Import images of a bundle into containerd, and keep them there
@@ -813,6 +862,9 @@ releases:
         namespace: ''
       - description: Install packages from the repositories of a host
         name: host_packages
+        namespace: ''
+      - description: Change the mode of kube\-proxy, one node at a time
+        name: kube_proxy_mode
         namespace: ''
       - description: Turn kubespray's etcd service on this control plane into a stacked
           member
@@ -884,4 +936,4 @@ releases:
         - description: The value of a role's variable that had another name
           name: renamed
           namespace: null
-    release_date: '2026-12-29'
+    release_date: '2026-12-30'
