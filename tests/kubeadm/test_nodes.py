@@ -233,8 +233,9 @@ def test_new_pod_with_the_same_name_is_not_evicted(api: KubeApi, node: str) -> N
 
 
 def test_pod_that_does_not_end_fails_the_drain_unless_the_node_is_dead(
-    api: KubeApi, node: str, cluster: node_drain.Cluster
+    api: KubeApi, node: str, cluster: node_drain.Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(node_drain, "OVERDUE_SECONDS", 3600)  # on a busy machine, two drains outlast the real limit
     run_pod(api, "stuck", node, finalizers=["example.com/never"])
     with pytest.raises(Refusal, match="stuck"):
         drain(cluster, node, PATIENCE, check_mode=False)
@@ -242,6 +243,11 @@ def test_pod_that_does_not_end_fails_the_drain_unless_the_node_is_dead(
     dies.start()
     assert drain(cluster, node, PATIENCE, check_mode=False)["left"] == ["default/stuck"]
     dies.join()
+
+    set_ready(api, node, "True")
+    monkeypatch.setattr(node_drain, "OVERDUE_SECONDS", 1)
+    assert drain(cluster, node, 60, check_mode=False)["left"] == []
+    assert pods(api) == {"stuck"}
 
 
 def test_deleted_node_is_also_removed_from_the_configuration_of_kubeadm(api: KubeApi, node: str) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import json
+import os
 import re
 import stat
 import subprocess
@@ -15,7 +16,7 @@ import pytest
 import support
 from owner import OPENED, Owner, create_owner
 from release import RELEASE
-from support import CONTROL_PLANES, Run, api, host, lab, succeed
+from support import CONTROL_PLANES, ROOT, Run, api, host, lab, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import database, rehearsal
@@ -133,7 +134,7 @@ def test_rehearses_a_restore_on_a_running_control_plane_and_leaves_nothing(taken
     checked = succeed(owner.rehearse("--check"))
     assert "can be restored" not in checked.output
     run = succeed(owner.rehearse("-vvvv"))
-    assert f"{owner.snapshots[0]} can be restored." in " ".join(run.output.split())
+    assert f" {os.path.relpath(owner.snapshots[0], ROOT)} can be restored." in " ".join(run.output.split())
     assert {task.rpartition("| ")[2] for _host, task in run.changes} <= {"Install the encryption library"}
     assert programs() == before
     assert not host("cp1").file(rehearsal.FOLDER).exists
