@@ -557,7 +557,7 @@ def over_kubespray() -> list[Figure]:
             sys.exit(f"{name} has not done the same work: the nodes have {found}")
         return took
 
-    sides = {"this collection": our_runs, "plain commands": plain_runs, "kubespray": runs_of_kubespray}
+    sides = {"kubespray": runs_of_kubespray, "this collection": our_runs, "plain commands": plain_runs}
     return [
         Figure(
             f"{key}_percent_of_kubespray",
@@ -565,7 +565,7 @@ def over_kubespray() -> list[Figure]:
             100 * ours[0] / theirs[0],
             f"{ours[1]} over {theirs[1]}; plain commands {plain[1]}",
         )
-        for (key, goal), ours, plain, theirs in zip(goals.items(), *map(measure, sides, sides.values()), strict=True)
+        for (key, goal), theirs, ours, plain in zip(goals.items(), *map(measure, sides, sides.values()), strict=True)
     ]
 
 
