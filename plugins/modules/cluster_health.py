@@ -143,6 +143,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
@@ -150,12 +151,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, facts, own_node, pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, cluster_facts, own_node, pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, verdicts, verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, pods, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
 API_SERVER_PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver"
 
@@ -216,10 +218,17 @@ def ready_api_servers() -> set[str]:
     return {pod["spec"]["nodeName"] for pod in servers if kube_api.is_ready(pod)}
 
 
+def ca_hash() -> str | None:
+    try:
+        return x509.parse_all(read_text(constants.CLUSTER_CA) or "")[0].public_key_hash
+    except (x509.MalformedCertificate, OSError):
+        return None
+
+
 def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
     """The current state of the cluster, and its problems."""
     problems = []
-    api = facts.api_state(None)
+    api = cluster_facts.api_state(None)
     nodes = api.get("nodes", {})
     if not api["answers"]:
         subject, action = "API server of this host", "See the kubelet's journal on this host."
@@ -242,7 +251,7 @@ def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
         subject, action = f"control plane endpoint {options['endpoint']}", "Check the load balancer."
         problems.append(Problem(CLUSTER, subject, str(error), "an API server", action, "EndpointUnreachable"))
     return {
-        "ca": facts.look_at_certificates().public_keys.get(constants.CLUSTER_CA),
+        "ca": ca_hash(),
         "nodes": nodes,
         "dns": api.get("dns", {}),
         "network": api.get("network", {}),

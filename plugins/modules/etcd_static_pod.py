@@ -96,7 +96,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names, restore_record, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, restore_record, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_DATA_DIR, ETCD_MANIFEST
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
@@ -125,7 +125,7 @@ class StaticPod:
         self.manifest = read_text(ETCD_MANIFEST) or ""
         self.flags = static_pods.flags_of(self.manifest)
         self.has_data = os.path.isdir(f"{self.place.data_dir}/member")
-        self._configuration = read_text(etcd_pod.CONFIGURATION) or ""
+        self._configuration = read_text(constants.ETCD_CONFIGURATION) or ""
         self.diff: list[dict[str, str]] = []
 
     def differs(self, first_start: dict[str, str]) -> bool:
@@ -133,7 +133,7 @@ class StaticPod:
         wanted = self._text(first_start)
         if self.manifest and self._configuration == wanted:
             return False
-        self.diff = [difference(etcd_pod.CONFIGURATION, self._configuration, wanted)]
+        self.diff = [difference(constants.ETCD_CONFIGURATION, self._configuration, wanted)]
         return True
 
     def write(self, first_start: dict[str, str]) -> None:
@@ -144,12 +144,12 @@ class StaticPod:
         """
         text = self._text(first_start)
         self._kubeadm.run(["init", "phase", "etcd", "local"], config=text)
-        write_atomic(etcd_pod.CONFIGURATION, text.encode(), 0o600)
+        write_atomic(constants.ETCD_CONFIGURATION, text.encode(), 0o600)
 
     def put_back(self) -> None:
         """Restore the old manifest."""
         write_atomic(ETCD_MANIFEST, self.manifest.encode(), 0o600)
-        write_atomic(etcd_pod.CONFIGURATION, self._configuration.encode(), 0o600)
+        write_atomic(constants.ETCD_CONFIGURATION, self._configuration.encode(), 0o600)
 
     def _text(self, first_start: dict[str, str]) -> str:
         options = self._options

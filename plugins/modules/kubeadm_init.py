@@ -112,7 +112,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir as etcd_data
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.join import data_dir
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, facts, own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts, etcd_first_start, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -153,7 +153,7 @@ def reason_to_run(version: versions.Version, skip_phases: list[str], node_name: 
         return "no cluster on this host", False
     try:
         api = kube_api.local_admin()
-        phase = phases.first_missing_phase(facts.finished_phases(api, version), skip_phases)
+        phase = phases.first_missing_phase(cluster_facts.finished_phases(api, version), skip_phases)
         registered = node_name is None or api.find(f"/api/v1/nodes/{node_name}") is not None
     except RequestFailed as error:
         if own_node.has_run():
@@ -211,7 +211,7 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     # The argument --skip-phases replaces the list in the configuration, so it needs both lists.
     named = [*(description.node.get("skipPhases") or ()), *options["skip_phases"]]
     skip_phases = kubeadm_config.skipped_phases(description.cluster, named)
-    finished = facts.finished_phases(kube_api.local_admin(), version) if options["phases"] else []
+    finished = cluster_facts.finished_phases(kube_api.local_admin(), version) if options["phases"] else []
     missing = [phase for phase in options["phases"] if phase not in finished]
     if options["phases"]:
         reason, again = f"no objects of {', '.join(missing)}" if missing else None, True

@@ -110,11 +110,14 @@ import contextlib
 import os
 import re
 import shutil
+import ssl
 import tarfile
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.urls import make_context
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
@@ -215,13 +218,18 @@ class Installer:
             )
         return path
 
+    @cached_property
+    def _tls(self) -> ssl.SSLContext:
+        """Ansible would read all of the system's CAs again for each file."""
+        return make_context()
+
     def _fetch(self, url: str) -> str:
         # With pipelining, Ansible's default folder is missing on a new host. Ansible would create it with a warning.
         with contextlib.suppress(OSError, RuntimeError):
             os.makedirs(Path.home() / ".ansible/tmp", mode=0o700, exist_ok=True)
         path = os.path.join(self._module.tmpdir, "download")
         try:
-            download.save(url, path, PAUSE_SECONDS, timeout=self._timeout)
+            download.save(url, path, PAUSE_SECONDS, timeout=self._timeout, context=self._tls)
         except download.ERRORS as error:
             text = f"Failure downloading {url}: found {error}, expected the file [PackageRepository]."
             raise ChangeFailed(without_secrets(f"{text} Check the version, the server and the proxy.")) from error
@@ -236,14 +244,16 @@ class Installer:
 
     def _unpack(self, archive_path: str, dest: str) -> None:
         """Install the regular files of an archive, without their folders."""
+        modes = {}
         with tarfile.open(archive_path) as archive:
-            for member in archive.getmembers():
+            for member in archive:  # a list of the members would decompress everything once more
                 source, name = archive.extractfile(member) if member.isfile() else None, os.path.basename(member.name)
                 if source:
-                    path = os.path.join(self._module.tmpdir, name)
-                    with open(path, "wb") as file:
+                    with open(os.path.join(self._module.tmpdir, name), "wb") as file:
                         shutil.copyfileobj(source, file)
-                    self._place(path, os.path.join(dest, name), 0o755 if member.mode & 0o111 else 0o644)
+                    modes[name] = 0o755 if member.mode & 0o111 else 0o644
+        for name, mode in modes.items():
+            self._place(os.path.join(self._module.tmpdir, name), os.path.join(dest, name), mode)
 
     def _place(self, path: str, dest: str, mode: int) -> None:
         os.makedirs(os.path.dirname(dest), exist_ok=True)

@@ -20,7 +20,6 @@ from kubelet import Kubelet
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
@@ -140,7 +139,7 @@ def host(
     monkeypatch.setattr(stopped_pods, "FOLDER", str(root / "aside"))
     monkeypatch.setattr(etcd_restorer, "ONE_SHOT", str(manifests / "etcd-restore.yaml"))
     monkeypatch.setattr(etcd_restorer, "POD_LOGS", str(root / "logs"))
-    monkeypatch.setattr(etcd_pod, "CONFIGURATION", str(root / "cause"))
+    monkeypatch.setattr(constants, "ETCD_CONFIGURATION", str(root / "cause"))
     monkeypatch.setattr(etcd_restorer, "kubernetes_ca", lambda: public_key_hash)
     local_etcd.begin(3)
     first = local_etcd.processes["m0"]

@@ -49,6 +49,8 @@ ENCRYPTION_FOLDER = f"{OWN_FILES}/encryption"
 ENCRYPTION_FILE = f"{ENCRYPTION_FOLDER}/config.yaml"
 
 ETCD_MANIFEST = f"{MANIFESTS}/etcd.yaml"
+# The configuration from which kubeadm last wrote the manifest of an etcd host. It is written after the manifest.
+ETCD_CONFIGURATION = "/etc/kubernetes/kubeadm-etcd.yaml"
 ETCD_DATA_DIR = "/var/lib/etcd"
 ETCD_CLIENT_PORT = 2379
 # With this drop-in, the kubelet of an etcd host runs static pods without a cluster.

@@ -13,19 +13,19 @@ from http.client import HTTPException
 from typing import Any
 from urllib.error import HTTPError
 
-from ansible.module_utils.urls import open_url
+from ansible.module_utils.urls import Request
 
 ERRORS = (OSError, HTTPException, ValueError)
 _ATTEMPTS = 3
 
 
 def save(url: str, path: str, pause: float, **options: Any) -> None:
-    """Raises the last of the ``ERRORS``. The pause grows with each attempt. The options are those of ``open_url``."""
+    """Raises the last of the ``ERRORS``. The pause grows with each attempt. ``Request.open`` gets the options."""
     for attempt in range(1, _ATTEMPTS + 1):
         try:
-            answer = open_url(url, http_agent="ansible-httpget", **options)
+            answer = Request().open("GET", url, http_agent="ansible-httpget", **options)
             with contextlib.closing(answer), open(path, "wb") as file:
-                shutil.copyfileobj(answer, file)
+                shutil.copyfileobj(answer, file, 1 << 20)
                 if getattr(answer, "length", None):  # Python does not report a connection that ends too early
                     raise HTTPException("an incomplete answer")
             return

@@ -228,7 +228,7 @@ def check_record(external: Mapping[str, Any], record: Mapping[str, Any]) -> list
 
     Args:
         external: the result of ``described``.
-        record: see ``facts.cluster_etcd``.
+        record: see ``cluster_facts.cluster_etcd``.
     """
     names = dict(zip(FILE_VARIABLES, pki.ETCD_CLIENT_FIELDS))
     recorded = record.get("files", {})

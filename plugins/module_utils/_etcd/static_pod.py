@@ -19,11 +19,6 @@ from .._kubeadm.values import arguments
 NEW = "new"
 EXISTING = "existing"
 
-# The configuration from which kubeadm last wrote the manifest. It is written after the manifest.
-CONFIGURATION = "/etc/kubernetes/kubeadm-etcd.yaml"
-
-_KUBERNETES = re.compile(r'"kubernetesVersion": "v([^"]+)"')
-
 # Such as registry.k8s.io/etcd:3.5.24-0 and quay.io/coreos/etcd:v3.5.26, also with a digest.
 _TAG = re.compile(r":v?(\d+\.\d+\.\d+)[\w.-]*(?:@\S+)?$", re.ASCII)
 
@@ -95,12 +90,6 @@ def description(
     }
     etcd = {"local": {**local, "dataDir": place.data_dir, "extraArgs": flags}}
     return kubeadm_config.Description(cluster={**cluster, "etcd": etcd}, node=node, kubelet={}, kube_proxy={})
-
-
-def kubernetes_of(configuration: str) -> str:
-    """The Kubernetes version in the text of ``CONFIGURATION``; empty without one."""
-    found = _KUBERNETES.search(configuration)
-    return found[1] if found else ""
 
 
 def version_of(image: str) -> str:

@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import glob
 import json
 import os
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from .._common import constants, https_json
 from .._common.files import read_text
@@ -54,7 +55,8 @@ def mounts_of(manifest: str) -> list[str]:
     return _MOUNT.findall(manifest)
 
 
-def volumes_of(manifest: str, key: str = "mountPath") -> dict[str, str]:
+@functools.lru_cache(maxsize=16)  # each flag that names a file asks twice
+def volumes_of(manifest: str, key: str = "mountPath") -> Mapping[str, str]:
     """By the name of a volume, the value of this key."""
     items = [" ".join(item.split()) + " " for item in re.split(r"^ *- (?=\w+:)", manifest, flags=re.MULTILINE)]
     pairs = ((re.search(r"\bname: (\S+)", item), re.search(rf"\b{key}: ['\"]?([^\s'\"]+)", item)) for item in items)
@@ -72,6 +74,11 @@ def host_path_of(manifest: str, path: str) -> str:
     mounts = {mount: folders[name] for name, mount in volumes_of(manifest).items() if name in folders}
     mount = max((one for one in mounts if f"{path}/".startswith(f"{one}/")), key=len, default=None)
     return path if mount is None else mounts[mount] + path[len(mount) :]
+
+
+def etcd_folder_of(manifest: str, default: str = constants.ETCD_DATA_DIR) -> str:
+    """The folder of the host with the data of this manifest's etcd."""
+    return host_path_of(manifest, flags_of(manifest).get("data-dir") or default)
 
 
 def named_files(manifest: str) -> list[str]:

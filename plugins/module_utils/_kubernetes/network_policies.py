@@ -22,7 +22,7 @@ def ignored(network: Mapping[str, Any]) -> list[Problem]:
     """The problem that objects exist which have no effect.
 
     Args:
-        network: see ``facts.cluster_network``; may be empty.
+        network: see ``cluster_facts.cluster_network``; may be empty.
     """
     policies = network.get("ignored_policies")
     if not policies:

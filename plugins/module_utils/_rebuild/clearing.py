@@ -23,7 +23,6 @@ from ansible.module_utils.basic import AnsibleModule
 from .._common import constants
 from .._common.files import finish_together, read_text, write_atomic
 from .._etcd import data_dir as etcd_data
-from .._etcd import static_pod
 from .._host import container_runtimes, endpoint_use, leftovers, own_node, static_pods, stopped_pods
 from .._host.virtual_ip_probe import KUBE_VIP_MANIFEST
 from .._pki import files as pki
@@ -108,7 +107,7 @@ def _remove_network(module: AnsibleModule) -> None:
 
 def _move_files(own: Mapping[str, Any]) -> list[str]:
     finish_together(pki.FOLDER)
-    paths = [*map(stopped_pods.manifest, _PODS), stopped_pods.FOLDER, static_pod.CONFIGURATION, endpoint_use.FORMER]
+    paths = [*map(stopped_pods.manifest, _PODS), stopped_pods.FOLDER, constants.ETCD_CONFIGURATION, endpoint_use.FORMER]
     paths += [f"{constants.KUBELET}/{name}" for name in ("pki", "instance-config.yaml", "kubeadm-flags.env")]
     paths += [os.path.dirname(pki.NEXT_CA.public)]
     # An older kubelet does not start with the checkpoints of a newer one.

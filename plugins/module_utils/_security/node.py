@@ -20,7 +20,7 @@ from .._common import constants
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import WRITTEN, find_program, read_text
 from .._common.https_json import verified_context
-from .._host import facts, static_pods, systemd
+from .._host import static_pods, systemd
 from .._pki.expiry import KUBELET_REQUESTED_SERVING
 from . import keys
 
@@ -74,7 +74,8 @@ def permissions(parts: Collection[str], run: systemd.Runner, etcd_folder: str = 
     modes |= {path: 0o600 for pattern in _OF_KUBEADM if strict for path in glob.glob(pattern)}
     modes = {os.path.realpath(path): mode for path, mode in modes.items() if strict or undone}
     modes |= {constants.ENCRYPTION_FILE: 0o600, keys.RETIRED: 0o600}
-    folder = facts.etcd_files()["folder"] or etcd_folder
+    manifest = read_text(constants.ETCD_MANIFEST) or ""
+    folder = static_pods.etcd_folder_of(manifest) if static_pods.flags_of(manifest) else etcd_folder
     for path, mode in {**modes, folder: 0o700}.items():
         if os.path.exists(path) and (found := stat.S_IMODE(os.stat(path).st_mode)) != mode:
             yield Change(f"mode of {path}", f"{found:04o}", f"{mode:04o}", partial(os.chmod, path, mode))

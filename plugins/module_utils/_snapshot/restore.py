@@ -27,7 +27,6 @@ from .._common.https_json import JsonClient, RequestFailed, url
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
-from .._etcd import static_pod as etcd_pod
 from .._host import pod_logs, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import x509
@@ -389,7 +388,7 @@ class Restorer:
         path = stopped_pods.aside(stopped_pods.ETCD)
         text = read_text(path)
         if text is not None:
-            _rewrite(etcd_pod.CONFIGURATION, restore_steps.protected_configuration)
+            _rewrite(constants.ETCD_CONFIGURATION, restore_steps.protected_configuration)
             _rewrite(path, restore_steps.protected)
             stopped_pods.put_back([stopped_pods.ETCD])
             # A kubelet that has had no API since its start does not notice that the old pod is gone.

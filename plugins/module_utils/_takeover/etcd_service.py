@@ -23,6 +23,7 @@ from .._etcd import client as etcd
 from .._etcd import membership, static_pod
 from .._host import (
     api_servers,
+    cluster_facts,
     facts,
     guarded,
     init_phase,
@@ -65,7 +66,7 @@ class Service:
         self._address = static_pods.local_endpoint_of(manifest).get("advertiseAddress", "")
         self._api = api_servers.answering_api()
         self.recorded = own_node.cluster_configuration(self._api)
-        self.is_done = facts.cluster_etcd(self.recorded).get("topology") == "stacked"
+        self.is_done = cluster_facts.cluster_etcd(self.recorded).get("topology") == "stacked"
         if not self.is_done and "data-dir" not in self._flags:
             expected, action = "the settings of a member of kubespray", "This etcd stays an existing etcd."
             raise Refusal([Problem(self._host, ENVIRONMENT, "none", expected, action, CODE)])

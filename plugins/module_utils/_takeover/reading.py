@@ -16,8 +16,8 @@ from typing import Any
 from .._common import constants, versions
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
-from .._etcd import static_pod
 from .._host import (
+    cluster_facts,
     facts,
     kubespray_proxy,
     local_proxy,
@@ -49,7 +49,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
     releases = (versions.find(one["version"]) for one in installed["programs"].values())
     version = next(filter(None, releases), None) or versions.parse(f"1.{versions.NEWEST_MINOR}.0")
     is_control_plane = constants.POD_MANIFESTS[0] in present
-    api = facts.api_state(version, timeout) if is_control_plane and constants.ADMIN_CONF in present else None
+    api = cluster_facts.api_state(version, timeout) if is_control_plane and constants.ADMIN_CONF in present else None
     pods = {os.path.basename(path) for path in glob.glob(f"{constants.MANIFESTS}/*")}
     return {
         **installed,
@@ -60,7 +60,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "control_plane": facts.control_plane() if is_control_plane else None,
         "files": _files() if is_control_plane else {},
         "etcd": facts.etcd_files(),
-        "etcd_configuration": read_text(static_pod.CONFIGURATION) or "",
+        "etcd_configuration": read_text(constants.ETCD_CONFIGURATION) or "",
         "kubelet": facts.kubelet(),
         "kubelet_flags": next((flags for _pid, flags in static_pods.processes("kubelet")), {}),
         "cri_socket": own_node.cri_socket(version),

@@ -100,7 +100,7 @@ def kept_for(variables: Mapping[str, Any], found: Mapping[str, Any]) -> str:
 
     Args:
         variables: values of ``cluster_*`` variables, by name.
-        found: see ``facts.cluster_network``.
+        found: see ``cluster_facts.cluster_network``.
     """
     kept = next((f"1.{minor}.0" for minor, tag, _sum in _CALICO_RELEASES if tag == found.get("release")), "")
     if (

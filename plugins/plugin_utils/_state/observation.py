@@ -126,17 +126,17 @@ class Observation:
         api_answers: the host's own API server answers.
         api_error: why it does not answer; empty if it answers, or if there is none.
         api_forbids: it is ready, but the user of admin.conf has no permissions.
-        api_emptied: its etcd has lost the cluster's data; see ``facts.has_lost_data``.
+        api_emptied: its etcd has lost the cluster's data; see ``cluster_facts.has_lost_data``.
         nodes: the cluster's nodes from this API server; see ``client.describe_node``.
         labels: their labels and taints; see ``node_labels.describe``.
         init_phases: completed phases of kubeadm init, by the objects in this API server.
         subnets: the subnets with which the cluster was created, by ``cluster_*`` variable; see
-            ``facts.cluster_subnets``.
-        etcd_record: topology and endpoints of etcd in the cluster's configuration; see ``facts.cluster_etcd``.
-        network: the recorded pod network; see ``facts.cluster_network``.
+            ``cluster_facts.cluster_subnets``.
+        etcd_record: topology and endpoints of etcd in the cluster's configuration; see ``cluster_facts.cluster_etcd``.
+        network: the recorded pod network; see ``cluster_facts.cluster_network``.
         dns: the state of cluster DNS; see ``dns.describe``.
         versions: versions of the control plane; see ``components.describe``.
-        settings: kubeadm's configurations in the cluster; see ``facts.cluster_settings``.
+        settings: kubeadm's configurations in the cluster; see ``cluster_facts.cluster_settings``.
         budgets: PodDisruptionBudgets that allow no eviction, and the nodes of their pods; see ``disruptions.blocked``.
         control_plane: the settings of its control plane pods; see ``facts.control_plane``.
         members: etcd members from the host's own member; see ``client.Member``.
@@ -154,8 +154,8 @@ class Observation:
         certificates: those that expire soon; see ``Expiry.as_dict``.
         stray_manifests: see ``static_pods.strays``.
         self_hosted: see ``self_hosted.found``.
-        servers: see ``facts.published_servers``.
-        permits_proxies: see ``facts.api_state``.
+        servers: see ``cluster_facts.published_servers``.
+        permits_proxies: see ``cluster_facts.api_state``.
         security: see there.
         backup: see ``installed.look``.
         releases: those of Helm; see ``releases.look``. Empty if they were not asked for.

@@ -15,7 +15,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import check as kubeadm_check
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
@@ -185,7 +185,7 @@ class Configuration:
                 CLUSTER, source.title, "no objects of Kubernetes", "a cluster", "Use another snapshot.", "EtcdDataLost"
             )
         networks = {constants.POD_SUBNET: wanted.pods, constants.SERVICE_SUBNET: wanted.services}
-        fixed = subnets.check_fixed(networks, facts.cluster_subnets(source.cluster))
+        fixed = subnets.check_fixed(networks, cluster_facts.cluster_subnets(source.cluster))
         fixed += settings.fixed(wanted.details.dns_domain, {"cluster": source.cluster} if source.configuration else {})
         fixed += pod_network.check_record(wanted.network, (), {"network": source.network})[0]
         yield from (replace(one, expected=one.expected.replace("the running cluster", source.title)) for one in fixed)
@@ -218,7 +218,7 @@ class Configuration:
         for subject, before, after in (
             ("Kubernetes", source.version, wanted.version),
             ("endpoint", published_endpoint.recorded(source.cluster), wanted.endpoint),
-            ("etcd", facts.cluster_etcd(source.cluster).get("topology"), topology),
+            ("etcd", cluster_facts.cluster_etcd(source.cluster).get("topology"), topology),
         ):
             yield from [f"{subject}: {before} → {after}"] if before and before != after else []
         old, new = _flags(source.configuration), _flags(self._cluster)

@@ -137,7 +137,7 @@ class Plan:
         security_lines: what changes for the security profile, besides settings.
         charts: the return value with this name.
         images: by host, the archives of its images in the bundle.
-        network: the pod network that the cluster has; see ``facts.cluster_network``.
+        network: the pod network that the cluster has; see ``cluster_facts.cluster_network``.
         supply_lines: what the run does with the bundle and with charts.
         proxies: the decision on the nodes' own proxies.
         groups: by host, the groups by which the plays of site.yml select it.

@@ -265,7 +265,7 @@ def _published(artifact: Artifact) -> str:
 
 
 def download(url: str, target: str, **options: Any) -> None:
-    """The options are those of ``open_url``."""
+    """The options are those of ``download.save``."""
     try:
         save(url, target, 1.0, timeout=30, **options)
     except ERRORS as error:

@@ -619,7 +619,7 @@ def check_record(wanted: Wanted, decision: Decision, record: Mapping[str, Any]) 
     Args:
         wanted: the state that the user wants.
         decision: on etcd hosts.
-        record: see ``facts.cluster_etcd``; empty if unknown.
+        record: see ``cluster_facts.cluster_etcd``; empty if unknown.
     """
     topology = "external" if wanted.external_etcd else "stacked"
     if record and record["topology"] != topology:

@@ -25,7 +25,7 @@ def check(recorded: Mapping[str, Any], version: Version) -> list[Problem]:
     """Feature gates and flags in the configurations that kubeadm keeps in the cluster.
 
     Args:
-        recorded: see ``facts.cluster_settings``.
+        recorded: see ``cluster_facts.cluster_settings``.
         version: the next version.
     """
     cluster = settings.load(recorded.get("cluster", ""))

@@ -185,7 +185,7 @@ def decide(
     Args:
         variables: see ``Inventory.applied``.
         version: of Kubernetes.
-        recorded: see ``facts.cluster_settings``.
+        recorded: see ``cluster_facts.cluster_settings``.
         nodes: the existing nodes in this run, by host.
         patches: ``cluster_patches`` by host.
         etcd_endpoints: those of an external etcd that this run uses; otherwise empty.

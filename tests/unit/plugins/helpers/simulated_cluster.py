@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -291,7 +291,7 @@ class SimulatedCluster:
         if joins and not (self.works and self.finished_phases >= {"upload-config/kubeadm", "bootstrap-token"}):
             raise Failed("no cluster to join yet")
         with (
-            mock.patch.object(facts, "finished_phases", lambda _api, _version: self.finished_phases),
+            mock.patch.object(cluster_facts, "finished_phases", lambda _api, _version: self.finished_phases),
             mock.patch.multiple(
                 own_node,
                 kubeadm_files=lambda: sorted(host.files),

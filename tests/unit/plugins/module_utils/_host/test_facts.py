@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, own_node, pod_logs
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts, facts, own_node, pod_logs
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -125,7 +125,7 @@ class Api:
 def test_finished_phases_of_kubeadm_init_are_found_by_their_objects(version: str, name: str) -> None:
     maps = "/api/v1/namespaces/kube-system/configmaps"
     api = Api(f"{maps}/kubeadm-config", f"{maps}/{name}", "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy")
-    assert facts.finished_phases(api, versions.parse(version)) == [  # type: ignore[arg-type]
+    assert cluster_facts.finished_phases(api, versions.parse(version)) == [  # type: ignore[arg-type]
         "upload-config/kubeadm",
         "upload-config/kubelet",
         "addon/kube-proxy",
@@ -346,8 +346,8 @@ def test_etcd_without_client_certificates_does_not_answer(monkeypatch: pytest.Mo
     def refuse(*_arguments: object) -> None:
         raise RequestFailed("connection refused")
 
-    monkeypatch.setattr(facts.etcd, "local_context", lambda: None)
-    monkeypatch.setattr(facts.etcd, "call", refuse)
+    monkeypatch.setattr(cluster_facts.etcd, "local_context", lambda: None)
+    monkeypatch.setattr(cluster_facts.etcd, "call", refuse)
     silent = {"answers": False, "members": [], "cluster_id": "", "leader": False, "keys": None}
     assert own_node.etcd_state(1) == {**silent, "error": "connection refused"}
 
@@ -536,25 +536,25 @@ def test_missing_permissions_are_reported_only_by_a_ready_api_server(
         admin = ca.issue("kubernetes-admin")
         config = kubeconfig.Kubeconfig(server.url, ca.pem, admin.pem, admin.key_pem)
         monkeypatch.setattr(kube_api, "local_admin", lambda timeout: kube_api.KubeApi(config, timeout))
-        found = facts.api_state(VERSION)
+        found = cluster_facts.api_state(VERSION)
     assert (found["answers"], found["forbids"]) == (False, ready)
 
 
 def test_subnets_are_read_from_the_cluster_configuration() -> None:
-    assert facts.cluster_subnets(CONFIGURATION) == {
+    assert cluster_facts.cluster_subnets(CONFIGURATION) == {
         constants.POD_SUBNET: "10.244.0.0/16,fd00:1::/48",
         constants.SERVICE_SUBNET: "10.96.0.0/12",
     }
-    assert facts.cluster_subnets("networking: {}\n") == facts.cluster_subnets("") == {}
+    assert cluster_facts.cluster_subnets("networking: {}\n") == cluster_facts.cluster_subnets("") == {}
 
 
 def test_etcd_endpoints_are_read_from_the_cluster_configuration() -> None:
-    assert facts.cluster_etcd(CONFIGURATION.replace("local: {}", "local:\n    dataDir: /var/lib/etcd")) == {
+    assert cluster_facts.cluster_etcd(CONFIGURATION.replace("local: {}", "local:\n    dataDir: /var/lib/etcd")) == {
         "topology": "stacked",
         "endpoints": [],
         "files": {},
     }
-    assert facts.cluster_etcd(EXTERNAL) == {
+    assert cluster_facts.cluster_etcd(EXTERNAL) == {
         "topology": "external",
         "endpoints": ["https://10.0.0.1:2379", "https://[fd00::2]:2379"],
         "files": {
@@ -563,15 +563,15 @@ def test_etcd_endpoints_are_read_from_the_cluster_configuration() -> None:
             "keyFile": "/etc/kubernetes/pki/apiserver-etcd-client.key",
         },
     }
-    assert facts.cluster_etcd("networking: {}\n") == facts.cluster_etcd("") == {}
+    assert cluster_facts.cluster_etcd("networking: {}\n") == cluster_facts.cluster_etcd("") == {}
 
 
 def test_pod_network_is_read_from_its_record() -> None:
     kept = pod_network.record("flannel", [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "net"}}])
-    found = facts.cluster_network(FakeApi(record=kept["data"]))  # type: ignore[arg-type]
+    found = cluster_facts.cluster_network(FakeApi(record=kept["data"]))  # type: ignore[arg-type]
     assert found == {"network": "flannel", "objects": ["Namespace net"], "ignored_policies": ["shop/deny-all"]}
     assert pod_network.check_record("flannel", ["Namespace net"], found) == ([], [])
     for record in (None, {}):
-        assert facts.cluster_network(FakeApi(record=record)) == {}  # type: ignore[arg-type]
-    found = facts.cluster_network(FakeApi(record={"network": "calico"}))  # type: ignore[arg-type]
+        assert cluster_facts.cluster_network(FakeApi(record=record)) == {}  # type: ignore[arg-type]
+    found = cluster_facts.cluster_network(FakeApi(record={"network": "calico"}))  # type: ignore[arg-type]
     assert found == {"network": "calico", "objects": [], "release": "v3.31.7"}

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import etcd_settings
 
 ADDRESSES = ["192.0.2.11", "192.0.2.12", "192.0.2.13"]
@@ -26,7 +26,7 @@ def test_configuration_keeps_data_settings_and_all_other_fields(api):
     wanted = flags if api == "v1beta3" else [{"name": name, "value": value} for name, value in flags.items()]
     local = {"dataDir": "/data", "extraArgs": wanted}
     assert yaml.safe_load(after) == {**yaml.safe_load(before), "etcd": {"local": local}}
-    assert facts.cluster_etcd(after)["topology"] == "stacked"
+    assert cluster_facts.cluster_etcd(after)["topology"] == "stacked"
 
 
 def test_another_address_and_an_unknown_flag_are_refused():
