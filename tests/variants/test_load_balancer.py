@@ -211,10 +211,11 @@ def test_control_plane_outside_the_inventory_stays_a_back_end(inventory: Path, t
 
 @pytest.mark.on_demand
 def test_plan_lists_all_nodes_that_cannot_reach_the_endpoint(inventory: Path) -> None:
-    """The lab's network has no host with this address."""
+    """The lab's network has no host with this address. The only error is that the certificates lack it."""
     run = playbook(
         "-e", "cluster_control_plane_endpoint=10.210.0.250:8443", inventory=inventory, book="playbooks/plan.yml"
     )
-    assert succeed(run)
+    assert run.code != 0
+    assert [one["code"] for one in run.result["errors"]] == ["Confirmation"], run.output
     assert "Warning: cluster: control plane endpoint 10.210.0.250:8443" in run.output
     assert "seen from cp1, cp2, trixie1, w1" in run.output
