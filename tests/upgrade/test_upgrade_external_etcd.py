@@ -6,6 +6,7 @@ One control plane has packages from a mirror. The other hosts have downloaded pr
 
 from __future__ import annotations
 
+import itertools
 import json
 import re
 from collections.abc import Callable
@@ -22,6 +23,7 @@ pytestmark = pytest.mark.on_demand
 
 ETCD, CONTROL_PLANES, WORKER = ("etcd1", "etcd2", "etcd3"), ("cp1", "cp2"), "w1"
 NODES = (*CONTROL_PLANES, WORKER)
+DOWNLOADS = ("Download the binaries for a later installation", "Pull the images")
 
 Upgrade = Callable[..., Run]
 
@@ -97,9 +99,11 @@ def test_upgrades_etcd_hosts_first_and_the_leader_last(
     upgraded = [line["on"] for line in run.tasks if line["task"].endswith("Start the etcd member")]
     assert sorted(upgraded) == [*ETCD]
     assert upgraded[-1] == last
-    changed = [line["on"] for line in run.tasks if line["changed"]]
-    on_etcd = [index for index, name in enumerate(changed) if name in ETCD]
-    assert on_etcd == [*range(1, len(on_etcd) + 1)], "only the snapshot comes before the last change of an etcd host"
+    changes = (line for line in run.tasks if line["changed"])
+    changed = [*itertools.dropwhile(lambda line: line["task"].endswith(DOWNLOADS), changes)]
+    assert changed[0]["module"] == "kubeadm.ha.etcd_snapshot", "only downloads come before the snapshot"
+    on_etcd = [index for index, line in enumerate(changed[1:], 1) if line["on"] in ETCD]
+    assert on_etcd == [*range(1, len(on_etcd) + 1)], "after the snapshot, the etcd hosts change before all others"
     nodes = api().get("/api/v1/nodes")["items"]
     assert {node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes} == {f"v{target}"}
     assert not any(node["spec"].get("unschedulable") for node in nodes)
