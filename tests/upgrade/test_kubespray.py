@@ -68,6 +68,8 @@ class Exported:
 
 @pytest.fixture(scope="module")
 def cluster(boot, keeps_lab, tmp_path_factory):
+    if not keeps_lab:
+        lab("down")  # other tests have other clusters
     boot(*NODES, NEW)
     with kubespray.ready(tmp_path_factory.mktemp("kubespray"), with_runtime=True) as theirs:
         is_built = keeps_lab and host(WORKER).file("/etc/kubernetes/kubelet.env").exists
