@@ -12,6 +12,7 @@ from lookups import look_up
 from support import NODES, WORKERS, api, eventually, lab, node_is_ready
 from traffic import Writer
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.dns import PODS
 
 PROMISED_SECONDS = 5
@@ -21,6 +22,29 @@ def places() -> list[str]:
     """The node of each pod of cluster DNS."""
     pods = api().get(PODS)["items"]
     return [pod["spec"]["nodeName"] for pod in pods if "deletionTimestamp" not in pod["metadata"]]
+
+
+def give_dns_pod(node: str) -> None:
+    """Move a pod of cluster DNS to this node, unless it has one."""
+    before = places()
+    if node in before:
+        return
+
+    def cordon_others(value: bool | None) -> None:
+        change = {"spec": {"unschedulable": value}}
+        for name in set(NODES) - {node}:
+            api().request("PATCH", f"/api/v1/nodes/{name}", change, "application/merge-patch+json")
+
+    def has_moved() -> bool:
+        pods = api().get(PODS)["items"]
+        return len(pods) == len(before) and all(map(is_ready, pods)) and node in (p["spec"]["nodeName"] for p in pods)
+
+    try:
+        cordon_others(True)
+        api().delete(f"/api/v1/namespaces/kube-system/pods/{api().get(PODS)['items'][0]['metadata']['name']}")
+        eventually(has_moved, f"{node} has a pod of cluster DNS")
+    finally:
+        cordon_others(None)
 
 
 def expect_answers_without(victim: str, seconds: int, config: pytest.Config) -> float:

@@ -2,6 +2,7 @@
 """`site.yml` applies changed settings to a running cluster, host by host. Wrong settings stop at the first host.
 
 The modules are control_plane_settings, kubelet_settings and kube_proxy_settings.
+conftest.py runs this file after test_5_total_loss.py.
 """
 
 from __future__ import annotations

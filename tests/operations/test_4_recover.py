@@ -7,7 +7,7 @@ import json
 from typing import Any
 
 import pytest
-from power_loss import expect_answers_without, places
+from power_loss import expect_answers_without, give_dns_pod, places
 from release import RELEASE, has_coredns
 from support import CONTROL_PLANES, NODES, Run, answers, api, eventually, host, lab, node_is_ready, playbook, succeed
 from traffic import Writer, expect_service_across_nodes
@@ -106,6 +106,7 @@ def break_more():
 def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation(pytestconfig) -> None:
     with Writer("recover", per_second=2) as writer:
         if has_coredns():
+            give_dns_pod("cp1")  # it has lost its own if test_1_scale.py has removed the node
             assert "cp1" in places()
             expect_answers_without("cp1", 25, pytestconfig)  # not the API's gap, because other suites run meanwhile
         else:
