@@ -22,7 +22,8 @@ def external(boot, tmp_path_factory):
     }
     cluster = Cluster(tmp_path_factory.mktemp("external"), groups, **given).empty()
     succeed(cluster.run("site"))
-    return cluster
+    yield cluster
+    lab("power-off", *cluster.hosts)  # the next tests use its etcd hosts for other clusters
 
 
 def test_all_etcd_hosts_are_lost_after_a_rotation_of_the_key(external):

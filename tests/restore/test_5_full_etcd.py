@@ -10,8 +10,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 
 pytestmark = pytest.mark.on_demand
 
-STACKED = {"control_plane": ["etcd3", "etcd4", "etcd5"]}
-ETCD_HOSTS = {"control_plane": ["etcd3"], "etcd": ["etcd1", "etcd2", "etcd4"]}
+# Not etcd4: the air gap of the drill in test_3_sequences.py outlasts a reinstallation.
+STACKED = {"control_plane": ["etcd1", "etcd2", "etcd3"]}
+ETCD_HOSTS = {"control_plane": ["etcd3"], "etcd": ["etcd1", "etcd2", "etcd5"]}
 
 
 def set_quota(cluster, mebibytes):
