@@ -42,7 +42,7 @@ $(TOOLS)/installed: tests/release/requirements.txt | $(VENV)/installed
 age:
 	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; }
 
-etcd operations external test-chaos molecule test-release: age
+etcd operations external variants test-chaos molecule test-release: age
 
 .PHONY: lab-build
 lab-build:

@@ -11,19 +11,6 @@ from small_cluster import build_and_upgrade
 from support import Run, playbook, succeed
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """test_2_settings.py runs between two restores.
-
-    It needs the new control planes of test_5_total_loss.py, which have no former data in etcd's folder. It leaves flags
-    that the inventory lacks, and only a restore drops them. Until then, recover.yml creates no lost ConfigMap.
-    """
-    moved = [item for item in items if item.path.name == "test_2_settings.py"]
-    others = [item for item in items if item not in moved]
-    ends = [number for number, item in enumerate(others, 1) if item.path.name == "test_5_total_loss.py"]
-    if ends:
-        items[:] = [*others[: ends[-1]], *moved, *others[ends[-1] :]]
-
-
 @pytest.fixture(scope="module", autouse=True)
 def verbose() -> Iterator[None]:
     """Run Ansible with the highest verbosity, so that the search for secrets covers the complete output."""

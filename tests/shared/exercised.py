@@ -14,8 +14,9 @@ ELSEWHERE = {
     "tests/external/test_6_foreign.py": ("api_server_etcd",),
     "tests/networks/test_proxy_mode.py": ("kube_proxy_mode",),
     "tests/offline/test_3_bundle.py": ("bundle_images", "offline_bundle"),
-    "tests/operations/test_2_settings.py": ("kube_proxy_settings", "kubelet_settings"),
-    "tests/operations/test_5_quorum.py": ("control_plane_pods", "etcd_restore", "etcd_wipe", "kubelet_restart"),
+    "tests/operations/test_4_recover.py": ("control_plane_pods", "etcd_wipe"),
+    "tests/operations/test_5_tuned_settings.py": ("kube_proxy_settings", "kubelet_settings"),
+    "tests/operations/test_5_quorum.py": ("kubelet_restart",),
     "tests/operations/test_7_maintenance.py": ("before_shutdown", "node_ready"),
     "tests/operations/test_7_rotate_ca.py": ("cluster_ca", "cluster_ca_published"),
     "tests/upgrade/test_export.py": ("kubespray_node",),
@@ -26,6 +27,7 @@ ELSEWHERE = {
 
 UNRECORDED = {
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
+    "tests/etcd/test_restore.py": ("etcd_restore",),  # the same
     "tests/offline/test_3_bundle.py": ("bundle_packages",),  # the action host_packages calls it; on demand
     "tests/unit/test_old_names.py": (
         "cluster_snapshot_info",

@@ -2,7 +2,9 @@
 """`site.yml` applies changed settings to a running cluster, host by host. Wrong settings stop at the first host.
 
 The modules are control_plane_settings, kubelet_settings and kube_proxy_settings.
-conftest.py runs this file after test_5_total_loss.py.
+
+This file runs between two restores. It needs the new control planes of test_5_total_loss.py, which have no former data
+in etcd's folder. It leaves flags that the inventory lacks, and only a restore drops them.
 """
 
 from __future__ import annotations
