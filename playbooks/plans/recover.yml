@@ -26,12 +26,14 @@
   kubeadm.ha.cluster_restore:
     step: look
     snapshot: "{{ omit if key else named or omit }}"
-    data_dir: "{{ omit if named or not is_down else cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
+    data_dir: "{{ omit if named or not is_down else stacked_folder or cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
   register: __recover_look
   ignore_unreachable: true
   vars:
     named: "{{ recover_snapshot | default('', true) }}"
     key: "{{ recover_private_key | default('', true) }}"
+    # After an interrupted restore, no manifest names the folder.
+    stacked_folder: "{{ cluster_configuration.etcd.local.dataDir | default('', true) }}"
     seen: "{{ __cluster_plan_observation }}"
     members: "{{ seen.etcd.members | default([]) }}"
     is_down: "{{ not members or members | rejectattr('healthy') is truthy or seen.etcd_files.restore.unfinished | default(false) }}"
