@@ -5,6 +5,7 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from release import RELEASE
 from restores import Cluster
 from support import answers, eventually, host, lab, succeed
 
@@ -56,7 +57,7 @@ def test_the_same_command_finishes_the_restore_after_each_interruption(stacked):
 
 
 def test_the_same_command_finds_the_data_of_a_member_in_the_folder_of_the_inventory(boot, tmp_path):
-    given = {"cluster_configuration": {"etcd": {"local": {"dataDir": "/srv/etcd"}}}}
+    given = {"cluster_configuration": {"etcd": {"local": {**RELEASE.etcd, "dataDir": "/srv/etcd"}}}}
     given |= {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
     cluster = Cluster(tmp_path, {"control_plane": ["w8", "w9"]}, **given).empty()
     succeed(cluster.run("site"))
