@@ -167,6 +167,7 @@
           vars:
             kubernetes_packages_version: "v{{ upgrade_version }}"
             kubernetes_packages_only_kubeadm: true
+            __kubernetes_packages_kubelet_follows: true
             kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
         - name: Import images of the bundle that the kubelet has deleted meanwhile

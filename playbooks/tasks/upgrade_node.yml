@@ -4,6 +4,7 @@
     name: kubeadm.ha.kubernetes_packages
   vars:
     kubernetes_packages_only_kubeadm: true
+    __kubernetes_packages_kubelet_follows: true
     kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
 - name: Upgrade the container runtime, and configure it for this version

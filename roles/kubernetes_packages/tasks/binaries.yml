@@ -14,4 +14,4 @@
       - path: /etc/systemd/system/kubelet.service.d/10-kubeadm.conf
         content: "{{ lookup('ansible.builtin.template', '10-kubeadm.conf.j2') }}"
     enabled: true
-  when: not (kubernetes_packages_only_kubeadm | bool and upgrade_made is defined) # the upgrade installs the kubelet later
+  when: not __kubernetes_packages_kubelet_follows | default(false) # an upgrade installs kubeadm first
