@@ -82,6 +82,7 @@ class TestSecrets(NoSecretLeaks):
 
     test_only_root_can_access_cluster_files = None  # test_8_secrets.py contains it
 
+    # pylint: disable-next=arguments-renamed  # the arguments are fixtures
     def test_output_files_and_processes_contain_no_secret(self, searched):
         found = [line for line in searched[0] if f": {PLANTED} (" not in line]
         assert not found, "\n".join(found)

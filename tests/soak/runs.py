@@ -76,7 +76,9 @@ class Attempt:
         assert self.result, f"no operation_result: {self}"
         if self.status in ("refused", "planned") or "--check" in self._argv or self.command.refused is None:
             after = _fingerprint(self.cluster) if alone else {}
-            differ = {(part, key) for part in before.keys() & after.keys() for key, _ in before[part] ^ after[part]}
+            differ = {
+                (part, key) for part in before.keys() & after.keys() for key, _value in before[part] ^ after[part]
+            }
             reported = set() if "--check" in self._argv else self.run.changes
             assert not differ | reported, f"expected no change, found {sorted(differ | reported)}: {self}"
         return self

@@ -91,11 +91,11 @@ def steps(seed, count):
 def _deal(table, deal):
     chance = random.Random(f"steps {table} {deal}")
     shapes = [shape(table * SEEDS + seat + 1) for seat in range(SEEDS)]
-    hands = [[] for _ in shapes]
+    hands = [[] for _shape in shapes]
     chance.choice(hands).extend(["ca_stage"] * 3)
     for operation, count in CARDS.items():
         suitable = [hand for hand, its in zip(hands, shapes, strict=True) if its.suits(operation)]
-        for _ in range(count):
+        for _number in range(count):
             min(chance.sample(suitable, len(suitable)), key=len).append(operation)
     for hand in hands:
         chance.shuffle(hand)

@@ -68,7 +68,7 @@ class Step:
 
     @classmethod
     def parse(cls, text):
-        rest, _, pick = text.partition("@")
-        operation, _, circumstance = rest.removesuffix("+approved").partition("+")
-        fault, _, other = circumstance.partition(":")
+        rest, _at, pick = text.partition("@")
+        operation, _plus, circumstance = rest.removesuffix("+approved").partition("+")
+        fault, _colon, other = circumstance.partition(":")
         return cls(operation, fault, other, rest.endswith("+approved"), int(pick or 0))

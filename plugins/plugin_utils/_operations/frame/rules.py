@@ -15,7 +15,7 @@ from ..._state.observation import Observation
 from ..._state.unfinished import Unfinished
 from .records import Operation
 
-Seen = Mapping[str, "Observation | None"]
+Seen = Mapping[str, Observation | None]
 
 # upgrade.yml writes the files with these settings again. It needs the others, such as mirrors, for the new version.
 _REWRITTEN = re.compile(r"cluster_(cgroup_driver|(containerd|crio|docker)\w*_settings|etcd_(?!local)\w+)")

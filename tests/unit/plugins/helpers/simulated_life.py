@@ -456,7 +456,7 @@ class Life(Damaged):
         self.pass_time()
         self.given_up |= found.made.skipped_hosts
         joins = self._play_site()
-        refusals = next(joins)
+        refusals = next(joins)  # pylint: disable=stop-iteration-return  # it always yields them first
         assert not refusals, "site.yml refuses what the diagnosis has planned"
         yield from joins
 

@@ -111,7 +111,10 @@ def world():
 
 @given(st.fixed_dictionaries(dict.fromkeys(BUILT.hosts, st.sampled_from(["down", "empty", "dead"]))))
 def test_snapshot_restores_after_any_loss_that_leaves_a_machine_for_a_control_plane(fates):
-    world, having = World(), lambda *kinds: {host for host, fate in fates.items() if fate in kinds}
+    def having(*kinds):
+        return {host for host, fate in fates.items() if fate in kinds}
+
+    world = World()
     world.lose(*having("empty"), dead=having("dead"))
     if having("dead") >= {*PLANES}:
         assert world.codes() == {"Unreachable"}
