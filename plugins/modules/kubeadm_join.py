@@ -15,6 +15,8 @@ description:
   - A new etcd member always joins as a learner, and becomes a voter when it has all data.
   - If a join was interrupted before the node was registered, the module removes its etcd member and resets the host.
     Then it joins again. After a later interruption, it completes the join.
+  - Removes the bridges C(cni0) and C(kube-bridge) if no container uses them, because the node may get another pod
+    subnet than it had before a C(kubeadm reset).
   - Before the first change, the module checks the token, the discovery hash and the uploaded certificates at the
     endpoint. With wrong ones, kubeadm would try for five minutes.
   - Control planes join in parallel. Only their etcd members join one after the other, because etcd accepts one learner
@@ -257,6 +259,14 @@ def undo(kubeadm: Kubeadm, options: dict[str, Any]) -> None:
             write_atomic(path, data, mode)
 
 
+def remove_unused_bridges(module: AnsibleModule) -> None:
+    """``kubeadm reset`` leaves the bridge of the pods. No pod starts while it has an address of another subnet."""
+    for bridge in constants.POD_BRIDGES:
+        ports = f"/sys/class/net/{bridge}/brif"
+        if os.path.isdir(ports) and not os.listdir(ports):
+            module.run_command(["ip", "link", "delete", bridge], check_rc=True)
+
+
 def _stored(path: str) -> tuple[bytes, int]:
     with open(path, "rb") as file:
         return file.read(), os.fstat(file.fileno()).st_mode & 0o777
@@ -320,6 +330,8 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         own_member = options["control_plane"] and not options["external_etcd"]
         if action == REJOIN:
             undo(kubeadm, options)
+        if action != FINISH:
+            remove_unused_bridges(module)
         for change in files:
             change.apply()
         if own_member:

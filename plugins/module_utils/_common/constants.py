@@ -76,6 +76,7 @@ KUBELET_NAMES = f"{CONFIG_MAPS}/kubeadm-ha-kubelets"
 
 POD_SUBNET, SERVICE_SUBNET = "cluster_pod_subnet", "cluster_service_subnet"
 
+POD_BRIDGES = ("cni0", "kube-bridge")
 CNI_CONFIGURATIONS = "/etc/cni/net.d"
 BRIDGE_CONFIGURATION = "10-bridge.conflist"
 # roles/cni/files/bridge_network.py writes this file while it runs.

@@ -16,15 +16,14 @@ import json
 import re
 from collections.abc import Iterable, Mapping
 
-from .._common.constants import BRIDGE_CONFIGURATION
+from .._common.constants import BRIDGE_CONFIGURATION, POD_BRIDGES
 from .._pki import x509
 from .._pki.files import cluster_id
 
 # Interfaces of the plugin bridge, kube-proxy, kube-router, Flannel, Calico and Cilium. The kernel removes the ends
 # of veths in pods. tunl0 belongs to the kernel, and cannot be removed.
 _LINKS = (
-    "cni0",
-    "kube-bridge",
+    *POD_BRIDGES,
     "kube-ipvs0",
     "flannel.1",
     "flannel-v6.1",
