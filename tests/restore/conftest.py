@@ -3,7 +3,7 @@
 
 import pytest
 from restores import DEFAULT, Cluster
-from support import succeed
+from support import lab, succeed
 
 
 @pytest.fixture(scope="session")
@@ -13,3 +13,13 @@ def stacked(boot, tmp_path_factory):
     boot(*cluster.hosts)
     succeed(cluster.run("site"))
     return cluster
+
+
+@pytest.fixture(autouse=True)
+def stacked_ends_with_its_last_test(request):
+    """An idle cluster would take the processors from the clusters of the later tests."""
+    users = [test for test in request.session.items if "stacked" in test.fixturenames]
+    hosts = request.getfixturevalue("stacked").hosts if request.node in users[-1:] else ()
+    yield
+    if hosts and not request.config.getoption("--keep-lab"):
+        lab("power-off", *hosts)
