@@ -450,6 +450,9 @@ releases:
           or on a large chart in check or diff mode.
         - kubeadm_init - continues once if a proxy or load balancer closes the connection
           of kubeadm.
+        - kubeadm_join - Pods start on a host that joins again after ``kubeadm reset``
+          and ``kubectl delete node``. The module removes the unused bridge with the
+          address of the former pod subnet.
         - kubeadm_join - the reset before a repeated join no longer empties ``/var/lib/etcd``
           on workers and with external etcd.
         - kubeadm_upgrade - checks the other API servers again when it has the lock.
@@ -815,6 +818,7 @@ releases:
       - security.yml
       - self-hosting.yml
       - speed.yml
+      - suites.yml
       - upstream.yml
     modules:
       - description: Import images of a bundle into containerd, and keep them there
@@ -936,4 +940,4 @@ releases:
         - description: The value of a role's variable that had another name
           name: renamed
           namespace: null
-    release_date: '2026-12-30'
+    release_date: '2026-12-31'
