@@ -16,10 +16,10 @@ def stacked(boot, tmp_path_factory):
 
 
 @pytest.fixture(autouse=True)
-def stacked_ends_with_its_last_test(request):
+def stacked_ends_with_its_last_test(request, keeps_lab):
     """An idle cluster would take the processors from the clusters of the later tests."""
     users = [test for test in request.session.items if "stacked" in test.fixturenames]
     hosts = request.getfixturevalue("stacked").hosts if request.node in users[-1:] else ()
     yield
-    if hosts and not request.config.getoption("--keep-lab"):
+    if hosts and not keeps_lab:
         lab("power-off", *hosts)
