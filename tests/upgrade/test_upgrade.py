@@ -33,6 +33,10 @@ def flags(name: str) -> str:
     return host(name).file("/var/lib/kubelet/kubeadm-flags.env").content_string
 
 
+def etcd_manifest(name: str) -> str:
+    return host(name).file("/etc/kubernetes/manifests/etcd.yaml").content_string
+
+
 def kept_arguments(text: str) -> set[str]:
     """The kubelet's arguments without those that a newer kubeadm removes or moves to the configuration."""
     words = set(re.findall(r"--[^\s\"]+", text))
@@ -52,6 +56,7 @@ def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest
     node = f"/api/v1/nodes/{CORDONED}"
     api().request("PATCH", node, {"spec": {"unschedulable": True}}, "application/merge-patch+json")
     before = {name: flags(name) for name in NODES}
+    members = {name: etcd_manifest(name) for name in CONTROL_PLANES}
     started = time.monotonic()
     with Writer("upgrade") as writer, looking_up(CLIENT) as waits:
         run = upgrade(target)
@@ -75,10 +80,11 @@ def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest
     assert {name: kept_arguments(flags(name)) for name in NODES} == {
         name: kept_arguments(text) for name, text in before.items()
     }
-    for name in CONTROL_PLANES:
-        assert (
-            "--initial-cluster-state=existing" in host(name).file("/etc/kubernetes/manifests/etcd.yaml").content_string
-        )
+    for name, former in members.items():
+        if RELEASE.etcd:  # the inventory sets the tag of the image, so the member has no reason to restart
+            assert etcd_manifest(name) == former
+        else:
+            assert "--initial-cluster-state=existing" in etcd_manifest(name)
 
 
 def test_second_upgrade_changes_nothing(target: str) -> None:
