@@ -250,14 +250,20 @@ def plain(place):
     for name in NODES:
         bare.connect(name, {one: f"10.200.{number}.0/24" for number, one in enumerate(NODES)})
     bare.ssh(CONTROL_PLANE, f"{bare.AGAIN}again {KUBECTL} get serviceaccount default\n{BY_HAND}")
+    pods = len(host(CONTROL_PLANE).check_output(f"{KUBECTL} get pods --all-namespaces --output name").split())
+    eventually(
+        lambda: sum(len(host(name).file("/var/lib/kubelet/pods").listdir()) for name in NODES) == pods,
+        "the kubelets have removed the files of the deleted pods",
+    )
     return place
 
 
 class TestPlainCommands:
     def test_export_changes_no_host_and_its_plan_no_setting(self, plain):
-        before = [listing(name) for name in NODES]
+        before = {name: listing(name) for name in NODES}
         inventory = plain.export("first", "-vvv", "--diff")
-        assert [listing(name) for name in NODES] == before
+        for name in NODES:
+            assert listing(name) == before[name]
         assert f"maxPods ({WORKER})" in plain.plan(inventory)
         own, worker = (values(inventory, name) for name in NODES)
         assert own["cluster_control_plane_endpoint"] == f"{ADDRESS}:6443"
