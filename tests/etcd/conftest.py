@@ -12,6 +12,7 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import threading
 import time
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
@@ -70,6 +71,23 @@ class Member:
         """Restart it if it has ended, as a kubelet does. A member ends if it finds no leader at first."""
         if self.should_run and not self.runs:
             self.start(*self._started_with)
+
+    @contextlib.contextmanager
+    def kept_running(self):
+        """Restart it during the block. A new member ends if the others do not answer its first request."""
+        over = threading.Event()
+
+        def watch():
+            while not over.wait(1.0):
+                self.restart_if_ended()
+
+        kubelet = threading.Thread(target=watch)
+        kubelet.start()
+        try:
+            yield
+        finally:
+            over.set()
+            kubelet.join()
 
     def start(self, initial_cluster: str = "", state: str = "existing") -> None:
         self._started_with = (initial_cluster, state)
@@ -268,4 +286,8 @@ def local_etcd(
     kind = getattr(request, "param", EtcdKind())
     etcd_processes = LocalEtcd(program(kind.suite), folder, authority, strict=kind.strict, heartbeat=kind.heartbeat)
     yield etcd_processes
+    for name, member in etcd_processes.processes.items():  # pytest shows this only after a failure
+        if member.should_run:
+            log = (folder / f"{name}.log").read_text(errors="replace")
+            print(name, "runs:" if member.runs else "has ended:", log[-1500:])
     etcd_processes.end()

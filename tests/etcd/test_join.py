@@ -16,13 +16,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 
 def join(local_etcd: LocalEtcd, process: Member, start: Callable[[str], object] | None = None) -> None:
     """Join with this process, as a module does."""
-    etcd_join.join(
-        local_etcd.cluster(),
-        name=process.name,
-        peer_url=process.peer_url,
-        data=str(process.data / "member"),
-        start=start or process.start,
-    )
+    with process.kept_running():
+        etcd_join.join(
+            local_etcd.cluster(),
+            name=process.name,
+            peer_url=process.peer_url,
+            data=str(process.data / "member"),
+            start=start or process.start,
+        )
 
 
 def voters(local_etcd: LocalEtcd) -> list[str]:

@@ -29,7 +29,8 @@ def test_new_member_becomes_a_voter_and_can_leave(local_etcd: LocalEtcd) -> None
     assert change(cluster, peer_urls=[added.peer_url]) == []
     others = [f"m0={local_etcd.processes['m0'].peer_url}", f"{added.name}={added.peer_url}"]
     added.start(",".join(others))
-    assert change(cluster, name=added.name, peer_urls=[added.peer_url], state="voting") == [f"promote {added.name}"]
+    with added.kept_running():
+        assert change(cluster, name=added.name, peer_urls=[added.peer_url], state="voting") == [f"promote {added.name}"]
     assert [member.learner for member in cluster.members()] == [False, False]
     with pytest.raises(Refusal, match="EtcdVoters"):
         change(cluster, name=added.name, state="absent")
