@@ -439,6 +439,8 @@ releases:
           and the path of runc, because new hosts lack these files. In an earlier
           export of a cluster of kubespray, move both from ``group_vars/all.yml``
           to the present hosts.
+        - health - a stopped service is called stopped. The report no longer quotes
+          an unrelated error from its journal.
         - health - a virtual kubelet without ``/healthz`` no longer fails the report.
         - health - asks a kubelet a second time before it reports ``KubeletUnreachable``.
         - health - checks cluster DNS and the pod network also if the Service has
@@ -485,6 +487,7 @@ releases:
           not answer. The diagnosis also prints the errors of this plan.
         - recover - no longer fails at its end if the inventory has the first control
           plane in ``cluster_dead``.
+        - recover - the summary of a failed run says ``Not finished`` instead of ``Repaired``.
         - recover - the mixed versions of an unfinished upgrade do not block a repair.
         - recover - with an empty or null ``recover_private_key``, restores ``recover_snapshot``.
           Before, it could restore the older data of an earlier restore.
@@ -520,6 +523,7 @@ releases:
         - site - sets a sysctl again that was changed on a host.
         - site - the run checks port 7946 for MetalLB, and opens it if ``cluster_firewall``
           is ``open``.
+        - site, recover - start a kubelet that was stopped on a node of the cluster.
         - site, recover - a joining control plane gets the files that are mounted
           by hand on the others.
         - site, remove_node - use ``cluster_proxy`` for the packages of sealed joins,

@@ -56,10 +56,12 @@
   ansible.builtin.import_playbook: phases/recover_gate.yml
 
 - name: Report the repair
-  hosts: localhost
+  hosts: localhost:control_plane:workers:load_balancers:etcd:!cluster_dead # the others only show whether they have failed
   connection: local
   gather_facts: false
+  run_once: true
   vars:
+    finished: "{{ ansible_play_hosts | length == ansible_play_hosts_all | length }}"
     # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
     nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
     made: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"

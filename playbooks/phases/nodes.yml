@@ -50,3 +50,13 @@
   roles:
     - role: kubeadm.ha.cni
       cni_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+
+- name: Start kubelets that have stopped
+  hosts: plan_kubelet_start:!cluster_dead
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Start the kubelet
+      kubeadm.ha.service_config:
+        name: kubelet.service
+        started: true

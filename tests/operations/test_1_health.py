@@ -191,6 +191,24 @@ def test_kubelets_get_a_lost_certificate_again(tmp_path):
     eventually(lambda: is_healthy(tmp_path), "the kubelets run again")
 
 
+@pytest.mark.on_demand
+def test_stopped_kubelet_is_named_and_started_and_a_crashing_one_is_not_called_repaired(undo, tmp_path):
+    flags = "/var/lib/kubelet/kubeadm-flags.env"
+    undo(eventually, lambda: is_healthy(tmp_path), "the kubelets run again")
+    run_on(undo, "w1", "systemctl stop kubelet", "systemctl start kubelet")
+    mend = f"sed -i 's/--bogus //' {flags}; systemctl restart kubelet"
+    run_on(undo, "w2", f"""sed -i 's/="/="--bogus /' {flags}; systemctl restart kubelet || true""", mend)
+    _run, found = report(tmp_path)
+    assert "systemctl start kubelet" in found["w1", "ComponentDown"]["action"]
+    assert "unknown flag: --bogus" in found["w2", "ComponentDown"]["found"]
+    eventually(lambda: not node_is_ready("w2"), "w2 is not Ready")
+    run = playbook("-e", "recover_apply=true", "-e", "cluster_verify_timeout_seconds=5", book="playbooks/recover.yml")
+    assert run.code != 0
+    assert "Not finished: w2: changed settings" in run.output
+    assert "Repaired" not in run.output
+    eventually(lambda: node_is_ready("w1"), "the run has started the kubelet of w1")
+
+
 def stop_etcd(name):
     stop = "crictl stop --timeout 5 $(crictl ps -q --name 'kube-apiserver|etcd')"
     host(name).check_output(f"systemctl stop kubelet; {stop}")

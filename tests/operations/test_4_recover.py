@@ -100,6 +100,7 @@ def break_more():
     host("cp3").check_output(f"kubectl --kubeconfig {constants.ADMIN_CONF} {unlabel}")
     host("w2").check_output("sysctl net.ipv4.ip_forward=0; rm /var/lib/kubelet/pki/kubelet-client*")
     host("w2").run("systemctl restart kubelet")
+    host("w1").check_output("systemctl stop kubelet")
     return recorded
 
 

@@ -32,6 +32,7 @@ _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
 _RUNTIMES = {**{name: name for name in RUNTIMES if name != DOCKER}, "cri-dockerd": "cri-docker"}
 """By the name of a socket, its service."""
 _LARGEST_KUBECONFIG = 1 << 16
+STOPPED = "because its service is stopped"
 
 
 @dataclass(frozen=True)
@@ -231,5 +232,8 @@ def _service(unit: str, error: str) -> Program:
     """A service of systemd. An old error must not seem to be the reason, so only the end of its journal counts."""
     journal = ""
     with contextlib.suppress(OSError, subprocess.SubprocessError):
+        state = commands.output("systemctl", "show", "--property=LoadState,ActiveState", unit) if error else ""
+        if {*state.split()} == {"LoadState=loaded", "ActiveState=inactive"}:  # a crash gives "failed" or "activating"
+            return Program(f"{error}, {STOPPED}", "", [])
         journal = commands.output("journalctl", f"--unit={unit}", "--lines=8", "--output=cat") if error else ""
     return Program(error, logs.decisive(journal), [])

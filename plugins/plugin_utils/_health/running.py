@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components, verdicts
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
@@ -63,6 +64,8 @@ def programs(state: State) -> Iterator[Finding]:
                 error, action = components.with_log(program.error, program.log), f"See {log} on this host."
                 if name in static_pods.NAMES and not program.log:
                     action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
+                if program.error.endswith(STOPPED):
+                    action = f"Run `systemctl start {name}` on this host. {log} shows when it has stopped."
                 yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
         look = state.looks[host]
         needed = [] if look.self_hosted else [*constants.POD_MANIFESTS]

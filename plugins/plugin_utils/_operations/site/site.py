@@ -29,7 +29,7 @@ from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
 from ..._subjects import add_ons
 from ..._subjects.control_plane import certificates, settings
-from ..._subjects.hosts import host_software, labels, open_firewalls
+from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls
 from ..._subjects.network import endpoint_move, proxy_move
 from .. import rolling
 from ..export import kubespray
@@ -180,6 +180,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
     nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
     has_backup = wanted.details.backup or (look and look.backup.get("installed"))
+    has_joined = is_node and step.action == phases.NOTHING  # kubeadm starts the kubelets of the other nodes
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
@@ -204,6 +205,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
         "plan_initialise": step.action in (phases.INITIALISE, phases.RESUME),
         "plan_prepare": not step.prepared,
+        "plan_kubelet_start": has_joined and look and "kubelet.service" in host_changes.since_preparation(look),
         "plan_etcd_endpoints": step.follows,
         "plan_node_address": step.changes_address,
         "plan_interrupted_packages": look and look.packages_interrupted,

@@ -102,6 +102,12 @@ def test_group_for_the_preparation() -> None:
     assert returned(phases.NOTHING, prepared=False)["groups"] == ["plan_prepare"]
 
 
+def test_only_a_node_that_has_joined_gets_its_stopped_kubelet_started():
+    stopped = replace(LOOK, preparation={"differences": ["kubelet.service"], "plan": []})
+    assert "plan_kubelet_start" in returned(phases.NOTHING, look=stopped, prepared=False)["groups"]
+    assert "plan_kubelet_start" not in returned(phases.REJOIN, look=stopped, prepared=False)["groups"]
+
+
 def test_group_for_interrupted_packages() -> None:
     look = replace(LOOK, packages_interrupted=True)
     assert returned(phases.NOTHING, look=look)["groups"] == ["plan_interrupted_packages"]
