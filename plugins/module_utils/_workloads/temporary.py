@@ -29,6 +29,8 @@ def patiently(request: Callable[[], T]) -> T:
     """A new kubelet restarts the API server. A webhook that fails would fail again."""
 
     def repeats(error: RequestFailed) -> bool:
+        if error.status == 403:  # a new API server knows no roles at first; policies refuse with other words
+            return 'is forbidden: User "' in str(error)
         return error.status in (0, 429, 500, 503, 504) and "webhook" not in str(error)
 
     return wait.result(request, 75, 1, done=lambda _answer: True, repeats=repeats)
