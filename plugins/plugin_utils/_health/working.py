@@ -173,4 +173,7 @@ def kubelets(state: State) -> Iterator[Finding]:
         if errors:
             found = f"no answer to the API server on {some([*errors])} ({errors[min(errors)]})"
             action = "kubectl logs and exec fail. Check the node's address, its port 10250 and its certificate."
+            own = state.hosts.get(state.host_of(name))
+            if own and ("kubelet" not in own.programs or own.programs["kubelet"].error):
+                action = "The kubelet does not work on its host. See the other findings for this host."
             yield Finding(FAIL, Problem(state.host_of(name), "kubelet", found, "one", action, "KubeletUnreachable"))

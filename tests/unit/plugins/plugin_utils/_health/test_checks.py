@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster imp
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import Pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report, working
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
@@ -78,6 +78,16 @@ def found(given):
 def test_healthy_cluster_passes_every_check():
     assert found(state()) == set()
     assert len(checks.run(state())) >= len(checks.ALL)
+
+
+def test_advice_for_a_kubelet_that_does_not_run_is_not_about_its_port():
+    def advice(**hosts):
+        given = state({"kubelets": {"w1": "connection refused"}}, **hosts)
+        return next(one.problem.action for one in working.kubelets.function(given))
+
+    assert "port 10250" in advice()
+    for programs in ({"kubelet": Program("no process", "", [])}, {}):
+        assert "port 10250" not in advice(w1={"health": replace(HOST, programs=programs)})
 
 
 def test_dns_without_a_ready_pod_fails_also_if_the_rest_of_the_cluster_is_unknown():
