@@ -180,7 +180,6 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
     nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
     has_backup = wanted.details.backup or (look and look.backup.get("installed"))
-    has_joined = is_node and step.action == phases.NOTHING  # kubeadm starts the kubelets of the other nodes
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
@@ -205,13 +204,20 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
         "plan_initialise": step.action in (phases.INITIALISE, phases.RESUME),
         "plan_prepare": not step.prepared,
-        "plan_kubelet_start": has_joined and look and "kubelet.service" in host_changes.since_preparation(look),
+        "plan_kubelet_start": is_node and look and _starts_kubelet(step, look),
         "plan_etcd_endpoints": step.follows,
         "plan_node_address": step.changes_address,
         "plan_interrupted_packages": look and look.packages_interrupted,
         "plan_expired_keys": look and look.expired_keys,
     }
     return [name for name, belongs in found.items() if belongs]
+
+
+def _starts_kubelet(step: build.Step, look: Observation) -> bool:
+    """kubeadm starts the kubelet of a node that joins. No kubelet may start a member of etcd without its data."""
+    lacks_data = look.etcd.flags and (look.etcd.lost or look.etcd.began_alone)
+    has_changed = "kubelet.service" in host_changes.since_preparation(look)
+    return step.action == phases.NOTHING and has_changed and not lacks_data
 
 
 def text(wanted: Wanted, plan: build.Plan) -> str:

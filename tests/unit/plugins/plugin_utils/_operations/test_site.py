@@ -108,6 +108,15 @@ def test_only_a_node_that_has_joined_gets_its_stopped_kubelet_started():
     assert "plan_kubelet_start" not in returned(phases.REJOIN, look=stopped, prepared=False)["groups"]
 
 
+@pytest.mark.parametrize(
+    ("data", "starts"), [({"formed": True}, True), ({}, False), ({"formed": True, "began_alone": True}, False)]
+)
+def test_kubelet_starts_no_member_of_etcd_without_its_data(data, starts):
+    etcd = replace(LOOK.etcd, flags={"name": "n"}, **data)
+    stopped = replace(LOOK, preparation={"differences": ["kubelet.service"], "plan": []}, etcd=etcd)
+    assert ("plan_kubelet_start" in returned(phases.NOTHING, build.CONTROL_PLANE, look=stopped)["groups"]) == starts
+
+
 def test_group_for_interrupted_packages() -> None:
     look = replace(LOOK, packages_interrupted=True)
     assert returned(phases.NOTHING, look=look)["groups"] == ["plan_interrupted_packages"]
