@@ -166,7 +166,10 @@ def endpoints(state: State) -> Iterator[Finding]:
         found = {**(look.health.servers if look.health else {}), **look.endpoint_use.get("servers", {})}
         # kubeadm gives the kubelet of a control plane the address of its own API server.
         own = look.control_plane.get("server", "")
-        for path in () if look.self_hosted else endpoint_use.targets(found, state.wanted.endpoint, own):
+        lacks_manifest = host in state.wanted.control_plane and not own  # for example during a repair
+        for path in (
+            () if look.self_hosted or lacks_manifest else endpoint_use.targets(found, state.wanted.endpoint, own)
+        ):
             if found[path] != own:
                 yield Finding(WARN, Problem(host, f"server in {path}", found[path], wanted, action, "StaleEndpoint"))
 

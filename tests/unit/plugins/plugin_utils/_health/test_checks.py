@@ -90,6 +90,15 @@ def test_advice_for_a_kubelet_that_does_not_run_is_not_about_its_port():
         assert "port 10250" not in advice(w1={"health": replace(HOST, programs=programs)})
 
 
+def test_own_api_server_is_no_stale_endpoint_while_a_repair_has_moved_its_manifest():
+    def stale(pods):
+        health = replace(HOST, servers={"/etc/kubernetes/kubelet.conf": "https://192.0.2.11:6443"})
+        return [*drift.endpoints.function(state(cp1={"health": health, "control_plane": pods}))]
+
+    assert not stale({})
+    assert stale({**PODS, "server": "https://192.0.2.99:6443"})
+
+
 def test_dns_without_a_ready_pod_fails_also_if_the_rest_of_the_cluster_is_unknown():
     dns = {"pods": 2, "ready": [], "starting": {"coredns-a": "CrashLoopBackOff"}, "schedulable": True}
     assert ("fail", "cluster", "ClusterDNSNotReady") in found(state(planes={"cluster_health": None, "dns": dns}))
