@@ -388,6 +388,8 @@ releases:
       bugfixes:
         - Advice with ``--limit`` and ``-e`` works for each name of a host, also for
           an IPv6 address.
+        - An unknown Kubernetes version no longer brings the advice to remove valid
+          settings.
         - Damaged OpenPGP keys and snapshots cause a clear error, and no longer a
           run that hangs.
         - Manifests can have ``=`` as a value, repeated anchors, lists of one kind,

@@ -66,14 +66,17 @@ def check(
         groups: inventory names by group: control_plane, workers, load_balancers, etcd.
         of_hosts: by inventory name, the configurations (``kubeadm_input.OF_HOSTS``) that a host has of its own.
     """
+    wrong_version = _version(variables["cluster_kubernetes_version"])
+    of_kubeadm = kubeadm_input.check_all(variables, of_hosts or {})
     return [
-        *_version(variables["cluster_kubernetes_version"]),
+        *wrong_version,
         *_endpoint(variables["cluster_control_plane_endpoint"]),
         *subnets.check(variables, nodes=len(groups["control_plane"] | groups["workers"])),
         *pod_network.check_choice(variables),
         *etcd_settings.check_topology(variables, groups),
         *external_etcd.check_input(variables),
-        *kubeadm_input.check_all(variables, of_hosts or {}),
+        # A mistyped version must not lead to the advice to remove good settings.
+        *(one for one in of_kubeadm if not (wrong_version and one.code == "UnsupportedSetting")),
         *_for_clients(variables, groups),
         *users.check(variables.get("cluster_users", []), versions.find(variables["cluster_kubernetes_version"])),
         *_groups(groups),

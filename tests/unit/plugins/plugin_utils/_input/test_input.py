@@ -48,6 +48,11 @@ def test_unsupported_version_is_an_error(version: object) -> None:
     assert problem.expected == "1.x.y, from 1.20 to 1.38"
 
 
+def test_mistyped_version_brings_no_advice_to_remove_settings():
+    (problem,) = check(cluster_kubernetes_version="1.43.3", cluster_kubelet_configuration={"maxPods": 50})
+    assert problem.subject == "cluster_kubernetes_version"
+
+
 def test_newer_version_needs_a_newer_release_of_the_collection() -> None:
     (problem,) = check(cluster_kubernetes_version="1.39.0")
     assert "a newer release of kubeadm.ha" in problem.action
