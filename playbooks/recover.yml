@@ -56,7 +56,10 @@
   ansible.builtin.import_playbook: phases/recover_gate.yml
 
 - name: Report the repair
-  hosts: localhost:control_plane:workers:load_balancers:etcd:!cluster_dead # the others only show whether they have failed
+  # The other hosts only show whether they have failed. An inventory can have a node with the name localhost.
+  hosts: >-
+    {{ ('localhost' in groups.cluster_dead | default([]))
+    | ternary('localhost', 'localhost:control_plane:workers:load_balancers:etcd:!cluster_dead') }}
   connection: local
   gather_facts: false
   run_once: true
