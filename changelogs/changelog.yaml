@@ -525,6 +525,8 @@ releases:
         - site - sets a sysctl again that was changed on a host.
         - site - the run checks port 7946 for MetalLB, and opens it if ``cluster_firewall``
           is ``open``.
+        - site - creates ``/etc/kubernetes/manifests`` on a worker that joins, so
+          that its kubelet does not log an error each second.
         - site, recover - start a kubelet that was stopped on a node of the cluster.
         - site, recover - a joining control plane gets the files that are mounted
           by hand on the others.

@@ -332,6 +332,8 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             undo(kubeadm, options)
         if action != FINISH:
             remove_unused_bridges(module)
+            # Without this folder, the kubelet logs an error each second, and looks for manifests only every 20 s.
+            os.makedirs(constants.MANIFESTS, mode=0o700, exist_ok=True)
         for change in files:
             change.apply()
         if own_member:
@@ -341,8 +343,6 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
                 # of this host, which is one of these pods.
                 stopped_pods.restart_kubelet(options["node_name"], module.run_command)
             if action != FINISH:
-                # If the folder does not exist when the kubelet starts, the kubelet looks for it only every 20 s.
-                os.makedirs(constants.MANIFESTS, mode=0o700, exist_ok=True)
                 run(phases.skipped_in_first_part(kubeadm_version, own_member=True))
             if action != FINISH or not votes(options):
                 etcd_join.join(

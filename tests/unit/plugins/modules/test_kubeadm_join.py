@@ -319,6 +319,11 @@ def test_kubelet_also_restarts_with_external_etcd(monkeypatch: pytest.MonkeyPatc
     assert joined(monkeypatch, "1.36.2", phases.JOIN, external_etcd=True) == ["kubeadm join", "kubelet", "kubeadm join"]
 
 
+def test_kubelet_of_a_worker_finds_its_folder_of_manifests(monkeypatch, host):
+    joined(monkeypatch, "1.36.2", phases.JOIN, control_plane=False)
+    assert host.is_dir()
+
+
 @pytest.mark.parametrize(("scheduler", "written"), [("spec", False), ("", True), (None, True)])
 def test_only_missing_manifests_are_written(
     monkeypatch: pytest.MonkeyPatch, host: Path, scheduler: str | None, written: bool
