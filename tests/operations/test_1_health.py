@@ -221,6 +221,9 @@ def test_changes_of_etcd_by_hand_stop_an_upgrade_and_are_no_loss_of_data(undo, t
     stop_etcd("cp2")
     back = "mv /var/lib/disk2/member /var/lib/etcd/"
     run_on(undo, "cp2", "mkdir -p -m 700 /var/lib/disk2 && mv /var/lib/etcd/member /var/lib/disk2/", back)
+    output = report(tmp_path)[0].output
+    assert "Do not start it" in output
+    assert "systemctl start kubelet" not in output
     script = (
         r"s|^\( *path: \)/var/lib/etcd$|\1/var/lib/disk2|; s|^\( *\)- etcd$|&\n\1- --quota-backend-bytes=8589934592|"
     )

@@ -57,7 +57,9 @@ def api_servers(state: State) -> Iterator[Finding]:
 def programs(state: State) -> Iterator[Finding]:
     balancers = state.wanted.load_balancers
     only_on = {"haproxy": balancers, "keepalived": balancers & state.wanted.virtual_ip_hosts}
+    voters = len(state.wanted.etcd or state.wanted.control_plane)
     for host, found in state.hosts.items():
+        look = state.looks[host]
         for name, program in found.programs.items():
             if program.error and host in only_on.get(name, state.hosts):
                 log = f"`journalctl --unit {name}`" if name not in static_pods.NAMES else "its log in /var/log/pods"
@@ -66,8 +68,9 @@ def programs(state: State) -> Iterator[Finding]:
                     action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
                 if program.error.endswith(STOPPED):
                     action = f"Run `systemctl start {name}` on this host. {log} shows when it has stopped."
+                    if name not in only_on and look.etcd.flags and look.etcd.lacks_data(voters):
+                        action = "Do not start it, because etcd on this host lacks its data. Run recover.yml."
                 yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
-        look = state.looks[host]
         needed = [] if look.self_hosted else [*constants.POD_MANIFESTS]
         needed += [] if state.wanted.external_etcd else [constants.ETCD_MANIFEST]
         for path in needed if host in state.wanted.control_plane and look.has_run else ():

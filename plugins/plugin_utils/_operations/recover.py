@@ -571,7 +571,7 @@ def _has_lost_data(diagnosis: _Diagnosis, host: str, look: Observation) -> bool:
     own = look.etcd
     if own.answers:
         return host in diagnosis.lone_members
-    return own.lost or (own.began_alone and len(membership.voters(diagnosis.members)) > 1)
+    return own.lacks_data(len(membership.voters(diagnosis.members)))
 
 
 def _remaining_data(own: EtcdLook) -> str:

@@ -78,6 +78,10 @@ class EtcdLook:
         """Whether the host has lost data that a voter needs, as far as the host alone shows it."""
         return not self.answers and (not self.formed or self.without_log or self.log_cut or self.damaged)
 
+    def lacks_data(self, voters: int) -> bool:
+        """Whether the member must not start. The data of a new cluster is only right for a single voter."""
+        return self.lost or (self.began_alone and voters > 1)
+
     @property
     def runs(self) -> bool:
         """Whether the member runs with its data. On an overloaded host, it does not answer in time."""

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster import Cluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import Pod
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Host, Program
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED, Host, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report, working
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
@@ -252,6 +252,21 @@ def test_drains_are_refused_unless_the_run_continues_an_interrupted_one():
     assert checks.before_drains(state(broken), set()) == []
     drained = {"nodes": {**NODES, "cp1": {**NODES["cp1"], "drained": True}}}
     assert [one.status == "fail" for one in checks.before_drains(state(broken, drained), {"w1"})] == [False, False]
+
+
+@pytest.mark.parametrize(
+    ("data", "advice"),
+    [
+        ({"formed": True}, "Run `systemctl start kubelet`"),
+        ({}, "Do not start it"),
+        ({"formed": True, "began_alone": True}, "Do not start it"),
+    ],
+)
+def test_nobody_is_told_to_start_a_member_of_etcd_without_its_data(data, advice):
+    stopped = replace(HOST, programs={"kubelet": Program(f"no process, {STOPPED}", "", [])})
+    given = state(cp2={"health": stopped, "etcd": EtcdLook(flags={"name": "cp2"}, **data)})
+    (problem,) = (one.problem for one in checks.run(given) if one.problem.subject == "kubelet")
+    assert problem.action.startswith(advice)
 
 
 def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members():

@@ -117,6 +117,13 @@ def test_kubelet_starts_no_member_of_etcd_without_its_data(data, starts):
     assert ("plan_kubelet_start" in returned(phases.NOTHING, build.CONTROL_PLANE, look=stopped)["groups"]) == starts
 
 
+def test_kubelet_starts_the_only_member_of_etcd():
+    etcd = replace(LOOK.etcd, flags={"name": "n"}, formed=True, began_alone=True)
+    stopped = replace(LOOK, preparation={"differences": ["kubelet.service"], "plan": []}, etcd=etcd)
+    single = replace(WANTED, control_plane=frozenset({"h"}))
+    assert "plan_kubelet_start" in returned(phases.NOTHING, look=stopped, wanted=single)["groups"]
+
+
 def test_group_for_interrupted_packages() -> None:
     look = replace(LOOK, packages_interrupted=True)
     assert returned(phases.NOTHING, look=look)["groups"] == ["plan_interrupted_packages"]
