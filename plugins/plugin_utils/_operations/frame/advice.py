@@ -68,7 +68,8 @@ def after(operation: str, problems: Collection[Problem], work: Sequence[Unfinish
     continuing = {one.playbook: Command(one.playbook, one.variables) for one in reversed(work)}
     # A dead worker stops nothing, and can return. A reboot needs a cluster without other faults.
     urgent = sorted(problems, key=lambda one: (one.code == "RebootDue", one.code == "NodeNotReady"))
-    named = [command for one in urgent for command in _in(one.action, operation)]
+    # The advice for a downgrade names the rollback only as a choice for a person.
+    named = [command for one in urgent if one.code != "Downgrade" for command in _in(one.action, operation)]
     named = [one if one.variables else continuing.get(one.playbook, one) for one in named]
     # A cordon is never the reason for a refusal, nor is work that has to wait for this operation.
     earlier = takewhile(lambda one: one.playbook != operation, work)

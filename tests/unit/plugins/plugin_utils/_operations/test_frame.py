@@ -67,6 +67,11 @@ def test_due_reboot_is_the_next_command_when_nothing_else_is_wrong():
     assert advice.after("health", [due, replace(due, action="Run site.yml.", code="PodRoutes")], []).playbook == "site"
 
 
+def test_rollback_is_never_the_next_command_after_a_mistyped_version():
+    older = Problem("cp1", "", "", "", "Set a later version. For a rollback, use recover.yml.", "Downgrade")
+    assert advice.after("upgrade", [older], []) is None
+
+
 def test_advice_keeps_a_snapshot_with_a_space_in_its_path(monkeypatch):
     monkeypatch.setattr(sides, "unfinished", lambda looks: {"clusters": ["1234"], "source": "/my backups/a, b.tar"})
     [work] = unfinished({})
