@@ -447,6 +447,8 @@ releases:
         - health - asks a kubelet a second time before it reports ``KubeletUnreachable``.
         - health - checks cluster DNS and the pod network also if the Service has
           the name ``coredns``.
+        - health, recover - repeat a read if the load balancer ends its connection,
+          or has no ready API server for a few seconds.
         - health, upgrade - find volumes that were mounted by hand into a control
           plane pod. The upgrade refuses to drop them.
         - health.yml - reports a ``hostPort`` that has no effect with Cilium.

@@ -22,8 +22,8 @@ Document = dict[str, Any]
 _REQUEST = re.compile(r"([A-Z]+ https://\S+): (.*)", re.DOTALL)
 _LONGEST_LINE = 4 << 20
 _LONGEST_REASON = 1 << 16
-# A load balancer ends all connections to a server that fails its health checks.
-_CUT = (ConnectionError, ssl.SSLEOFError, http.client.IncompleteRead)
+# A load balancer ends all connections to a server that fails its health checks, also during the handshake.
+_CUT = (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError, http.client.IncompleteRead)
 
 
 class RequestFailed(Failure):
@@ -116,8 +116,7 @@ class JsonClient:
                 warnings += response.headers.get_all("Warning", [])
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             accepted = connected or connection.sock is not None  # also before the end of the TLS handshake
-            is_silent = (accepted and isinstance(error, socket.timeout)) or (connected and isinstance(error, _CUT))
-            failure = NoAnswer if is_silent else RequestFailed
+            failure = NoAnswer if accepted and isinstance(error, (socket.timeout, *_CUT)) else RequestFailed
             raise failure(f"{method} {self.server}{path}: {error}") from error
         finally:
             connection.close()

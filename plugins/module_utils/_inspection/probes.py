@@ -11,9 +11,9 @@ import struct
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
-from .._common import constants
+from .._common import constants, wait
 from .._common.files import read_text
-from .._common.https_json import RequestFailed, split_endpoint
+from .._common.https_json import Document, NoAnswer, RequestFailed, split_endpoint
 from .._common.problems import Problem
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
@@ -47,9 +47,8 @@ def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
         return {}, ""  # a missing certificate has its own finding
     try:
         api = as_kubelet(timeout)
-        service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
-        found = (api.find(f"/api/v1/namespaces/kube-system/endpoints/{name}") for name in _DNS_SERVICES)
-        endpoints = next(filter(None, found), {})
+        # After a short stall of etcd, a load balancer has no server until one has passed two health checks.
+        service, endpoints = wait.result(lambda: _targets(api), timeout, repeats=lambda one: isinstance(one, NoAnswer))
     except (RequestFailed, ValueError) as error:
         return {}, str(error)
     address, port = service["clusterIP"], service["ports"][0]["port"]
@@ -65,6 +64,13 @@ def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
             },
         }
     return {kind: {target: one.result() for target, one in some.items()} for kind, some in asked.items()}, ""
+
+
+def _targets(api: kube_api.KubeApi) -> tuple[Document, Document]:
+    """The specification of the Service of the API, and the endpoints of cluster DNS."""
+    service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
+    found = (api.find(f"/api/v1/namespaces/kube-system/endpoints/{name}") for name in _DNS_SERVICES)
+    return service, next(filter(None, found), {})
 
 
 def _server_of_kube_proxy(api: kube_api.KubeApi) -> list[str]:

@@ -58,8 +58,12 @@ def serve(
     *,
     client_certificate: bool = False,
     address: str = ADDRESS,
+    cuts: Callable[[], bool] = bool,
 ) -> Iterator[Server]:
-    """Start a server. ``answer`` returns a status and a body. Text is sent unchanged, and everything else as JSON."""
+    """Start a server. ``answer`` returns a status and a body. Text is sent unchanged, and everything else as JSON.
+
+    While ``cuts`` returns True, connections end during the handshake, as at a load balancer without a ready server.
+    """
     ca.issue("server", address=address).write(folder, "server")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(folder / "server.crt", folder / "server.key")
@@ -90,6 +94,12 @@ def serve(
 
     class QuietServer(http.server.ThreadingHTTPServer):
         daemon_threads = True
+
+        def verify_request(self, request: Any, client_address: object) -> bool:
+            if not cuts():
+                return True
+            socket.socket.recv(request, 1 << 16)  # unread data would turn the end into a reset
+            return False
 
         def handle_error(self, request: object, client_address: object) -> None:
             """No log, because some tests cause failed handshakes."""

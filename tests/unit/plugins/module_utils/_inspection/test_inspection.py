@@ -6,12 +6,15 @@ from __future__ import annotations
 import json
 import socket
 import threading
+import time
 from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, logs, network, probes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client, kubeconfig
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
 
 MANIFEST = """\
 metadata:
@@ -89,6 +92,21 @@ def test_only_a_good_answer_of_dns_counts(code, error):
         server.bind(("127.0.0.1", 0))
         threading.Thread(target=serve, daemon=True).start()
         assert probes.lookup("127.0.0.1", "kubernetes.default", 30, server.getsockname()[1]) == error
+
+
+@pytest.mark.parametrize(("outage", "timeout", "is_probed"), [(1, 30, True), (600, 1, False)])
+def test_probes_outlast_a_short_time_without_a_ready_api_server(ca, tmp_path, monkeypatch, outage, timeout, is_probed):
+    def answer(request):
+        service = {"spec": {"clusterIP": "127.0.0.1", "ports": [{"port": int(server.url.rpartition(":")[2])}]}}
+        return (200, service) if request.path.endswith("/services/kubernetes") else (404, {})
+
+    node, end = ca.issue("system:node:w1"), time.monotonic() + outage
+    with https_server.serve(answer, ca, tmp_path, cuts=lambda: time.monotonic() < end) as server:
+        api = client.KubeApi(kubeconfig.Kubeconfig(server.url, ca.pem, node.pem, node.key_pem), timeout)
+        monkeypatch.setattr(probes, "read_text", lambda _path: "a file")
+        monkeypatch.setattr(probes, "as_kubelet", lambda _timeout: api)
+        sent, unprobed = probes.send(timeout)
+    assert (sent.get(probes.SERVICE) == {"127.0.0.1": ""}, not unprobed) == (is_probed, is_probed), unprobed
 
 
 def test_name_server_and_domain_of_the_kubelet():

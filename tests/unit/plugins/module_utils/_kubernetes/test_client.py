@@ -182,6 +182,13 @@ def test_read_is_repeated_if_the_load_balancer_ends_the_connection_and_a_write_i
     assert [one.method for one in server.requests] == ["GET", "GET", "POST"]
 
 
+def test_read_is_repeated_if_the_load_balancer_ends_the_handshake(ca, tmp_path):
+    admin, taken = ca.issue("kubernetes-admin"), itertools.count()
+    with https_server.serve(lambda _request: (200, {"up": True}), ca, tmp_path, cuts=lambda: next(taken) < 2) as server:
+        api = kube_api.KubeApi(kubeconfig.Kubeconfig(server.url, ca.pem, admin.pem, admin.key_pem), 5)
+        assert api.get("/known") == {"up": True}
+
+
 def test_write_without_an_answer_is_not_repeated(hanging_api: ApiAndServer) -> None:
     api, server = hanging_api
     with pytest.raises(NoAnswer):
