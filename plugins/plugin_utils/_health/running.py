@@ -57,7 +57,7 @@ def api_servers(state: State) -> Iterator[Finding]:
 def programs(state: State) -> Iterator[Finding]:
     balancers = state.wanted.load_balancers
     only_on = {"haproxy": balancers, "keepalived": balancers & state.wanted.virtual_ip_hosts}
-    voters = len(state.wanted.etcd or state.wanted.control_plane)
+    voters = conflicts.expected_voters(state.wanted, state.looks)
     for host, found in state.hosts.items():
         look = state.looks[host]
         for name, program in found.programs.items():

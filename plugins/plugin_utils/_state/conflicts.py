@@ -252,6 +252,12 @@ def several_clusters(authorities: Mapping[str, list[str]], nodes: Mapping[str, O
     return problems
 
 
+def expected_voters(wanted: Wanted, looks: Mapping[str, Observation]) -> int:
+    """The size of etcd. An inventory can lack members, and a member that has lost its data lists only itself."""
+    shown = (len(membership.voters(look.members)) for look in looks.values())
+    return max([len(wanted.etcd or wanted.control_plane), *shown])
+
+
 def lone_members(looks: Mapping[str, Observation]) -> set[str]:
     """Hosts whose etcd member leads a cluster of its own, while the other members have a quorum.
 

@@ -119,6 +119,7 @@ class Plan:
         addresses: by node name, of all known hosts and nodes.
         is_complete: all hosts of the inventory have answered.
         etcd: the decision on etcd hosts.
+        voters: see ``conflicts.expected_voters``.
         virtual_ip_hosts: the hosts that can have the virtual IP; see ``virtual_ip_placement.Placement``.
         applies_network: the run applies the objects of the pod network. Only the API server can compare manifests.
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
@@ -152,6 +153,7 @@ class Plan:
     addresses: dict[str, str] = field(default_factory=dict)
     is_complete: bool = False
     etcd: etcd_hosts.Decision = field(default_factory=etcd_hosts.Decision)
+    voters: int = 0
     virtual_ip_hosts: dict[str, dict[str, str]] = field(default_factory=dict)
     applies_network: bool = True
     spreads_dns: bool = False
@@ -191,6 +193,7 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
     plan.refusals += _without_address(plan, wanted)
     plan.firewalls = open_firewalls.decide(wanted, seen)
     plan.etcd = etcd_hosts.decide(wanted, seen)
+    plan.voters = conflicts.expected_voters(wanted, nodes)
     plan.api_host = choose_api_host(nodes, wanted.control_plane)
     if plan.api_host:
         _extend(plan, wanted, nodes, nodes[plan.api_host])

@@ -204,7 +204,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
         "plan_initialise": step.action in (phases.INITIALISE, phases.RESUME),
         "plan_prepare": not step.prepared,
-        "plan_kubelet_start": is_node and look and _starts_kubelet(wanted, step, look),
+        "plan_kubelet_start": is_node and look and _starts_kubelet(step, look, plan.voters),
         "plan_etcd_endpoints": step.follows,
         "plan_node_address": step.changes_address,
         "plan_interrupted_packages": look and look.packages_interrupted,
@@ -213,9 +213,9 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     return [name for name, belongs in found.items() if belongs]
 
 
-def _starts_kubelet(wanted: Wanted, step: build.Step, look: Observation) -> bool:
+def _starts_kubelet(step: build.Step, look: Observation, voters: int) -> bool:
     """kubeadm starts the kubelet of a node that joins. No kubelet may start a member of etcd without its data."""
-    lacks_data = look.etcd.flags and look.etcd.lacks_data(len(wanted.control_plane))
+    lacks_data = look.etcd.flags and look.etcd.lacks_data(voters)
     has_changed = "kubelet.service" in host_changes.since_preparation(look)
     return step.action == phases.NOTHING and has_changed and not lacks_data
 

@@ -269,6 +269,14 @@ def test_nobody_is_told_to_start_a_member_of_etcd_without_its_data(data, advice)
     assert problem.action.startswith(advice)
 
 
+def test_data_of_a_new_cluster_is_wrong_while_etcd_has_members_that_the_inventory_lacks():
+    stopped = replace(HOST, programs={"kubelet": Program(f"no process, {STOPPED}", "", [])})
+    given = state(cp2={"health": stopped, "etcd": EtcdLook(flags={"name": "cp2"}, formed=True, began_alone=True)})
+    given = State(replace(WANTED, control_plane=frozenset({"cp2"})), given.seen)
+    (problem,) = (one.problem for one in checks.run(given) if one.problem.subject == "kubelet")
+    assert problem.action.startswith("Do not start it")
+
+
 def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members():
     def refused(given, hosts, *, system_pods=False):
         return [

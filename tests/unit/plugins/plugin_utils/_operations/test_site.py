@@ -73,7 +73,7 @@ def returned(
 ) -> dict[str, Any]:
     """The return value for a host with this step."""
     step = replace(build.Step(action, role, "why", "n", "a", prepared=True), **more)  # type: ignore[arg-type]
-    made = build.Plan({"h": step}, applies_network=False)
+    made = build.Plan({"h": step}, applies_network=False, voters=len(wanted.control_plane))
     made.groups["h"] = site.groups(wanted, made, "h", look)
     return dict(site.result(wanted, {"h": look}, made)["hosts"]["h"])
 
@@ -122,6 +122,17 @@ def test_kubelet_starts_the_only_member_of_etcd():
     stopped = replace(LOOK, preparation={"differences": ["kubelet.service"], "plan": []}, etcd=etcd)
     single = replace(WANTED, control_plane=frozenset({"h"}))
     assert "plan_kubelet_start" in returned(phases.NOTHING, look=stopped, wanted=single)["groups"]
+
+
+def test_kubelet_starts_no_new_cluster_of_etcd_beside_members_that_the_inventory_lacks():
+    cluster = SimulatedCluster(3, 0).converge()
+    wanted, look = replace(cluster.wanted(), control_plane=frozenset({"cp1"})), cluster.looks()["cp1"]
+    etcd = replace(look.etcd, flags={"name": "cp1"}, formed=True, began_alone=True)
+    stopped = replace(look, preparation={"differences": ["kubelet.service"], "plan": []}, etcd=etcd)
+    made = build.Plan()
+    build.decide(made, wanted, {"cp1": stopped})
+    assert made.steps["cp1"].action == phases.NOTHING
+    assert "plan_kubelet_start" not in site.groups(wanted, made, "cp1", stopped)
 
 
 def test_group_for_interrupted_packages() -> None:
