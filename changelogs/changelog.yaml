@@ -728,6 +728,8 @@ releases:
           of the former mode, and tries a Service on each node. A node that fails
           gets the former mode again. Nodes outside of the run now wait for a later
           one.
+        - site - continues a join that was interrupted before the kubelet had its
+          certificate, instead of refusing it with ``CertificateExpired``.
         - site - downloads the programs for the architecture of each host, and repeats
           a failed download.
         - site - etcd's data folder gets the mode 0700.

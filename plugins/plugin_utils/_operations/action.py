@@ -41,6 +41,7 @@ from .._input import (
 )
 from .._input.inventory import GROUPS, Inventory
 from .._input.wanted import Details, Wanted
+from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from . import notes
 
@@ -211,7 +212,7 @@ def gather(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str
     """The state of each host: in scope from its registered result, and outside from the results of a delegated task."""
     seen = {host: observation(look) for host, look in registered(options, task_vars).items()}
     seen.update((look["item"], observation(look)) for look in options.get("outside_scope", ()))
-    return seen
+    return without_unissued_certificates(seen)
 
 
 def registered(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:

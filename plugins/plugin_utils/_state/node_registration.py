@@ -12,11 +12,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 from urllib.parse import urlsplit
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_address
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 from .._input.subnets import Network
 from .observation import Observation
@@ -74,6 +76,21 @@ def lost_address(look: Observation) -> str:
     peer = urlsplit(look.etcd.flags.get("initial-advertise-peer-urls", "")).hostname
     address, own = node_ip[1] if node_ip else peer, look.machine.get("addresses")
     return address if address and is_address(address) and own is not None and address not in own else ""
+
+
+def without_unissued_certificates(seen: Mapping[str, Observation | None]) -> dict[str, Observation | None]:
+    """The states in which only nodes can have lost the certificate of their kubelet.
+
+    A kubelet writes its kubeconfig before it gets the certificate, so the files of an interrupted join look the same.
+    """
+    nodes = {name: node for look in seen.values() if look for name, node in look.nodes.items()}
+    lost, found = expiry.LOST.as_dict(), dict(seen)
+    for host, look in seen.items():
+        if not (look and nodes and lost in look.certificates):
+            continue
+        if look.node_name not in nodes and all(node["address"] != look.address for node in nodes.values()):
+            found[host] = replace(look, certificates=tuple(one for one in look.certificates if one != lost))
+    return found
 
 
 def addresses_in_use(joining: Mapping[str, Observation], nodes: Mapping[str, Mapping[str, Any]]) -> list[Problem]:

@@ -8,9 +8,11 @@ from typing import Any
 import pytest
 from ansible.template import Templar
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import complete
 
@@ -67,6 +69,24 @@ def test_states_of_hosts_in_scope_and_outside() -> None:
         "cp2": "cp2",
         "cp3": None,
     }
+
+
+@pytest.mark.parametrize(
+    ("nodes", "refused"),
+    [
+        ({"cp1": "192.0.2.11"}, []),
+        ({"cp1": "192.0.2.11", "w1": "10.0.2.15"}, ["w1"]),
+        ({"cp1": "192.0.2.11", "another-name": "192.0.2.21"}, ["w1"]),
+        ({}, ["w1"]),
+    ],
+    ids=["interrupted join", "node", "node with another name", "unknown nodes"],
+)
+def test_only_a_node_can_have_lost_the_certificate_of_its_kubelet(nodes, refused):
+    api = {"answers": bool(nodes), "nodes": {name: {"address": address} for name, address in nodes.items()}}
+    worker = {**LOOK, "node_name": "w1", "address": "192.0.2.21", "certificates": [expiry.LOST.as_dict()]}
+    variables = task_vars({"cp1": {"look": complete({**LOOK, "api": api})}, "w1": {"look": worker}})
+    seen = action.gather({"observation": "look", "scope": ["cp1", "w1"]}, variables)
+    assert [problem.host for problem in certificates.check_looks(seen)[0]] == refused
 
 
 @pytest.mark.parametrize("look", [{}, {"failed": True, "msg": "MODULE FAILURE: no space left on device"}])
