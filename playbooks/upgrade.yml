@@ -34,17 +34,11 @@
         files: "{{ upgrade_made.images[inventory_hostname] }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
 
-- name: Download and pull on all hosts before the first restart
-  hosts: upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
+- name: Pull on all hosts before the first restart
+  hosts: &upgraded upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Download the binaries
-      ansible.builtin.import_role:
-        name: kubeadm.ha.kubernetes_packages
-        tasks_from: _download
-
     - name: Pull the images
       kubeadm.ha.upgrade_settings:
         step: pull
@@ -63,6 +57,17 @@
         patches: "{{ cluster_patches | to_json if cluster_patches | default({}, true) else omit }}"
         ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
       throttle: 1 # they write the same ConfigMap
+
+- name: Download on all hosts before the first restart
+  hosts: *upgraded
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Download the binaries
+      ansible.builtin.import_role:
+        name: kubeadm.ha.kubernetes_packages
+        tasks_from: _download
 
 - name: Take a snapshot
   hosts: upgrade_snapshot
