@@ -12,6 +12,7 @@ from collections.abc import Iterator
 import pytest
 from faults import (
     CONTROL_PLANES,
+    FIRST,
     UNSUITABLE,
     Cluster,
     credentials,
@@ -180,3 +181,12 @@ def test_next_run_joins_the_host_that_froze(frozen: FrozenJoin) -> None:
     again = succeed(playbook(inventory=frozen.inventory))
     assert set(again.changed.values()) == {0}
     assert credentials() == set()
+
+
+def test_next_run_joins_a_host_whose_kubelet_has_a_kubeconfig_but_no_certificate(cluster):
+    """A join leaves this state if its token is deleted at the wrong moment, which a freeze hits only by chance."""
+    host("w1").check_output("systemctl stop kubelet && rm /var/lib/kubelet/pki/kubelet-client-*")
+    assert host("w1").file("/etc/kubernetes/kubelet.conf").contains("kubelet-client-current.pem")
+    assert api().delete("/api/v1/nodes/node11")
+    succeed(playbook("--limit", "w1", inventory=cluster.inventory(*FIRST)))
+    eventually(lambda: node_is_ready("node11"), "w1 is Ready")
