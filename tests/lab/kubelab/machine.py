@@ -37,6 +37,10 @@ TimerSlackNSec=2ms
 DefaultEnvironment={" ".join(GO_ENVIRONMENT)}
 """
 
+# On a real host, all SSH sessions share one weight beside that of the pods. Here, each thread of a module would have
+# half the weight of all pods, and etcd would wait for seconds.
+_SESSIONS = "[Service]\nNice=10\n"
+
 _POWER = """
 # In version 2, a control group with processes gives no controllers to its children. So this shell leaves the host's.
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
@@ -126,6 +130,7 @@ class Machine:
             "etc/hosts": (f"127.0.0.1 localhost\n::1 localhost ip6-localhost\n{hosts}", 0o644),
             "etc/resolv.conf": (firewall.resolvers(), 0o644),
             "etc/systemd/system.conf": (_MANAGER, 0o644),
+            "etc/systemd/system/ssh.service.d/priority.conf": (_SESSIONS, 0o644),
             "etc/lab-network": (cards.configuration(self.host), 0o644),
             "etc/ssh/ssh_host_ed25519_key": (key.read_text(), 0o600),
             "etc/ssh/ssh_host_ed25519_key.pub": (key.with_suffix(".pub").read_text(), 0o644),
