@@ -210,8 +210,9 @@ def _sessions(name: str) -> int:
 
 
 def succeed(run: Run) -> Run:
-    """Assert that the run succeeded, and return it."""
-    assert run.code == 0, "\n".join([run.output[-6000:], *run.failures])
+    """Assert that the run succeeded, and return it. The causes come first, because CI cuts a long message."""
+    reported = re.findall(r"^ *(?:Error|Unknown|Warning): .*", run.output, re.MULTILINE)
+    assert run.code == 0, "\n".join([*run.failures, *dict.fromkeys(reported), run.output[-6000:]])
     return run
 
 
