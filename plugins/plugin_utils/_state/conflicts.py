@@ -255,7 +255,10 @@ def several_clusters(authorities: Mapping[str, list[str]], nodes: Mapping[str, O
 def expected_voters(wanted: Wanted, looks: Mapping[str, Observation]) -> int:
     """The size of etcd. An inventory can lack members, and a member that has lost its data lists only itself."""
     shown = (len(membership.voters(look.members)) for look in looks.values())
-    return max([len(wanted.etcd or wanted.control_plane), *shown])
+    # A silent member lists nobody. If the endpoint still serves the cluster's data, another member must have it.
+    is_served = any(look.endpoint_ca for look in looks.values())
+    has_others = is_served and not any(look.etcd.answers for look in looks.values())
+    return max([len(wanted.etcd or wanted.control_plane), *shown, 2 if has_others else 0])
 
 
 def lone_members(looks: Mapping[str, Observation]) -> set[str]:

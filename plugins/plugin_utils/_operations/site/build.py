@@ -512,7 +512,7 @@ def _silence(nodes: Mapping[str, Observation], hosts: Collection[str]) -> str:
     # An error begins with the method and the URL of the request.
     why = by_value({host: nodes[host].api_error.partition(": ")[2] or "no answer" for host in hosts})
     reasons = [f"{', '.join(same)}: {error}" for error, same in sorted(why.items())]
-    voters = max((sum(not member.learner for member in nodes[host].members) for host in hosts), default=0)
+    voters = max((len(membership.voters(nodes[host].members)) for host in hosts), default=0)
     running = [host for host in hosts if nodes[host].etcd.answers]
     if voters:
         reasons.append(f"etcd runs on {', '.join(running)}: {len(running)} of {voters} voters, quorum {quorum(voters)}")

@@ -277,6 +277,16 @@ def test_data_of_a_new_cluster_is_wrong_while_etcd_has_members_that_the_inventor
     assert problem.action.startswith("Do not start it")
 
 
+@pytest.mark.parametrize(("served_ca", "advice"), [("sha256:1", "Do not start it"), (None, "Run `systemctl start")])
+def test_only_control_plane_of_the_inventory_is_not_alone_while_the_endpoint_serves(served_ca, advice):
+    stopped = replace(HOST, programs={"kubelet": Program(f"no process, {STOPPED}", "", [])})
+    etcd = EtcdLook(flags={"name": "cp1"}, formed=True, began_alone=True)
+    silent = Observation("cp1", "cp1", health=stopped, etcd=etcd, endpoint_ca=served_ca)
+    given = State(Wanted(Version(34, 3), ENDPOINT, frozenset({"cp1"})), {"cp1": silent})
+    (problem,) = (one.problem for one in checks.run(given) if one.problem.subject == "kubelet")
+    assert problem.action.startswith(advice)
+
+
 def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members():
     def refused(given, hosts, *, system_pods=False):
         return [

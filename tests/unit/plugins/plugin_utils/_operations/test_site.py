@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import De
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import module_errors
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, checks, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 WANTED = Wanted(versions.parse("1.20.2"), "192.0.2.10:6443", frozenset({"cp1", "cp2"}))
@@ -127,12 +127,12 @@ def test_kubelet_starts_the_only_member_of_etcd():
 def test_kubelet_starts_no_new_cluster_of_etcd_beside_members_that_the_inventory_lacks():
     cluster = SimulatedCluster(3, 0).converge()
     wanted, look = replace(cluster.wanted(), control_plane=frozenset({"cp1"})), cluster.looks()["cp1"]
-    etcd = replace(look.etcd, flags={"name": "cp1"}, formed=True, began_alone=True)
-    stopped = replace(look, preparation={"differences": ["kubelet.service"], "plan": []}, etcd=etcd)
+    etcd = EtcdLook(flags={"name": "cp1"}, formed=True, began_alone=True)
+    silent = replace(look, etcd=etcd, members=(), api_answers=False)
+    stopped = replace(silent, preparation={"differences": ["kubelet.service"], "plan": []})
     made = build.Plan()
     build.decide(made, wanted, {"cp1": stopped})
-    assert made.steps["cp1"].action == phases.NOTHING
-    assert "plan_kubelet_start" not in site.groups(wanted, made, "cp1", stopped)
+    assert (made.voters, [one.code for one in made.refusals]) == (2, ["NoAPIServer"])
 
 
 def test_group_for_interrupted_packages() -> None:
