@@ -59,7 +59,8 @@ OPERATIONS: dict[type[Operation], list[Point]] = {
         Point("sign_with_new_ca", POWER_OFF, "w1 bootstrap-kubelet.conf"),
     ],
     Upgrade: [
-        Point("upgrade", POWER_OFF, "cp2 manifests/etcd.yaml"),
+        # Not etcd's manifest, which stays if both versions have the same image of etcd.
+        Point("upgrade", POWER_OFF, "cp2 manifests/kube-apiserver.yaml"),
         Point("upgrade", KILL, "w1 /usr/local/bin/kubelet"),
     ],
 }
