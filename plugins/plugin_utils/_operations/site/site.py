@@ -325,7 +325,9 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
 
 
 def _etcd_folder(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> str:
-    """The data folder of the stacked etcd member that a control plane gets."""
+    """The data folder of the etcd member that a host gets. In check mode, no manifest names it yet."""
+    if host in wanted.etcd:
+        return wanted.etcd_of(host).data_dir
     if wanted.external_etcd or host not in wanted.control_plane:
         return ""
     source = seen.get(plan.api_host or "")
