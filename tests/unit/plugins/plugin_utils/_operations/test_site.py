@@ -133,6 +133,8 @@ def test_kubelet_starts_no_new_cluster_of_etcd_beside_members_that_the_inventory
     made = build.Plan()
     build.decide(made, wanted, {"cp1": stopped})
     assert (made.voters, [one.code for one in made.refusals]) == (2, ["NoAPIServer"])
+    made.steps["cp1"] = build.Step(phases.NOTHING, build.CONTROL_PLANE, "why", "cp1", "a")  # also without the refusal
+    assert "plan_kubelet_start" not in site.groups(wanted, made, "cp1", stopped)
 
 
 def test_group_for_interrupted_packages() -> None:
