@@ -94,6 +94,11 @@ def run_on(undo, name, command, back):
     undo(host(name).check_output, back)
 
 
+def change_file(undo, name, command, path):
+    """The file returns with its time. Otherwise, the next run restarts the service that is older than the file."""
+    run_on(undo, name, f"cp -p --parents {path} /root && {command} {path}", f"mv /root{path} {path}")
+
+
 def change_manifest(undo, name, pod, script):
     path = f"{MANIFESTS}/{pod}.yaml"
     change = f"cp -p {path} /root/{pod} && sed {shlex.quote(script)} {path} >/root/new && mv /root/new {path}"
@@ -267,6 +272,8 @@ def test_reboot_stops_if_an_evicted_pod_does_not_start_again(undo, tmp_path):
 @pytest.mark.on_demand
 def test_faults_of_hosts_and_networks_are_found(undo, tmp_path):
     undo(eventually, lambda: is_healthy(tmp_path), "the cluster is healthy")
+    kubectl("cordon w1")  # without VRRP, the virtual IP can move and end this connection
+    undo(kubectl, "uncordon w1")
     for name, rule in (
         ("w1", "INPUT -p tcp --dport 10250 -j REJECT"),
         ("w2", "OUTPUT -d 10.244.0.0/16 -j REJECT"),
@@ -277,10 +284,7 @@ def test_faults_of_hosts_and_networks_are_found(undo, tmp_path):
     run_on(undo, "cp3", f"mv {MANIFESTS}/kube-scheduler.yaml /root", f"mv /root/kube-scheduler.yaml {MANIFESTS}")
     run_on(undo, "w1", "touch /run/reboot-required", "rm /run/reboot-required")
     run_on(undo, "w2", "systemctl stop bridge-network", "systemctl start bridge-network")
-    swap = "sed -i s/{}/{}/ /etc/haproxy/haproxy.cfg"
-    run_on(undo, "lb2", swap.format("10.210.0.23", "10.210.0.29"), swap.format("10.210.0.29", "10.210.0.23"))
-    kubectl("cordon w1")
-    undo(kubectl, "uncordon w1")
+    change_file(undo, "lb2", "sed -i s/10.210.0.23/10.210.0.29/", "/etc/haproxy/haproxy.cfg")
     expected = {
         *(("w1", code) for code in ("KubeletUnreachable", "RebootDue", "CordonedNode")),
         *(("w2", code) for code in ("PodNetwork", "ClusterDNS", "PodRoutes")),
@@ -315,11 +319,10 @@ def test_symptoms_of_kubeadms_troubleshooting_page_are_found(undo, tmp_path):
     hairpin = "echo {} | tee /sys/class/net/cni0/brif/*/hairpin_mode"
     run_on(undo, "w1", hairpin.format(0), hairpin.format(1))
     run_on(undo, "w2", "systemctl stop containerd", "systemctl start containerd")
-    driver = "sed -i 's/SystemdCgroup = {}/SystemdCgroup = {}/' /etc/containerd/config.toml"
-    run_on(undo, "cp3", driver.format("true", "false"), driver.format("false", "true"))
+    change_file(undo, "cp3", "sed -i 's/SystemdCgroup = true/SystemdCgroup = false/'", "/etc/containerd/config.toml")
     other = "s|authority-data: .*|authority-data: $(base64 -w0 /etc/kubernetes/pki/front-proxy-ca.crt)|"
     run_on(undo, "cp2", f'mkdir -p .kube; sed "{other}" /etc/kubernetes/admin.conf >.kube/config', "rm .kube/config")
-    run_on(undo, "cp1", f"echo 'podPidsLimit: 99' >>{KUBELET}", f"sed -i /podPidsLimit/d {KUBELET}")
+    change_file(undo, "cp1", "echo 'podPidsLimit: 99' >>", KUBELET)
     data = api().get(f"{CONFIG_MAPS}/kube-proxy")["data"]
     api().delete(f"{CONFIG_MAPS}/kube-proxy")
     undo(api().create, CONFIG_MAPS, {"metadata": {"name": "kube-proxy"}, "data": data})
@@ -371,7 +374,7 @@ def test_what_would_not_start_again_is_found_and_not_restarted(undo, tmp_path):
         ("cp3", "truncate -s 0", "/etc/kubernetes/pki/sa.key"),
         ("lb1", "echo '  bogus' >>", "/etc/haproxy/haproxy.cfg"),
     ):
-        run_on(undo, name, f"cp -p --parents {path} /root && {command} {path}", f"mv /root{path} {path}")
+        change_file(undo, name, command, path)
         expected.add(f"{name}: {path}: found")
     for name, service in (("w2", "kubelet"), ("lb2", "keepalived")):
         run_on(undo, name, f"systemctl disable {service}", f"systemctl enable {service}")
