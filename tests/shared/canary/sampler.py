@@ -157,14 +157,15 @@ class Sampler:
         self._programs[pid] = command
         # The run inherits the tests' own environment, which may contain secrets.
         environment = set(Path(f"/proc/{pid}/environ").read_bytes().split(b"\0")) - self._own
-        digest = hash((command, frozenset(environment)))
-        if not command or digest in self._written:
+        digest, config = hash((command, frozenset(environment))), _CONFIG.search(command)
+        # Two calls of kubeadm can differ only in the configuration behind their descriptor.
+        if not command or (digest in self._written and not config):
             return
         self._written.add(digest)
         of_a_host = self._roots and b"/kubelab" in Path(f"/proc/{pid}/cgroup").read_bytes()
         if self._mark not in environment and not of_a_host:
             return
-        if config := _CONFIG.search(command):
+        if config:
             self._harvest.collect_from_configuration(
                 f"kubeadm, process {pid}", Path(f"/proc/{pid}/fd/{int(config[1])}").read_bytes()
             )
