@@ -441,6 +441,8 @@ releases:
           and the path of runc, because new hosts lack these files. In an earlier
           export of a cluster of kubespray, move both from ``group_vars/all.yml``
           to the present hosts.
+        - health - a restart of a static pod by a playbook no longer causes the warning
+          ``ComponentRestarts``.
         - health - a stopped service is called stopped. The report no longer quotes
           an unrelated error from its journal.
         - health - a virtual kubelet without ``/healthz`` no longer fails the report.

@@ -246,6 +246,8 @@ def _end(pod: str, pids: list[int]) -> None:
         _signal(number, pids)
         if wait.until(lambda: not {*pids} & {*_pids(pod)}, seconds):
             break
+    if pids:
+        static_pods.note_end(pod)
 
 
 def _signal(number: signal.Signals, pids: list[int]) -> None:

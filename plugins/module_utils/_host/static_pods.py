@@ -20,6 +20,7 @@ from .._common.https_json import Document
 
 NAMES = (*constants.CONTROL_PLANE_PODS, "etcd")
 
+_ENDED = "/run/kubeadm-ha-ended-"
 _POD_NAME = re.compile(r"""^metadata:\n(?:  .*\n)*?  name: ['"]?([\w-]+)""", re.MULTILINE)
 _FLAG = re.compile(r"""^\s*- ['"]?--([a-z0-9-]+)=(.*?)['"]?$""", re.MULTILINE)
 # kubeadm continues a text on the next line at the first space after 80 characters.
@@ -138,6 +139,20 @@ def started_before(program: str, moment: float) -> bool:
     """Whether a process of this program started before this time, in seconds since the epoch."""
     boot = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
     return any(boot + began < moment for _flags, began in running(program))
+
+
+def note_end(pod: str) -> None:
+    """Note that a run has just ended the processes of this pod. The kubelet records this like a crash."""
+    with contextlib.suppress(OSError), open(_ENDED + pod, "w", encoding="ascii"):  # the restart has to go on
+        os.utime(_ENDED + pod)
+
+
+def ended_seconds(pod: str) -> float | None:
+    """How long ago a run has ended the processes of this pod; None if no run has since the host started."""
+    try:
+        return time.time() - os.stat(_ENDED + pod).st_mtime
+    except OSError:
+        return None
 
 
 def running(program: str) -> Iterator[tuple[dict[str, str], float]]:

@@ -43,11 +43,13 @@ class Program:
         error: why it does not work; empty if it does.
         log: with an error, the decisive line of its log.
         differences: flags that have other values in its process than in its manifest.
+        ended_seconds: see ``static_pods.ended_seconds``.
     """
 
     error: str
     log: str
     differences: list[str]
+    ended_seconds: float | None = None
 
 
 @dataclass(frozen=True)
@@ -197,7 +199,7 @@ def _static_pod(pod: str, timeout: float) -> Program:
     ]
     error = _answer(pod, wanted, timeout) if compared else "no process"
     differences = [name for name in min(compared, key=len, default=[]) if "$(" not in wanted.get(name, "")]
-    return Program(error, logs.of_static_pod(pod) if error else "", differences)
+    return Program(error, logs.of_static_pod(pod) if error else "", differences, static_pods.ended_seconds(pod))
 
 
 def _answer(pod: str, flags: dict[str, str], timeout: float) -> str:

@@ -21,6 +21,8 @@ from .._subjects.hosts import host_changes
 from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
 
 _RESTARTS, _RESTART_SECONDS = 5, 600
+# A host and the API are not asked at the same moment.
+_SAME_END_SECONDS = 30
 
 
 @check("Unreachable", "hosts", "an answer from each one")
@@ -125,10 +127,20 @@ def pods(state: State) -> Iterator[Finding]:
         host = state.host_of(pod.node) or CLUSTER
         if not (pod.static and host in state.hosts):
             yield from each(FAIL if pod.daemon else WARN, components.not_ready([replace(pod, node=host)]))
-        if pod.restarts >= _RESTARTS and pod.crashed_seconds is not None and pod.crashed_seconds < _RESTART_SECONDS:
+        if pod.restarts >= _RESTARTS and _has_crashed(pod, state):
             found = f"{pod.restarts} restarts, the last one {pod.crashed_seconds:.0f} s ago"
             action = "See `kubectl logs --previous` for this pod."
             yield Finding(WARN, Problem(host, f"pod {pod.name}", found, "no crash", action, "ComponentRestarts"))
+
+
+def _has_crashed(pod: components.Pod, state: State) -> bool:
+    """Whether a container has recently ended with an error, and not because a run has restarted it."""
+    if pod.crashed_seconds is None or pod.crashed_seconds >= _RESTART_SECONDS:
+        return False
+    host = state.hosts.get(state.host_of(pod.node) or "")
+    program = host and host.programs.get(pod.name.removeprefix("kube-system/").removesuffix(f"-{pod.node}"))
+    ended = program.ended_seconds if program and pod.static else None
+    return ended is None or pod.crashed_seconds < ended - _SAME_END_SECONDS
 
 
 @check("MissingKubeProxy", "kube-proxy", "on each node, or left out by the inventory")

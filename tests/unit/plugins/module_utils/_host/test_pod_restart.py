@@ -90,3 +90,14 @@ def test_api_server_stops_before_etcd_and_is_ready_after_it(monkeypatch: pytest.
         assert steps == ["connect", "end 1 kube-apiserver", "restart etcd", "wait for kube-apiserver"]
     else:
         assert steps == ["end 0 kube-apiserver", "restart etcd"]
+
+
+def test_end_of_a_pod_is_noted_only_if_it_had_a_process(monkeypatch, tmp_path):
+    monkeypatch.setattr(pod_restart.static_pods, "_ENDED", f"{tmp_path}/")
+    pod = f"{POD}-that-ends"
+    pod_restart._end(pod, [])
+    assert pod_restart.static_pods.ended_seconds(pod) is None
+    with subprocess.Popen([pod, "60"], executable="sleep") as process:
+        pod_restart._end(pod, [process.pid])
+    assert process.returncode < 0
+    assert -1 < pod_restart.static_pods.ended_seconds(pod) < 60

@@ -90,6 +90,22 @@ def test_advice_for_a_kubelet_that_does_not_run_is_not_about_its_port():
         assert "port 10250" not in advice(w1={"health": replace(HOST, programs=programs)})
 
 
+@pytest.mark.parametrize(
+    ("program", "ended", "warns"),
+    [
+        ("kube-apiserver", 105.0, False),
+        ("kube-apiserver", 400.0, True),
+        ("kube-apiserver", None, True),
+        ("etcd", 105.0, True),
+    ],
+)
+def test_restart_by_a_run_is_no_crash_and_hides_no_later_one(program, ended, warns):
+    pod = Pod("kube-system/kube-apiserver-cp2", "cp2", True, True, "", "", 6, 100.0, [])
+    health = replace(HOST, programs={program: Program("", "", [], ended)})
+    given = state({"pods": [*CLUSTER.pods, pod]}, cp2={"health": health})
+    assert found(given) == ({("warn", "cp2", "ComponentRestarts")} if warns else set())
+
+
 def test_own_api_server_is_no_stale_endpoint_while_a_repair_has_moved_its_manifest():
     def stale(pods):
         health = replace(HOST, servers={"/etc/kubernetes/kubelet.conf": "https://192.0.2.11:6443"})
