@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import Any
 
 import pytest
@@ -21,6 +22,8 @@ APPLY = ("-e", "recover_apply=true")
 UNUSED_URL = "https://10.210.0.250:2380"
 LABEL = "node-role.kubernetes.io/control-plane"
 PKI = "/etc/kubernetes/pki/etcd"
+# The first test lets these two pods crash, and the diagnosis rightly says so for ten minutes.
+CRASHED = re.compile(r" *Warning: cp3: pod kube-system/(etcd|kube-apiserver)-cp3: .*\[ComponentRestarts]")
 
 
 def diagnose() -> str:
@@ -58,7 +61,9 @@ def expect_healthy_cluster() -> None:
         eventually(lambda name=name: node_is_ready(name), f"{name} is Ready")
     again = repair()
     assert set(again.changed.values()) == {0}, again.changes
-    assert "No problems." in again.output, again.output.partition("Diagnosis of")[2][:3000]
+    diagnosis = again.output.partition("Diagnosis of")[2]
+    found = [line for line in diagnosis.partition("\nPlan ")[0].splitlines()[1:] if line.strip()]
+    assert "No problems." in diagnosis or (found and all(map(CRASHED.match, found))), diagnosis[:3000]
 
 
 def delete_data(name: str) -> None:
