@@ -510,6 +510,9 @@ releases:
           lacks, is no longer among the changed settings.
         - site - accepts the kernel of the Red Hat family 9. It refuses new hosts
           with version 8, whose Python is too old.
+        - site - an undone move of etcd's data folder leaves no copies of the data.
+          After such a move with 1.0.0, delete the folders ``member-TIME`` in both
+          places, because they contain all Secrets.
         - site - can raise the quota of an etcd that has the alarm ``NOSPACE``.
         - site - check mode works with empty lists of apt, and with new repositories
           of dnf.

@@ -129,6 +129,10 @@ def test_member_gets_its_manifest_and_its_data_back_if_it_does_not_start():
     assert "NO_SUCH" in failure  # from its log
     assert not writer.lost()
     assert {name: host(name).file(ETCD).content_string for name in CONTROL_PLANES} == before
+    for name in CONTROL_PLANES:  # each copy has all Secrets
+        assert host(name).check_output("find /var/lib/etcd-disk* -maxdepth 1 -name 'member*'") == (
+            "/var/lib/etcd-disk2/member"
+        )
     succeed(change(configuration=etcd("/var/lib/etcd")))
 
 

@@ -130,7 +130,7 @@ def change_member(
         stopped_pods.restart_kubelet(name, run)
 
     def is_healthy() -> bool:
-        return _is_healthy(name, cluster, full=full)
+        return is_healthy_member(name, cluster, full=full)
 
     def problem(log: str, _restored: bool) -> Problem:
         found = f"it not healthy after a change of its manifest (its log ends with: {log})"
@@ -206,7 +206,8 @@ def own_member(host: str, patience: float) -> tuple[str, EtcdCluster]:
     return flags.get("name", host), EtcdCluster([endpoint], etcd.local_context(), patience=patience)
 
 
-def _is_healthy(name: str, cluster: EtcdCluster, *, full: bool = False) -> bool:
+def is_healthy_member(name: str, cluster: EtcdCluster, *, full: bool = False) -> bool:
+    """Whether this member is healthy. With ``full``, the alarm NOSPACE does not count."""
     members = maintenance.despite_alarm(cluster.members()) if full else cluster.members()
     return any(member.name == name and member.healthy for member in members)
 
@@ -220,13 +221,13 @@ def _pids(pod: str) -> list[int]:
 def _restart_member(host: str, run: systemd.Runner, patience: float) -> None:
     """Restart etcd. If it has a quorum, do this under the lock for changes of members, and keep it if possible."""
     name, cluster = own_member(host, patience)
-    if not wait.until(lambda: _is_healthy(name, cluster), 0.0):
+    if not wait.until(lambda: is_healthy_member(name, cluster), 0.0):
         _restart(stopped_pods.ETCD, host, run, patience)
         return
     turn = guarded.turn(patience, cluster, api_server=bool(_pids(_API_SERVER)), member=name, waits=True)
     with turn, _without_api_server(host, run, patience):
         _restart(stopped_pods.ETCD, host, run, patience)
-        if not wait.until(lambda: _is_healthy(name, cluster), patience):
+        if not wait.until(lambda: is_healthy_member(name, cluster), patience):
             raise Refusal([_unhealthy(host, stopped_pods.ETCD, patience)])
 
 

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from .._common import constants
+from .._common import constants, wait
 from .._common.changes import difference
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
@@ -82,16 +82,24 @@ def apply(
     with patched(text, static_pods.image_of(before)) as folder:
         config = init_phase.configuration(kubeadm, host, text, folder)
         name, members = pod_restart.own_member(host, patience)
-        pod_restart.change_member(
-            name,
-            members,
-            run,
-            patience,
-            lambda: switch(old, new, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)),
-            lambda: switch(new, old, lambda: write_atomic(constants.ETCD_MANIFEST, before.encode(), 0o600)),
-            unavoidable=True,
-            full=any(space.FLAG in one.setting for one in changes) and space.is_full(members),
-        )
+        try:
+            pod_restart.change_member(
+                name,
+                members,
+                run,
+                patience,
+                lambda: switch(old, new, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)),
+                lambda: switch(new, old, lambda: write_atomic(constants.ETCD_MANIFEST, before.encode(), 0o600)),
+                unavoidable=True,
+                full=any(space.FLAG in one.setting for one in changes) and space.is_full(members),
+            )
+        except Refusal:
+            # A move that was undone leaves two copies of all Secrets. They would outlast a reset.
+            copies = [path for path in (f"{old}/{stale}", f"{new}/{stale}") if os.path.isdir(path)]
+            if copies and wait.until(lambda: pod_restart.is_healthy_member(name, members), 0.0):
+                for path in copies:
+                    shutil.rmtree(path)
+            raise
     if moves:
         shutil.rmtree(f"{old}/{stale}")
     return [difference(constants.ETCD_MANIFEST, before, read_text(constants.ETCD_MANIFEST) or "")]
