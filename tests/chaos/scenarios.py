@@ -387,7 +387,7 @@ def _inventory(
         endpoint = LAB[(balancers or control_planes)[0]].address
         everything["vars"] |= {"cluster_control_plane_endpoint": f"{endpoint}:6443", "cluster_virtual_ip": ""}
         if etcd:
-            everything["vars"]["cluster_etcd_topology"] = "external"
+            everything["vars"] |= {"cluster_etcd_topology": "external", "cluster_etcd_local": "{{ lab_etcd }}"}
         everything["children"] = {group: {"hosts": dict.fromkeys(names)} for group, names in groups.items() if names}
 
     return rewritten(folder, reduce, INVENTORY)
