@@ -390,6 +390,7 @@ releases:
           an IPv6 address.
         - An unknown Kubernetes version no longer brings the advice to remove valid
           settings.
+        - Checks repeat a dry run that fails because an etcd host has just rebooted.
         - Damaged OpenPGP keys and snapshots cause a clear error, and no longer a
           run that hangs.
         - Manifests can have ``=`` as a value, repeated anchors, lists of one kind,

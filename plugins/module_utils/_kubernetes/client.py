@@ -45,6 +45,16 @@ class KubeApi(JsonClient):
         present_certificate(context, config.certificate, config.key)
         super().__init__(config.server, context, timeout)
 
+    def request(self, method: str, path: str, *arguments: Any, **options: Any) -> Document:
+        """Like a read, a dry run is repeated if it meets a connection that an etcd host has reset."""
+        for _attempt in _IMPATIENT if "dryRun=All" in path else ():
+            try:
+                return super().request(method, path, *arguments, **options)
+            except RequestFailed as error:
+                if "rpc error: code = Unavailable" not in error.reason:  # the admission gives it the status 403
+                    raise
+        return super().request(method, path, *arguments, **options)
+
     def get(self, path: str, **options: Any) -> Document:
         """The object at ``path``. The read is repeated if the server does not answer, or has an internal error."""
         for part in _IMPATIENT:

@@ -264,3 +264,30 @@ def test_lists_are_read_in_pages():
     api = object.__new__(kube_api.KubeApi)
     api.get = pages.get
     assert ([*api.each("/pods?a=b")], [*api.each("/unknown")]) == ([1, 2], [])
+
+
+LOST_ETCD = (
+    'pods "coredns-674b8bbfcf-" is forbidden: rpc error: code = Unavailable desc = error reading from server: '
+    "read tcp 192.0.2.11:33402->192.0.2.41:2379: read: connection reset by peer"
+)
+
+
+@pytest.mark.parametrize(
+    ("query", "errors", "requests", "result"),
+    [
+        ("?dryRun=All", [(403, LOST_ETCD), (500, LOST_ETCD)], 3, 201),
+        ("?force=true&dryRun=All", [(403, LOST_ETCD)] * 9, 5, 403),
+        ("?dryRun=All", [(403, "exceeded quota")], 1, 403),
+        ("", [(500, LOST_ETCD)], 1, 500),
+    ],
+)
+def test_dry_run_is_repeated_after_a_reset_by_etcd_but_no_write(ca, tmp_path, query, errors, requests, result):
+    answers = iter([*itertools.starmap(status, errors), (201, {"code": 201})])
+    with https_server.serve(lambda _request: next(answers), ca, tmp_path) as server:
+        admin = ca.issue("kubernetes-admin")
+        client = kube_api.KubeApi(kubeconfig.Kubeconfig(server.url, ca.pem, admin.pem, admin.key_pem), 5)
+        try:
+            found = client.request("POST", f"/pods{query}", {"kind": "Pod"})["code"]
+        except RequestFailed as error:
+            found = error.status
+    assert (found, [one.body for one in server.requests]) == (result, [{"kind": "Pod"}] * requests)
