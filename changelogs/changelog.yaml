@@ -381,6 +381,9 @@ releases:
           is too old. Use version 9 or 10.
         - 'The pods of Flannel and Calico restart once, to use the address of each
           node. To keep their own choice, set ``cni_node_address: false``.'
+        - '``site.yml`` applies the flags and the data folder of a stacked etcd to
+          a running cluster. Read the plan. To keep the present values, put them into
+          the inventory.'
         - '``snapshot_keep`` also deletes old snapshots of format 1. Move those that
           you want to keep to another folder.'
         - '``upgrade.yml`` refuses other changes that wait in the inventory. Run ``site.yml``
