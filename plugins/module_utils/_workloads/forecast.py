@@ -210,7 +210,7 @@ def _refusals(pods: list[Pod]) -> Iterator[Record]:
     if workload and workload.refusal and not _frees_its_quota(workload.refusal):
         # Without an answer, nothing is certain. And the run waits only for pods that are Ready now.
         is_denied = workload.refusal.status in (400, 403, 422) and not re.search(
-            "impersonate|dry.run", workload.refusal.text
+            "impersonate|dry.run|code = Unavailable", workload.refusal.text
         )
         is_certain = is_denied and any(pod.ready and not pod.held for pod in pods)
         subject, action = (

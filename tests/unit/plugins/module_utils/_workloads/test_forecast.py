@@ -77,6 +77,7 @@ def found(
         ({"refusal": Answer(500, "webhook denied the request: the operator moves it")}, "warn:EvictionRefused", None),
         ({"admission": Answer(403, QUOTA.format("2048Mi"))}, "", ""),
         ({"admission": Answer(403, QUOTA.format("3Gi"))}, "fail:WorkloadUnavailable", None),
+        ({"admission": Answer(403, "rpc error: code = Unavailable desc = EOF")}, "warn:WorkloadUnavailable", None),
         ({"admission": Answer(0, "timed out")}, "warn:WorkloadUnavailable", None),
     ],
 )
