@@ -514,6 +514,9 @@ releases:
           lacks, is no longer among the changed settings.
         - site - accepts the kernel of the Red Hat family 9. It refuses new hosts
           with version 8, whose Python is too old.
+        - site - a move of etcd's data folder can be undone on a full disk, and after
+          the new folder has lost its data. A bind mount of the same folder causes no
+          move.
         - site - an undone move of etcd's data folder leaves no copies of the data.
           After such a move with 1.0.0, delete the folders ``member-TIME`` in both
           places, because they contain all Secrets.

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import filecmp
 import glob
 import json
 import os
@@ -70,7 +71,8 @@ def apply(
         return []
     old, before = own["folder"], read_text(constants.ETCD_MANIFEST) or ""
     new = control_plane.etcd_folder(cluster, old, own["patched"])
-    moves = os.path.realpath(new) != os.path.realpath(old)
+    is_bind_mount = os.path.exists(new) and os.path.exists(old) and os.path.samefile(new, old)
+    moves = os.path.realpath(new) != os.path.realpath(old) and not is_bind_mount
     if moves:
         _check_folder(host, old, new)
     text, stale = kubeadm_config.dump([dict(cluster)]), f"member-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
@@ -82,6 +84,7 @@ def apply(
     with patched(text, static_pods.image_of(before)) as folder:
         config = init_phase.configuration(kubeadm, host, text, folder)
         name, members = pod_restart.own_member(host, patience)
+        full = any(space.FLAG in one.setting for one in changes) and space.is_full(members)
         try:
             pod_restart.change_member(
                 name,
@@ -91,12 +94,12 @@ def apply(
                 lambda: switch(old, new, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)),
                 lambda: switch(new, old, lambda: write_atomic(constants.ETCD_MANIFEST, before.encode(), 0o600)),
                 unavoidable=True,
-                full=any(space.FLAG in one.setting for one in changes) and space.is_full(members),
+                full=full,
             )
         except Refusal:
             # A move that was undone leaves two copies of all Secrets. They would outlast a reset.
             copies = [path for path in (f"{old}/{stale}", f"{new}/{stale}") if os.path.isdir(path)]
-            if copies and wait.until(lambda: pod_restart.is_healthy_member(name, members), 0.0):
+            if copies and wait.until(lambda: pod_restart.is_healthy_member(name, members, full=full), 0.0):
                 for path in copies:
                     shutil.rmtree(path)
             raise
@@ -121,6 +124,12 @@ def _check_folder(host: str, old: str, new: str) -> None:
         raise Refusal([Problem(host, subject, f"{free >> 20} MiB free", expected, action, "DiskSpace")])
 
 
+def _is_up_to_date(copy: str, member: str) -> bool:
+    """Whether the copy of a member's folder exists, and has all that is in the member's write-ahead log."""
+    logs = [os.path.relpath(path, member) for path in glob.glob(f"{glob.escape(member)}/wal/*.wal")]
+    return os.path.isdir(copy) and filecmp.cmpfiles(member, copy, logs, shallow=False)[0] == logs
+
+
 @contextlib.contextmanager
 def _moved(run: systemd.Runner, host: str, source: str, target: str, stale: str) -> Iterator[None]:
     """Stop the member and copy its data, so that the caller can change the manifest.
@@ -132,7 +141,7 @@ def _moved(run: systemd.Runner, host: str, source: str, target: str, stale: str)
     def call(*argv: str) -> None:
         code, _output, error = run([*argv])
         if code:
-            action = "The member keeps its folder. Correct the cause, and run again."
+            action = f"The member keeps its data in {source}. Correct the cause, and run again."
             raise Refusal([Problem(host, " ".join(argv), error.strip(), "success", action, "ServiceFailed")])
 
     flag = static_pods.flags_of(read_text(constants.ETCD_MANIFEST) or "")["data-dir"]
@@ -143,13 +152,18 @@ def _moved(run: systemd.Runner, host: str, source: str, target: str, stale: str)
         os.chmod(target, 0o700)
         os.chown(target, os.stat(source).st_uid, os.stat(source).st_gid)
         shutil.rmtree(f"{target}/{_COPY}", ignore_errors=True)
-        call("cp", "--archive", f"{source}/member", f"{target}/{_COPY}")
+        if _is_up_to_date(f"{target}/{stale}", f"{source}/member"):
+            # The way back. It needs no space, and works if the new folder has lost its data.
+            os.rename(f"{target}/{stale}", f"{target}/{_COPY}")
+        else:
+            call("cp", "--archive", f"{source}/member", f"{target}/{_COPY}")
         if os.path.lexists(f"{target}/member"):
             os.rename(f"{target}/member", f"{target}/{stale}.earlier")
         os.rename(f"{target}/{_COPY}", f"{target}/member")
         call("sync", "--file-system", target)
         yield
         call("sync", "--file-system", constants.ETCD_MANIFEST)
-        os.rename(f"{source}/member", f"{source}/{stale}")
+        with contextlib.suppress(FileNotFoundError):
+            os.rename(f"{source}/member", f"{source}/{stale}")
     finally:
         run(["systemctl", "start", "kubelet.service"])
