@@ -4,14 +4,6 @@
 import contextlib
 
 import pytest
-from support import KUBECONFIG, answers, playbook, succeed
-
-
-@pytest.fixture(scope="session", autouse=True)
-def cluster(boot, keeps_lab):
-    if not (keeps_lab and KUBECONFIG.exists() and answers()):
-        boot()
-        succeed(playbook())
 
 
 @pytest.fixture

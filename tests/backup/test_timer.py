@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""cluster_backup on small clusters, with the modules latest_snapshot and snapshot_etcd_key. The order matters."""
+"""cluster_backup on small clusters, with the modules latest_snapshot and snapshot_etcd_key.
+
+The tests build on each other.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from kubelab import settings
 from owner import create_owner
 from support import eventually, findings, host, succeed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 
 FIRST, SECOND, THIRD, ETCD = "w7", "w8", "w9", "etcd5"
 FOLDER = "/srv/the backups/%n $x"

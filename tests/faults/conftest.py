@@ -9,18 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from faults import FIRST, UNSUITABLE, Cluster
-from support import host, playbook, succeed
+from faults import Cluster
+from support import host
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def cluster(boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactory) -> Cluster:
-    """A running cluster."""
-    boot(*FIRST, "cp3", "w2", "w3", *UNSUITABLE)
-    cluster = Cluster(tmp_path_factory.mktemp("inventories"))
-    # Just enough free space for a member. A later test fills it.
-    mounted = "findmnt --types tmpfs /var/lib/etcd"
-    host("cp3").check_output(f"{mounted} || mount -t tmpfs -o size=2300m etcd /var/lib/etcd")
+    """The cluster of the state ``TWO_CONTROL_PLANES``. The hosts cp3 and w2 run, and can join it."""
+    boot("cp3", "w2")
     host("w2").check_output("hostname Node-Of-W2 && hostname > /etc/hostname")
-    succeed(playbook(inventory=cluster.inventory(*FIRST)))
-    return cluster
+    return Cluster(tmp_path_factory.mktemp("inventories"))

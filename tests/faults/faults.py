@@ -8,12 +8,14 @@ import itertools
 import json
 import os
 import subprocess
+import tempfile
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from support import ROOT, Run, answers, api, eventually, host, lab, node_is_ready, playbook, rewritten
+from states import State
+from support import ROOT, Run, answers, api, eventually, host, lab, node_is_ready, playbook, rewritten, succeed
 
 # The hosts of the first build.
 FIRST = ("lb1", "cp1", "cp2", "w1")
@@ -64,6 +66,15 @@ class Cluster:
             everything["children"] = children
 
         return rewritten(folder, change)
+
+
+def _build() -> None:
+    lab("up", *FIRST)
+    with tempfile.TemporaryDirectory() as folder:
+        succeed(playbook(inventory=Cluster(Path(folder)).inventory(*FIRST)))
+
+
+TWO_CONTROL_PLANES = State("faults", _build)
 
 
 def flat(run: Run) -> str:

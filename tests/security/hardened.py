@@ -83,7 +83,7 @@ def keys_of(name):
 
 
 def expect_one_key(servers=CONTROL_PLANES):
-    """Return the only key of etcd and of all API servers."""
+    """Return the only key of etcd and of all API servers. It needs a Secret, and a new cluster has none."""
     (key,) = keys_in_etcd(servers[0])
     assert {name: keys_of(name) for name in servers} == {name: [key] for name in servers}
     return key

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The presets for policies, storage and the gateway, with upstream's charts, and an application that needs all three.
 
-ADDONS is the folder of tests/offline/test_2_addons.py. It also has standard-install.yaml of Gateway API, the charts of
+ADDONS is the folder of tests/offline/test_addons.py. It also has standard-install.yaml of Gateway API, the charts of
 Traefik and local-path-provisioner, and the images of these two, of kube-router and of busybox.
 """
 
@@ -30,7 +30,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.presets import P
 
 FOLDER = Path(os.environ.get("ADDONS", "")).resolve()
 PRESENT = (FOLDER / "standard-install.yaml").exists()
-MARKS = [pytest.mark.on_demand, pytest.mark.skipif(not PRESENT, reason="ADDONS must name a folder with the presets")]
+MARKS = [pytest.mark.skipif(not PRESENT, reason="ADDONS must name a folder with the presets")]
 ALL = {"cluster_network_policy": True, "cluster_storage": "local-path", "cluster_gateway": "traefik"}
 HOST = "shop.example.com"
 INGRESS = """

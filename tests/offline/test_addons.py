@@ -26,14 +26,14 @@ from traffic import expect_service_across_nodes
 ADDONS = Path(os.environ.get("ADDONS", "")).resolve()
 POOL = "10.210.0.200"
 pytestmark = [
-    pytest.mark.on_demand,
+    pytest.mark.state("empty"),
     pytest.mark.skipif(not (ADDONS / "charts").is_dir(), reason="ADDONS must name a folder with charts and images"),
 ]
 
 
 @pytest.fixture(scope="module")
-def repository(boot, tmp_path_factory):
-    sites.new_lab("cp1", "w1", "w2")
+def repository(tmp_path_factory):
+    sites.without_images("cp1", "w1", "w2")
     folder = shutil.copytree(ADDONS / "charts", tmp_path_factory.mktemp("repository") / "charts")
     shutil.copy(ADDONS / "kube-flannel.yml", folder)
     output([Cache(cache_directory(), STATE / "logs").get(helm()) / "bin/helm", "repo", "index", folder])

@@ -8,11 +8,10 @@ from support import lab, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 
-# Not etcd4: the air gap of the drill in test_3_sequences.py outlasts a reinstallation.
-STACKED = {"control_plane": ["etcd1", "etcd2", "etcd3"]}
-ETCD_HOSTS = {"control_plane": ["etcd3"], "etcd": ["etcd1", "etcd2", "etcd5"]}
+STACKED = {"control_plane": ["w3", "w4", "w5"]}
+ETCD_HOSTS = {"control_plane": ["cp1"], "etcd": ["etcd1", "etcd2", "etcd3"]}
 
 
 def set_quota(cluster, mebibytes):
@@ -39,12 +38,14 @@ def fill_and_raise(cluster):
     assert succeed(cluster.run("site")).changes == set()
 
 
-@pytest.mark.parametrize("groups", [STACKED, ETCD_HOSTS], ids=["stacked", "etcd hosts"])
-def test_higher_quota_ends_the_alarm(boot, tmp_path, groups):
-    cluster = Cluster(tmp_path, groups).empty()
-    try:
-        set_quota(cluster, 16)
-        succeed(cluster.run("site"))
-        fill_and_raise(cluster)
-    finally:
-        lab("power-off", *cluster.hosts)
+@pytest.fixture(params=[STACKED, ETCD_HOSTS], ids=["stacked", "etcd hosts"])
+def cluster(request, tmp_path):
+    made = Cluster(tmp_path, request.param).empty()
+    yield made
+    lab("power-off", *made.hosts)  # an idle cluster would take the processors from the other one
+
+
+def test_higher_quota_ends_the_alarm(cluster):
+    set_quota(cluster, 16)
+    succeed(cluster.run("site"))
+    fill_and_raise(cluster)

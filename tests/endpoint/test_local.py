@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 
 PLANES, WORKERS = ("cp1", "cp2", "cp3"), ("w1", "w2")
 NODES = (*PLANES, *WORKERS)

@@ -2,28 +2,18 @@
 """A cluster with etcd on its own hosts loses all of them, or all control planes."""
 
 import pytest
-from restores import Cluster
+from restore_states import ETCD, ETCD_HOSTS, with_etcd_hosts
 from support import host, lab, succeed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state(ETCD_HOSTS)
 
-ETCD = ["etcd1", "etcd2", "etcd3"]
 SMALL = {"SingleEndpoint"}
 CA = "cat /etc/kubernetes/pki/etcd/ca.crt"
 
 
 @pytest.fixture(scope="module")
-def external(boot, tmp_path_factory):
-    groups = {"control_plane": ["w7"], "workers": ["w8"], "etcd": ETCD}
-    given = {
-        "cluster_etcd_topology": "external",
-        "cluster_etcd_local": "{{ lab_etcd }}",
-        "cluster_encryption": "secretbox",
-    }
-    cluster = Cluster(tmp_path_factory.mktemp("external"), groups, **given).empty()
-    succeed(cluster.run("site"))
-    yield cluster
-    lab("power-off", *cluster.hosts)  # the next tests use its etcd hosts for other clusters
+def external(tmp_path_factory):
+    return with_etcd_hosts(tmp_path_factory.mktemp("external"))
 
 
 def test_all_etcd_hosts_are_lost_after_a_rotation_of_the_key(external):

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A running, hardened cluster behind firewalld and ufw gets the presets from a bundle. The order matters."""
+"""A running, hardened cluster behind firewalld and ufw gets the presets from a bundle.
+
+The tests build on each other.
+"""
 
 import re
 
@@ -9,7 +12,7 @@ from kubelab.settings import HOSTS
 from restores import Cluster
 from support import eventually, host, lab, succeed
 
-pytestmark = add_ons.MARKS
+pytestmark = [pytest.mark.state("empty"), *add_ons.MARKS]
 CONTROL_PLANE, WORKER = NODES = "w3", "w4"
 ADDRESS = HOSTS[WORKER].address
 UFW = """rm -r /var/lib/apt/lists/* && apt-get -qq update && apt-get -qq install --no-install-recommends ufw &&
@@ -23,15 +26,14 @@ provisioner: example.com/nfs
 
 
 @pytest.fixture(scope="module")
-def shop(boot, tmp_path_factory):
+def shop(tmp_path_factory):
     groups = {"control_plane": [CONTROL_PLANE], "workers": [WORKER]}
     cluster = Cluster(tmp_path_factory.mktemp("running"), groups, cluster_security_profile="hardened").empty()
     cluster.variables["cluster_firewall"] = "open"
     lab("imitate", "firewalld", WORKER)
     host(CONTROL_PLANE).check_output(UFW)
     succeed(cluster.run("site"))
-    yield add_ons.Shop(cluster)
-    lab("power-off", *NODES)
+    return add_ons.Shop(cluster)
 
 
 def rules(node):

@@ -4,12 +4,15 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from faults import (
     FIRST,
     NODE_NAMES,
     SECRETS,
+    TWO_CONTROL_PLANES,
     UNSUITABLE,
     Cluster,
     authority,
@@ -23,16 +26,25 @@ from faults import (
 )
 from kubelab.settings import HOSTS
 from release import RELEASE
+from secrecy import expect_all_kinds_of_secrets
 from support import KUBECONFIG, STATE, api, host, listing, node_is_ready, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
+
+pytestmark = pytest.mark.state(TWO_CONTROL_PLANES)
 
 KUBECTL = f"{STATE}/kubectl --kubeconfig {KUBECONFIG} --namespace kube-system"
 ENDPOINT = f"{HOSTS['lb1'].address}:6443"
 JOIN = "Join with the planned role"
 
 
+@pytest.fixture(scope="module")
+def unsuitable_hosts(boot: Callable[..., None]) -> None:
+    boot(*UNSUITABLE)
+
+
+@pytest.mark.usefixtures("unsuitable_hosts")
 def test_reports_all_unsuitable_hosts_before_anything_changes(cluster: Cluster) -> None:
     taken, full, _stale, ahead, behind = UNSUITABLE
     server = "python3 -m http.server --bind 127.0.0.1 6443"
@@ -59,6 +71,7 @@ def test_reports_all_unsuitable_hosts_before_anything_changes(cluster: Cluster) 
     assert {name: listing(name) for name in names} == before
 
 
+@pytest.mark.usefixtures("unsuitable_hosts")
 def test_refuses_a_node_of_another_cluster(cluster: Cluster) -> None:
     """It looks like an interrupted join, which the collection would remove with kubeadm reset."""
     stale = UNSUITABLE[2]
@@ -135,3 +148,7 @@ def test_two_parallel_runs_with_a_reversed_inventory_build_one_cluster(cluster: 
     assert set(again.changed.values()) == {0}
     nodes = {node["metadata"]["name"] for node in api().get("/api/v1/nodes")["items"]}
     assert nodes == {*NODE_NAMES.values(), "node-of-w2"}
+
+
+def test_search_for_secrets_covers_all_kinds() -> None:
+    expect_all_kinds_of_secrets(control_planes=2, certificate_keys=True)

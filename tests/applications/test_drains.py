@@ -8,6 +8,8 @@ import pytest
 from objects import budget, create, database, described, kubectl, play, pod_spec, use_up_addresses, wait_for, workload
 from support import eventually, host, succeed
 
+pytestmark = pytest.mark.state("stacked")
+
 
 def lines(run, kind):
     return "\n".join(re.findall(rf"(?m)^ +{kind}: .*", run.output))

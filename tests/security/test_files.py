@@ -11,6 +11,8 @@ from support import CANARY, CONTROL_PLANES, eventually, findings, host, lab, nod
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import JsonClient, unverified_context
 
+pytestmark = pytest.mark.state("hardened")
+
 TOKENS, BY_HAND = "/etc/kubernetes/files/tokens.csv", "/etc/kubernetes/by-hand"
 
 

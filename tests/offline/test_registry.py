@@ -19,12 +19,15 @@ from kubelab.variables import MIRROR
 from release import RELEASE
 from support import STATE, findings, host, succeed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
+
+LOG = STATE / "logs/registry.log"
 
 
 @pytest.fixture(scope="module")
-def site(boot, tmp_path_factory):
-    sites.new_lab("cp1", "w1")
+def site(tmp_path_factory):
+    LOG.unlink(missing_ok=True)  # logs outlast a lab, and the requests of another one prove nothing
+    sites.without_images("cp1", "w1")
     made = sites.Site(tmp_path_factory.mktemp("site"), {"control_plane": ["cp1"], "workers": ["w1"]}, sites.registry())
     assert host("cp1").check_output("ctr --namespace k8s.io images list --quiet") == ""
     succeed(made.play("site"))
@@ -32,7 +35,7 @@ def site(boot, tmp_path_factory):
 
 
 def test_all_images_come_from_the_registry(site):
-    log = (STATE / "logs/registry.log").read_text()
+    log = LOG.read_text()
     for name, tag in (image.split(":") for image in RELEASE.images):
         assert f"{name}:{tag}" in host("cp1").check_output("ctr --namespace k8s.io images list --quiet").split()
         assert any(f"/v2/{name}/manifests/{tag}" in line and "containerd" in line for line in log.splitlines())

@@ -11,7 +11,7 @@ import subprocess
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from hardened import b64, expect_benchmark, expect_one_key, expect_readable, plant, stored
+from hardened import b64, expect_benchmark, expect_one_key, expect_readable, plant, stored, with_issuer
 from kubelab import settings
 from support import CONTROL_PLANES, KUBECONFIG, STATE, api, eventually, findings, host, succeed
 from traffic import Writer, pod
@@ -23,6 +23,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 )
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
 
+pytestmark = pytest.mark.state("stacked")
+
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 
 
@@ -30,6 +32,12 @@ def with_host_network(name):
     made = pod(name, "w1", ["sleep", "3600"])
     made["spec"]["hostNetwork"] = True
     return made
+
+
+@pytest.fixture(scope="module")
+def issuer(tmp_path_factory):
+    with with_issuer(tmp_path_factory.mktemp("issuer")) as running:
+        yield running
 
 
 @pytest.fixture(scope="module")
@@ -86,7 +94,6 @@ def test_audit_log_names_who_has_read_a_secret_and_not_its_content(changed):
     assert all(b64(value.encode()) not in host(one).file(log).content_string for one in CONTROL_PLANES)
 
 
-@pytest.mark.on_demand
 def test_audit_log_has_the_connections_of_accounts_in_kube_system_and_not_their_reads(changed):
     request = "/api/v1/namespaces/kube-system/serviceaccounts/default/token"
     token = api().request("POST", request, {"spec": {}})["status"]["token"]

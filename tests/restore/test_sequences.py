@@ -8,34 +8,25 @@ import pytest
 import sites
 from charts import kubectl, sample
 from kubelab.settings import HOSTS
+from restore_states import TOKEN_FILE, with_token_file
 from restores import SECRETS, Cluster
-from support import eventually, host, lab, succeed, variables
+from support import eventually, host, lab, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state(TOKEN_FILE)
+
 
 # The report names the missing redundancy of such a small cluster.
 SMALL = {"EtcdVoters", "SingleEndpoint", "EtcdMemberCount"}
 PROXIES = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
-BY_HAND = "/etc/of-the-user/tokens.csv"
 
 
 @pytest.fixture(scope="module")
-def small(boot, tmp_path_factory):
-    groups = {"control_plane": ["w3"], "workers": ["w4"]}
-    cluster = Cluster(tmp_path_factory.mktemp("small"), groups, cluster_encryption="secretbox").empty()
-    host("w3").check_output(f"mkdir /etc/of-the-user && echo by-hand,guest,1 >{BY_HAND}")
-    volume = {"name": "tokens", "hostPath": "/etc/of-the-user", "mountPath": "/etc/of-the-user"}
-    server = {"extraArgs": {"token-auth-file": BY_HAND}, "extraVolumes": [volume]}
-    cluster.variables["cluster_configuration"] = {
-        **variables(cluster.inventory())["cluster_configuration"],
-        "apiServer": server,
-    }
-    succeed(cluster.run("site"))
-    return cluster
+def small(tmp_path_factory):
+    return with_token_file(tmp_path_factory.mktemp("small"))
 
 
 def test_goes_back_to_before_all_kinds_of_changes(small):
@@ -46,7 +37,6 @@ def test_goes_back_to_before_all_kinds_of_changes(small):
     for _stage in range(3):
         succeed(small.run("certificates", certificates_rotate_ca=former))
     lab("up", "w5")
-    lab("reinstall", "w5")
     small.groups["workers"] = ["w4", "w5"]
     small.variables |= {"cluster_security_profile": "hardened", "cluster_charts": [sample()]}
     succeed(small.run("site"))
@@ -98,4 +88,3 @@ def test_drill_on_other_machines_from_a_bundle_never_contacts_the_former_ones(sm
         rules = host(name).check_output("iptables-save -c -t raw").splitlines()
         assert [rule.split()[0] for rule in rules if "-A PREROUTING" in rule] == ["[0:0]"] * 2
     eventually(lambda: small.has("later"), "the former cluster is as it was")
-    lab("power-off", *small.hosts, *drill.hosts)

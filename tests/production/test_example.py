@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""inventories/sites/production.yml with the lab's addresses. The upgrade needs KUBERNETES_VERSION=OLDER:NEWER."""
+"""inventories/sites/production.yml with the lab's addresses is built, upgraded and restored."""
 
 import add_ons
 import pytest
@@ -10,12 +10,12 @@ from release import upgrade_target
 from restores import Cluster
 from support import ROOT, host, lab, succeed
 
-pytestmark = add_ons.MARKS
+pytestmark = [pytest.mark.state("empty", older=True), *add_ons.MARKS]
 ADDRESS = "10.210.0.100"
 
 
 @pytest.fixture(scope="module")
-def shop(boot, tmp_path_factory):
+def shop(tmp_path_factory):
     text = (ROOT / "inventories/sites/production.yml").read_text().replace("192.0.2.", "10.210.0.")
     example, folder = yaml.safe_load(text)["all"], tmp_path_factory.mktemp("production")
     del example["vars"]["cluster_kubernetes_version"]
@@ -25,7 +25,6 @@ def shop(boot, tmp_path_factory):
         cluster.variables["cluster_backup"] |= {"public_keys": [cluster.owner.public], "s3": bucket.settings}
         cluster.variables |= {**add_ons.mirrors(), "cluster_charts": add_ons.entries(url, "metallb")}
         yield add_ons.Shop(cluster)
-    lab("power-off", *cluster.hosts)
 
 
 def expect_everything(shop):

@@ -6,34 +6,46 @@ In a lab with two versions, it begins with the older one. Before 1.34, API serve
 
 from __future__ import annotations
 
+import re
 import secrets
 
 import pytest
-from hardened import KEYS, Settings, b64, expect_benchmark, expect_one_key, expect_readable, keys_in_etcd, plant
-from kubelab.releases import order
-from release import RELEASE
-from support import api, cluster_id, eventually, findings, host, lab, rewritten, succeed
+from hardened import (
+    KEYS,
+    SECRETS,
+    Settings,
+    b64,
+    expect_benchmark,
+    expect_one_key,
+    expect_readable,
+    keys_in_etcd,
+    own_server,
+    plant,
+)
+from release import newest, older_release, upgrade_target
+from support import api, cluster_id, eventually, findings, host, rewritten, succeed
 from traffic import Writer
 
-OLDER, NEWER = min(RELEASE.offered, key=order), max(RELEASE.offered, key=order)
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+
+pytestmark = pytest.mark.state("empty", older=True)
+
 OWN = "/etc/kubernetes/files/encryption.yaml"
 
 
 def with_flag(section, flag, value):
     """The lab's configuration names its image of etcd."""
-    return {"etcd": {"local": RELEASE.etcd}, section: {"extraArgs": {flag: value}}}
+    return {"etcd": {"local": older_release().etcd}, section: {"extraArgs": {flag: value}}}
 
 
 @pytest.fixture(scope="module")
 def new(boot, tmp_path_factory):
-    lab("down")
     boot()
     folder = tmp_path_factory.mktemp("new")
     inventory = rewritten(folder, lambda everything: everything["children"]["workers"]["hosts"].pop("w2"))
     scheduler = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
     scheduler["clientConnection"] = {"kubeconfig": "/etc/kubernetes/scheduler.conf"}
     variables = {
-        "cluster_kubernetes_version": OLDER,
         "cluster_security_profile": "hardened",
         "cluster_encryption": "aescbc",
         "cluster_control_plane_files": [
@@ -66,14 +78,27 @@ def test_changes_by_hand_are_reported_and_repaired(new):
     assert findings(succeed(new.run("health"))) == set()
 
 
+def cannot_decrypt(name, secret):
+    """Whether the API server of this control plane answers with an error of its own, and not with one of etcd."""
+    try:
+        own_server(name).get(f"{SECRETS}/{secret}")
+    except RequestFailed as error:
+        return error.status == 500 and not re.search("etcdserver|context|rpc error", str(error))
+    return False
+
+
 def test_other_value_of_a_key_is_reported_and_stops_a_rotation(new):
-    cp3, other = host("cp3"), "A" * 42
-    cp3.check_output(f"cp -a {KEYS} /run/keys && sed -i -E 's|secret: .{{42}}|secret: {other}|' {KEYS}")
+    (secret,) = plant(1)
+    # The search for secrets looks for both values. So the new one is as random as the old one, and in no command.
+    swap_halves = r"s|secret: (.{21})(.{21})|secret: \2\1|"
+    cp3, copy = host("cp3"), "/etc/kubernetes/keys-before"
+    cp3.check_output(f"cp -a {KEYS} {copy} && sed -i -E '{swap_halves}' {KEYS}")
     try:
         assert "[EncryptionKeyLost]" in new.run("encryption", encryption_action="rotate").failures[0]
-        eventually(lambda: "cp3: Secret " in new.run("health").output, "cp3 loads it, and cannot read a Secret")
+        eventually(lambda: cannot_decrypt("cp3", secret), "cp3 loads it, and cannot read a Secret")
+        assert "cp3: Secret " in new.run("health").output
     finally:
-        cp3.check_output(f"cat /run/keys >{KEYS} && rm /run/keys")
+        cp3.check_output(f"cat {copy} >{KEYS} && rm {copy}")
     succeed(new.run("encryption", encryption_action="rewrite"))
     assert findings(succeed(new.run("health"))) == set()
 
@@ -88,9 +113,7 @@ def test_rotates_while_a_client_writes(new):
 
 
 def test_upgrade_keeps_the_profile(new):
-    if OLDER == NEWER:
-        pytest.skip("needs KUBERNETES_VERSION=OLDER:NEWER")
-    planted, upgraded = plant(3), new.having(cluster_kubernetes_version=NEWER)
+    planted, upgraded = plant(3), new.having(cluster_kubernetes_version=upgrade_target())
     succeed(upgraded.run("upgrade"))
     expect_benchmark("cp1", "w1")
     expect_readable(planted)
@@ -98,7 +121,7 @@ def test_upgrade_keeps_the_profile(new):
 
 
 def test_new_ca_also_signs_the_kubelets_certificates(new):
-    upgraded, former = new.having(cluster_kubernetes_version=NEWER), cluster_id()
+    upgraded, former = new.having(cluster_kubernetes_version=newest()), cluster_id()
     for _stage in range(3):
         succeed(upgraded.run("certificates", certificates_rotate_ca=former))
         expect_benchmark("cp1", "w1")
@@ -107,7 +130,7 @@ def test_new_ca_also_signs_the_kubelets_certificates(new):
 
 
 def test_reset_leaves_no_key_and_no_service(new):
-    succeed(new.having(cluster_kubernetes_version=NEWER).run("reset", reset_confirm=cluster_id()))
+    succeed(new.having(cluster_kubernetes_version=newest()).run("reset", reset_confirm=cluster_id()))
     assert not host("cp1").file("/etc/kubernetes/kubeadm.ha").exists
     assert "kubelet-approver" not in host("cp1").check_output("systemctl list-units --all; systemctl list-unit-files")
 
@@ -128,7 +151,7 @@ def test_own_configuration_works_with_the_profile_and_its_key_can_change(new, tm
         groups["control_plane"]["hosts"] = {"cp1": groups["control_plane"]["hosts"]["cp1"]}
         del groups["workers"]
 
-    variables = {"cluster_kubernetes_version": NEWER, "cluster_security_profile": "hardened"}
+    variables = {"cluster_kubernetes_version": newest(), "cluster_security_profile": "hardened"}
     small = Settings(tmp_path, variables | {"cluster_control_plane_schedulable": True}, rewritten(tmp_path, only_cp1))
     first, second = b64(secrets.token_bytes(32)), b64(secrets.token_bytes(32))
     succeed(with_own_keys(small, first=first).run())

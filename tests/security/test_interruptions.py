@@ -5,8 +5,11 @@ from __future__ import annotations
 
 import signal
 
+import pytest
 from hardened import expect_one_key, expect_readable, keys_in_etcd, own_server, plant
 from support import CONTROL_PLANES, eventually, lab, succeed
+
+pytestmark = pytest.mark.state("hardened")
 
 STAGES = (
     "Create the key on one control plane",
@@ -23,7 +26,8 @@ def rotate(hardened, **env):
 
 
 def test_controller_is_killed_after_each_stage(hardened):
-    old, planted = expect_one_key(), plant(10)
+    planted = plant(10)
+    old = expect_one_key()
     for stage in STAGES[1:]:
         assert rotate(hardened, KUBEADM_HA_KILL=stage).code == -signal.SIGKILL
         planted |= plant(3)  # one through each server
@@ -34,7 +38,8 @@ def test_controller_is_killed_after_each_stage(hardened):
 
 
 def test_control_plane_loses_its_power_in_each_stage(hardened):
-    old, planted = expect_one_key(), plant(10)
+    planted = plant(10)
+    old = expect_one_key()
     for stage, name in zip(STAGES, ("cp1", "cp2", "cp3", "cp2", "cp1", "cp3"), strict=True):
         assert rotate(hardened, KUBEADM_HA_POWER_OFF=f"{name} {stage}").code != 0
         others = [one for one in CONTROL_PLANES if one != name]

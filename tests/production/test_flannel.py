@@ -2,14 +2,15 @@
 """The presets in a new cluster with Flannel, and with kube-proxy in the mode nftables."""
 
 import add_ons
+import pytest
 from kubelab.settings import HOSTS
 from restores import Cluster
-from support import lab, succeed
+from support import succeed
 
-pytestmark = add_ons.MARKS
+pytestmark = [pytest.mark.state("empty"), *add_ons.MARKS]
 
 
-def test_policies_apply_with_flannel(boot, tmp_path):
+def test_policies_apply_with_flannel(tmp_path):
     cluster = Cluster(tmp_path, {"control_plane": ["w8"], "workers": ["w9"]}, **add_ons.ALL).empty()
     cluster.variables |= {
         **add_ons.mirrors(),
@@ -25,4 +26,3 @@ def test_policies_apply_with_flannel(boot, tmp_path):
     shop.expect_served(HOSTS["w9"].address)
     shop.expect_clients(blocked=True)
     shop.expect_healthy()
-    lab("power-off", *cluster.hosts)

@@ -5,11 +5,9 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from release import RELEASE
-from restores import Cluster
 from support import answers, eventually, host, lab, succeed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("stacked")
 
 MANIFESTS = "/etc/kubernetes/manifests"
 
@@ -54,19 +52,3 @@ def test_the_same_command_finishes_the_restore_after_each_interruption(stacked):
     assert stacked.has("during-the-restore")
     assert host("cp1").run("ls -d /var/backups/kubeadm.ha/recover.db /var/lib/etcd/kubeadm.ha-*").stdout == ""
     stacked.expect_working()
-
-
-def test_the_same_command_finds_the_data_of_a_member_in_the_folder_of_the_inventory(boot, tmp_path):
-    given = {"cluster_configuration": {"etcd": {"local": {**RELEASE.etcd, "dataDir": "/srv/etcd"}}}}
-    given |= {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
-    cluster = Cluster(tmp_path, {"control_plane": ["w8", "w9"]}, **given).empty()
-    succeed(cluster.run("site"))
-    cluster.write("before")
-    lab("reinstall", "w9")
-    command = cluster.confirmed()
-    kill(cluster, command, "Build the first control plane")
-    assert not host("w8").file(f"{MANIFESTS}/etcd.yaml").exists
-    succeed(cluster.run("recover", **command))
-    assert cluster.has("before")
-    cluster.expect_new_pods()
-    lab("power-off", *cluster.hosts)

@@ -6,6 +6,7 @@ The tests build on each other.
 
 from __future__ import annotations
 
+import functools
 import re
 import socket
 import subprocess
@@ -13,6 +14,17 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from endpoint_changes import (
+    FIRST,
+    NODES,
+    ONE_CONTROL_PLANE,
+    SECOND,
+    SINGLE,
+    THIRD,
+    WORKER,
+    address_of,
+    run_with_endpoint,
+)
 from kubelab.settings import HOSTS
 from support import (
     INVENTORY,
@@ -24,49 +36,26 @@ from support import (
     host,
     lab,
     node_is_ready,
-    playbook,
-    rewritten,
     succeed,
 )
 from traffic import Writer, expect_service_across_nodes
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state(ONE_CONTROL_PLANE)
 
-FIRST, SECOND, THIRD, WORKER = NODES = ("cp1", "cp2", "cp3", "w1")
 VIRTUAL, OTHER_VIRTUAL, LOCAL = "10.210.0.98:8443", "10.210.0.99:9443", "127.0.0.1:7445"
-SINGLE = {"control_plane": [FIRST], "workers": [WORKER]}
 THREE = {**SINGLE, "control_plane": [FIRST, SECOND, THIRD]}
 BALANCED = {**THREE, "load_balancers": [FIRST, SECOND]}
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf --namespace kube-system"
 
 
-def address_of(name):
-    return f"{HOSTS[name].address}:6443"
-
-
 @pytest.fixture(scope="module")
 def play(boot, tmp_path_factory):
-    boot(*NODES)
-    lab("reinstall", *NODES)
-    folder = tmp_path_factory.mktemp("inventory")
-
-    def run(groups, endpoint, *argv, book="site", confirm=False, kill="", **more):
-        def change(everything):
-            own = {name: {"cluster_node_address": HOSTS[name].address} for name in NODES}
-            everything["children"] = {group: {"hosts": {one: own[one] for one in groups[group]}} for group in groups}
-            virtual = endpoint.partition(":")[0] if "load_balancers" in groups else ""
-            everything["vars"] |= {"cluster_control_plane_endpoint": endpoint, "cluster_virtual_ip": virtual, **more}
-
-        argv += ("-e", f"cluster_endpoint_confirm={endpoint}") if confirm else ()
-        inventory = rewritten(folder, change)
-        return playbook(*argv, inventory=inventory, book=f"playbooks/{book}.yml", env={"KUBEADM_HA_KILL": kill})
-
-    succeed(run(SINGLE, address_of(FIRST)))
+    boot(SECOND, THIRD)
     # As after `kubeadm init` without --control-plane-endpoint.
     edit = r"sed 's/controlPlaneEndpoint: [0-9.:]*\\n//'"
     host(FIRST).check_output(f"{KUBECTL} get configmap kubeadm-config -o json | {edit} | {KUBECTL} replace -f -")
     assert "controlPlaneEndpoint" not in recorded()
-    return run
+    return functools.partial(run_with_endpoint, tmp_path_factory.mktemp("inventory"))
 
 
 def recorded():

@@ -2,7 +2,6 @@
 """Hosts without images that reach no server become a cluster. It is extended, upgraded and repaired.
 
 This covers the modules offline_bundle, bundle_packages and bundle_images.
-The upgrade needs KUBERNETES_VERSION=OLDER:NEWER.
 """
 
 from __future__ import annotations
@@ -18,11 +17,11 @@ from charts import history, sample
 from kubelab import registry
 from kubelab.settings import cache_directory
 from kubelab.shell import output
-from release import RELEASE, newest, variables
+from release import newest, older_release, upgrade_target, variables
 from support import ROOT, STATE, ansible_environment, api, eventually, findings, host, lab, node_is_ready, succeed
 from traffic import PODS, pod
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty", older=True)
 
 GROUPS = {"load_balancers": ["lb1", "lb2"], "control_plane": ["cp1", "cp2", "cp3"], "workers": ["w1"]}
 HOSTS = [name for names in GROUPS.values() for name in names]
@@ -41,8 +40,8 @@ def digest(content):
 
 
 @pytest.fixture(scope="module")
-def mirrors(boot):
-    sites.new_lab(*HOSTS, *LATER)
+def mirrors():
+    sites.without_images(*HOSTS, *LATER)
     lab("imitate", "cloud-image", "w1")
     lab("imitate", "air-gap", *HOSTS, *LATER)
     return sites.registry()
@@ -52,7 +51,7 @@ def mirrors(boot):
 def listed(mirrors, tmp_path_factory):
     """An image for several architectures, which is named by the digest of its list, as in Cilium's chart."""
     folder, entries = tmp_path_factory.mktemp("image"), []
-    skopeo("copy", f"docker://{registry.ADDRESS}/{RELEASE.image('pause')}", f"dir:{folder}", side="src-")
+    skopeo("copy", f"docker://{registry.ADDRESS}/{older_release().image('pause')}", f"dir:{folder}", side="src-")
     manifest = json.loads((folder / "manifest.json").read_text())
     config = json.loads((folder / manifest["config"]["digest"][7:]).read_text())
     # containerd 1 also asks for the 32-bit platforms that the host could run.
@@ -116,7 +115,7 @@ def test_bundle_continues_after_a_kill_and_has_all_of_the_list(site, bundle, mir
     succeed(site.play("artifacts"))
     listing = json.loads((site.folder / ".artifacts.json").read_text())["artifacts"]
     names = {one["name"] for one in listing}
-    assert {*RELEASE.images, "haproxy", "keepalived", "containerd", "kubelet", "helm", "sample"} <= names
+    assert {*older_release().images, "haproxy", "keepalived", "containerd", "kubelet", "helm", "sample"} <= names
     assert len([*bundle.glob("images/amd64/*")]) == sum(one["kind"] == "image" for one in listing)
 
 
@@ -132,7 +131,7 @@ def test_push_keeps_the_digests(site, mirrors, listed):
     def manifest(place, image):
         return skopeo("inspect", "--raw", f"docker://{registry.ADDRESS}/{place}/{image.partition('/')[2]}")
 
-    for image in (*RELEASE.images, "registry.k8s.io/two:1"):
+    for image in (*older_release().images, "registry.k8s.io/two:1"):
         assert manifest("inside", image) == manifest("registry.k8s.io", image)
     only = json.loads(manifest("inside", "registry.k8s.io/two:2"))["manifests"]
     assert only == json.loads(manifest("inside", "registry.k8s.io/two:1"))["manifests"][-1:]
@@ -148,7 +147,7 @@ def test_plan_names_missing_and_damaged_files_and_a_small_disk(site, bundle):
         run = site.play(
             "site",
             cluster_bundle_images=["registry.k8s.io/absent:1"],
-            cluster_charts=[sample({"pullPolicy": "Always"})],
+            cluster_charts=[sample({"image": older_release().image("pause"), "pullPolicy": "Always"})],
         )
     finally:
         haproxy.write_bytes(content)
@@ -174,7 +173,7 @@ def test_build_needs_no_server(site, listed):
     assert succeed(site.play("site")).changes == set()
     (running,) = api().get("/api/v1/namespaces/demo/pods")["items"]
     assert running["status"]["containerStatuses"][0]["imageID"].endswith(listed.partition("@")[2])
-    assert RELEASE.image("etcd") not in images("w1")
+    assert older_release().image("etcd") not in images("w1")
     assert findings(succeed(site.play("health"))) == set()
 
 
@@ -200,14 +199,12 @@ def test_new_hosts_get_only_what_they_lack(site, extended):
 
 
 def test_upgrade_needs_its_files_and_changes_no_chart(site, extended, bundle, mirrors):
-    if newest() == RELEASE.version:
-        pytest.skip("set KUBERNETES_VERSION=OLDER:NEWER")
-    site.variables |= {"cluster_kubernetes_version": newest(), "upgrade_batch": "3"}
+    site.variables |= {"cluster_kubernetes_version": upgrade_target(), "upgrade_batch": "3"}
     refused = site.play("upgrade")
     assert "[MissingArtifact]" in refused.output
     assert refused.changes == set()
     before = stamps(bundle)
-    succeed(site.play("bundle", **mirrors, bundle_upgrade_from=RELEASE.version))
+    succeed(site.play("bundle", **mirrors, bundle_upgrade_from=older_release().version))
     assert before.items() < stamps(bundle).items()
     assert "kube-proxy" in site.play("upgrade", "--limit", "control_plane").output
     succeed(
@@ -220,9 +217,9 @@ def test_upgrade_needs_its_files_and_changes_no_chart(site, extended, bundle, mi
     assert history("cp1") == ["deployed"]
     kept = host("cp2").check_output("ls /var/lib/kubeadm.ha/images")
     assert f"kube-apiserver_v{newest()}" in kept
-    assert RELEASE.version not in kept
+    assert older_release().version not in kept
     assert "pinned" not in host("cp2").check_output(
-        f"ctr -n k8s.io images list name=={RELEASE.image('kube-apiserver')}"
+        f"ctr -n k8s.io images list name=={older_release().image('kube-apiserver')}"
     )
 
 

@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The profile is turned off again, and no run of this session has shown a key."""
+"""A hardened cluster gets the default profile, and then stops encrypting its Secrets."""
 
 from __future__ import annotations
 
+import pytest
 from hardened import expect_one_key, expect_readable, flags, plant
 from support import CANARY, CONTROL_PLANES, NODES, api, findings, host, succeed
 
+pytestmark = pytest.mark.state("hardened")
+
 
 def test_default_profile_turns_off_all_but_the_encryption(hardened):
+    plant(3)
     default, key = hardened.having(cluster_security_profile="default"), expect_one_key()
     assert "Secrets stay encrypted" in succeed(default.run()).output
     assert expect_one_key() == key
@@ -30,7 +34,5 @@ def test_encryption_is_turned_off_only_on_request(hardened):
     assert findings(succeed(default.run("health"))) == set()
 
 
-def test_no_output_file_or_process_had_a_key(cluster, tmp_path_factory):
-    assert CANARY.search(tmp_path_factory.getbasetemp()) == []
+def test_search_for_secrets_covers_the_encryption_keys():
     assert CANARY.harvest.encryption_keys
-    assert CANARY.insecure_files() == []

@@ -3,6 +3,7 @@
 
 import subprocess
 
+import pytest
 from objects import (
     create,
     described,
@@ -15,6 +16,8 @@ from objects import (
     wait_for_event,
 )
 from support import INVENTORY, ROOT, ansible_environment, eventually, host, node_is_ready
+
+pytestmark = pytest.mark.state("stacked")
 
 
 def test_policies_taints_and_broken_applications_are_no_faults_of_the_cluster(undo):

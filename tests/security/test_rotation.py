@@ -13,6 +13,8 @@ from traffic import Writer
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
+pytestmark = pytest.mark.state("hardened")
+
 FOLDER = KEYS.rpartition("/")[0]
 
 

@@ -7,13 +7,13 @@ import contextlib
 import re
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from faults import (
     CONTROL_PLANES,
     FIRST,
-    UNSUITABLE,
+    TWO_CONTROL_PLANES,
     Cluster,
     credentials,
     cut,
@@ -25,13 +25,26 @@ from faults import (
     voters,
     wait_until_healthy,
 )
-from support import STATE, Run, answers, api, eventually, host, lab, node_is_ready, playbook, succeed
+from support import STATE, Run, answers, api, eventually, host, lab, node_is_ready, playbook, succeed, wait_until_ready
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+
+pytestmark = pytest.mark.state(TWO_CONTROL_PLANES)
 
 MEMBERS = ("lb1", *CONTROL_PLANES, "w1", "w2")
 FROZEN_SECONDS = 60.0
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def members(cluster: Cluster, boot: Callable[..., None]) -> None:
+    """Join cp3 and w2, and boot two spare workers. A saved state would lose the data of cp3, which are in memory."""
+    boot("w3", "w4")
+    # Just enough free space for a member. One of the tests fills it.
+    mounted = "findmnt --types tmpfs /var/lib/etcd"
+    host("cp3").check_output(f"{mounted} || mount -t tmpfs -o size=2300m etcd /var/lib/etcd")
+    succeed(playbook(inventory=cluster.inventory(*MEMBERS)))
+    wait_until_ready()
 
 
 class FrozenJoin:
@@ -127,7 +140,7 @@ def test_plan_reports_an_etcd_space_alarm_and_refuses_joins(cluster: Cluster) ->
     etcd("cp1", "maintenance/alarm", {"action": "ACTIVATE", **alarm})
     try:
         planned = succeed(playbook(inventory=cluster.inventory(*MEMBERS), book="playbooks/plan.yml"))
-        joining = playbook(inventory=cluster.inventory(*MEMBERS, UNSUITABLE[0]))
+        joining = playbook(inventory=cluster.inventory(*MEMBERS, "w4"))
     finally:
         etcd("cp1", "maintenance/alarm", {"action": "DEACTIVATE", **alarm})
     message = "cluster: etcd alarm: found NOSPACE of member node1, expected none [EtcdAlarm]"

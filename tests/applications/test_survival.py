@@ -30,6 +30,8 @@ from support import api, eventually, host, node_is_ready, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
+pytestmark = pytest.mark.state("stacked", older=True)
+
 CONFIGURATION = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
 SCHEDULER = "/etc/kubernetes/manifests/kube-scheduler.yaml"
 WORKERS = ("w1", "w2")
