@@ -42,7 +42,14 @@ $(TOOLS)/installed: tests/release/requirements.txt | $(VENV)/installed
 age:
 	command -v age >/dev/null || { apt-get update -qq; apt-get install -qq -y age; }
 
-etcd operations external variants test-chaos molecule test-release: age
+etcd operations external variants test-chaos molecule: age
+
+# The same for systemd's parser of units. The lab installs it, too, but only after the unit tests.
+.PHONY: systemd-analyze
+systemd-analyze:
+	command -v systemd-analyze >/dev/null || { apt-get update -qq; apt-get install -qq -y --no-install-recommends systemd; }
+
+test test-all: systemd-analyze
 
 .PHONY: lab-build
 lab-build:
@@ -81,6 +88,7 @@ lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and d
 types: $(VENV)/installed ## check the types of all source files, except those in .config/untyped.txt
 	git ls-files --cached --others --exclude-standard 'plugins/*.py' 'roles/*.py' 'playbooks/*.py' 'tests/lab/*.py' \
 		| grep -vxFf .config/untyped.txt | sed 's,^plugins/,.collections/ansible_collections/kubeadm/ha/&,' | xargs mypy
+	MYPYPATH=tests:tests/shared mypy tests/run tests/runner tests/shared/passed.py
 
 .PHONY: sanity
 sanity: $(VENV)/installed ## run the sanity tests of ansible-test
@@ -127,7 +135,7 @@ systems: $(VENV)/installed age ## test the first run on hosts and networks like 
 	pytest tests/systems
 
 .PHONY: applications
-applications: $(VENV)/installed ## test probe pods, drains and hooks; KUBERNETES_VERSION=1.33:1.34 adds the upgrade
+applications: $(VENV)/installed ## test probe pods, drains and hooks, also during an upgrade
 	pytest tests/applications
 
 .PHONY: backup
@@ -143,7 +151,7 @@ endpoint: $(VENV)/installed ## test a proxy on each node, and the change of the 
 	pytest tests/endpoint
 
 .PHONY: restore
-restore: $(VENV)/installed age ## test restores after losses, changes and interruptions; the rollback needs KUBERNETES_VERSION=OLDER:NEWER
+restore: $(VENV)/installed age ## test restores after losses, changes and interruptions, and a rollback
 	pytest tests/restore
 
 .PHONY: offline
@@ -159,7 +167,7 @@ networks: $(VENV)/installed ## test common pod networks; needs their images in N
 	pytest tests/networks
 
 .PHONY: upgrade
-upgrade: $(VENV)/installed ## test an upgrade while a client writes; needs KUBERNETES_VERSION=OLDER:NEWER
+upgrade: $(VENV)/installed ## test an upgrade while a client writes
 	pytest tests/upgrade
 
 .PHONY: operations
@@ -183,12 +191,11 @@ soak: $(VENV)/installed age ## live through random operations and faults: SEED=1
 	tests/soak/soak
 
 .PHONY: test
-test: age ## run the tests of CI
-	$(MAKE) --no-print-directory --jobs=2 $(VENV)/installed lab-build
+test: $(VENV)/installed age ## run the tests of CI; REVERSE=1 reverses the order of the files with clusters
 	tests/run
 
 .PHONY: test-all
-test-all: $(VENV)/installed age ## run all suites that have not passed with the present files; takes hours; SUITES='backup restore' selects some, LIST=1 runs none
+test-all: $(VENV)/installed age ## run all that has not passed with the present files; takes hours; SUITES='backup e2e/test_build.py' selects some, PART=2/5 one of five parts, LIST=1 runs none
 	tests/run all
 
 .PHONY: bench
@@ -208,9 +215,12 @@ build: $(VENV)/installed ## deprecated: build the collection from the working tr
 	@echo "make build is deprecated, and still works. Use make release." >&2
 	ansible-galaxy collection build --force
 
-.PHONY: test-release
-test-release: $(TOOLS)/installed ## test the release file, its execution environment and the documentation site
+.PHONY: release-tools
+release-tools: $(TOOLS)/installed age
 	command -v chromium >/dev/null || { apt-get update -qq; apt-get install -qq -y chromium; }
+
+.PHONY: test-release
+test-release: release-tools ## test the release file, its execution environment and the documentation site
 	pytest tests/release
 
 .PHONY: lab-down

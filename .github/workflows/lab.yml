@@ -1,6 +1,7 @@
 ---
-# The suites of the lab and the soak test, each on a machine of its own. This workflow is untested: actionlint accepts
-# it, but it has not run on GitHub, and the lab has built no cluster on Ubuntu.
+# The parts of `make test-all` and the soak test, each on a machine of its own. This workflow is untested: it has not
+# run on GitHub, and the lab has built no cluster on Ubuntu.
+# It uploads nothing, because .lab has the keys, disks and journals of the clusters.
 name: lab
 
 "on":
@@ -21,26 +22,20 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The suites networks and production are left out, because they need images that the repository does not have.
+        # Tests are skipped if they need images or programs that the repository does not have.
         target:
-          - test-all SUITES=applications
-          - test-all SUITES=backup
-          - test-all SUITES=chaos
-          - test-all SUITES=e2e+operations
-          - test-all SUITES=endpoint
-          - test-all SUITES='etcd kubeadm integration'
-          - test-all SUITES=external
-          - test-all SUITES=faults
-          - test-all SUITES=kernel
-          - test-all SUITES=offline
-          - test-all SUITES=release
-          - test-all SUITES=restore
-          - test-all SUITES=scenarios
-          - test-all SUITES=security
-          - test-all SUITES=systems
-          - test-all SUITES=upgrade
-          - test-all SUITES=variants
-          - test-all SUITES=virtual_ip
+          - test-all PART=1/12
+          - test-all PART=2/12
+          - test-all PART=3/12
+          - test-all PART=4/12
+          - test-all PART=5/12
+          - test-all PART=6/12
+          - test-all PART=7/12
+          - test-all PART=8/12
+          - test-all PART=9/12
+          - test-all PART=10/12
+          - test-all PART=11/12
+          - test-all PART=12/12
           - soak SEED=${{ github.run_number }} STEPS=10
     steps:
       - uses: actions/checkout@v5
@@ -54,5 +49,4 @@ jobs:
         uses: mamba-org/setup-micromamba@v2
       - name: Let root read the clone
         run: sudo git config --system --add safe.directory '*'
-      # The clusters begin with the older version. Otherwise, the tests of upgrades would be skipped.
-      - run: sudo env "PATH=$PATH" make ${{ matrix.target }} KUBERNETES_VERSION=1.33:1.34
+      - run: sudo env "PATH=$PATH" make ${{ matrix.target }}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints a digest of all that can affect a suite: ``passed.py SUITE``, in the root of a clone.
+"""Computes a digest of all that can affect a suite or one of its test files.
 
-`make test-all` stores the digest of each suite that has passed, and repeats the suite when the digest changes.
+`make test-all` stores each pass with its digest, and repeats the tests when the digest changes.
 A file counts unless a rule here leaves it out, so a new kind of file repeats too much rather than too little.
 """
 
@@ -9,15 +9,16 @@ from __future__ import annotations
 
 import hashlib
 import os
+import platform
+import re
 import subprocess
-import sys
 import sysconfig
 from collections.abc import Mapping
 from pathlib import Path
 
 READ_EVERYTHING = ("unit", "lint", "types", "docs", "sanity", "release")
 READ_BY_ALL = ("docs/messages.md",)  # the plan takes the known codes from this page
-SHARED_TESTS = ("tests/lab/", "tests/shared/")
+SHARED_TESTS = ("tests/lab/", "tests/runner/", "tests/shared/")
 NOT_ON_HOSTS = ("docs/", "changelogs/", "molecule/", ".github/", ".config/")
 ALSO_READ = {
     "e2e": ("README.md",),
@@ -41,7 +42,11 @@ OWN_VARIABLES = {
 }
 
 
-def affects(path: str, suite: str) -> bool:
+def affects(path: str, name: str) -> bool:
+    """Whether a path can change the result of a suite, such as ``etcd``, or a file, such as ``e2e/test_build.py``."""
+    suite, _slash, file = name.partition("/")
+    if file and re.fullmatch(rf"tests/{suite}/test_\w+\.py", path):
+        return path == f"tests/{name}"
     if suite in READ_EVERYTHING or path.startswith((*READ_BY_ALL, *ALSO_READ.get(suite, ()))):
         return True
     if path.endswith(".md") or path.startswith(NOT_ON_HOSTS):
@@ -51,27 +56,29 @@ def affects(path: str, suite: str) -> bool:
     return True
 
 
-def digest(root: Path, name: str, environment: Mapping[str, str]) -> str:
-    """The name of suites that share a session is like ``e2e+operations``."""
+class Digests:
+    """The digests for the files that a clone has now. They depend neither on its folder nor on the times of files."""
 
-    def git(*arguments: str) -> str:
-        return subprocess.check_output(["git", *arguments], cwd=root, text=True)
-
-    suites = name.split("+")
-    variables = [*VARIABLES, *(one for suite in suites for one in OWN_VARIABLES.get(suite, ()))]
-    packages = sorted(path.name for path in Path(sysconfig.get_path("purelib")).glob("*.dist-info"))
-    parts: list[object] = [sys.version, packages, [environment.get(one, "") for one in variables]]
-    if "release" in suites:  # it builds the last commit
-        parts.append(git("rev-parse", "HEAD^{tree}"))
-    for path in sorted(git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0")):
-        if any(affects(path, suite) for suite in suites):
+    def __init__(self, root: Path, environment: Mapping[str, str]) -> None:
+        self._root = root
+        self._environment = environment
+        self._packages = sorted(path.name for path in Path(sysconfig.get_path("purelib")).glob("*.dist-info"))
+        self._files: dict[str, object] = {}
+        for path in sorted(self._git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0")):
             file = root / path
             if file.is_symlink():
-                parts.append((path, str(file.readlink())))
+                self._files[path] = str(file.readlink())
             elif file.is_file():
-                parts.append((path, os.access(file, os.X_OK), hashlib.sha256(file.read_bytes()).hexdigest()))
-    return hashlib.sha256(repr(parts).encode()).hexdigest()
+                self._files[path] = (os.access(file, os.X_OK), hashlib.sha256(file.read_bytes()).hexdigest())
 
+    def of(self, name: str) -> str:
+        suite = name.partition("/")[0]
+        values = [self._environment.get(one, "") for one in (*VARIABLES, *OWN_VARIABLES.get(suite, ()))]
+        files = {path: content for path, content in self._files.items() if affects(path, name)}
+        parts = [platform.python_version(), self._packages, values, files]
+        if suite == "release":  # it builds the last commit
+            parts.append(self._git("rev-parse", "HEAD^{tree}"))
+        return hashlib.sha256(repr(parts).encode()).hexdigest()
 
-if __name__ == "__main__":
-    print(digest(Path.cwd(), sys.argv[1], os.environ))
+    def _git(self, *arguments: str) -> str:
+        return subprocess.check_output(["git", *arguments], cwd=self._root, text=True)

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The course of `make test` and of `make test-all`."""
+
+from __future__ import annotations
+
+import functools
+import os
+import signal
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from passed import Digests
+
+from .jobs import Job, job_for, make, pytest_command, run
+from .results import Result, print_summary, recall, remember
+from .selection import CHECKS, CLUSTER_FILES_OF_CI, SUITES_WITHOUT_HOSTS, TESTS, UsageError, part_of, select, suite_of
+
+MARKS_OF_CI = "not on_demand"
+PREPARATIONS = {**dict.fromkeys(SUITES_WITHOUT_HOSTS, "lab-build"), "release": "release-tools"}
+"""By suite, the target of make that installs its tools."""
+
+
+def main(arguments: list[str]) -> int:
+    began = time.monotonic()
+    runs_all = arguments == ["all"]
+    try:
+        if arguments and not runs_all:
+            raise UsageError(f"tests/run: found {' '.join(arguments)!r}, expected no argument or 'all'")
+        only_lists = _switch("LIST")
+        names = _names_of_all() if runs_all else _files_of_ci()
+        if _switch("REVERSE"):
+            names.reverse()
+        _set_number("UNIT_EXAMPLES", 300 if runs_all else 10)
+        _set_number("ETCD_SEQUENCES", 30 if runs_all else 1)
+    except UsageError as error:
+        print(error, file=sys.stderr)
+        return 2
+
+    # Without a handler, the jobs would outlive this process.
+    signal.signal(signal.SIGTERM, lambda number, _frame: sys.exit(128 + number))
+    results = []
+    try:
+        for result in _run_all(names, only_lists) if runs_all else _run_ci(names):
+            results.append(result)
+        code = int(any(result.failed for result in results))
+    except KeyboardInterrupt:
+        results.append(Result("interrupted", failed=1))
+        code = 128 + signal.SIGINT
+    print_summary(results, _not_passed(names) if runs_all else [], round(time.monotonic() - began))
+    return code
+
+
+def _switch(variable: str) -> bool:
+    value = os.environ.get(variable, "")
+    if value not in ("", "0", "1"):
+        raise UsageError(f"{variable}: found {value!r}, expected 1 or 0")
+    return value == "1"
+
+
+def _set_number(variable: str, default: int) -> None:
+    value = os.environ.get(variable) or str(default)
+    if not value.isdecimal():
+        raise UsageError(f"{variable}: found {value!r}, expected a number")
+    os.environ[variable] = value
+
+
+def _names_of_all() -> list[str]:
+    return part_of(select(os.environ.get("SUITES", "")), os.environ.get("PART") or "1/1")
+
+
+def _files_of_ci() -> list[str]:
+    for variable in ("SUITES", "PART", "LIST"):
+        if os.environ.get(variable):
+            raise UsageError(f"{variable}: `make test` always runs the same tests. Use `make test-all`.")
+    for file in CLUSTER_FILES_OF_CI:
+        if not (TESTS / file).is_file():
+            raise UsageError(f"{TESTS / file} is missing. Correct the list in tests/runner/selection.py.")
+    return list(CLUSTER_FILES_OF_CI)
+
+
+def _run_ci(files: list[str]) -> Iterator[Result]:
+    checks = run([job_for(name, MARKS_OF_CI) for name in CHECKS], at_once=2)
+    yield from checks
+    if any(result.failed for result in checks):
+        return
+    build = _prepare("lab-build")
+    yield build
+    if build.failed:
+        return
+    yield from run([job_for(name, MARKS_OF_CI) for name in (*SUITES_WITHOUT_HOSTS, "docs")], at_once=2)
+    # Nothing runs beside the clusters, because etcd loses its leader on a busy machine.
+    yield from run([Job("clusters", pytest_command(files, MARKS_OF_CI), files=files)])
+
+
+def _run_all(names: list[str], only_lists: bool) -> Iterator[Result]:
+    digests = _digests()
+    for name in names:
+        before = digests.of(name)
+        if earlier := recall(name, before):
+            print(f"== {name} has passed with the present files")
+            yield earlier
+        elif only_lists:
+            yield Result(name)
+        else:
+            result = _run_one(name)
+            digests = _digests()
+            if digests.of(name) != before:
+                print(f"The files of {name} have changed while it ran, so it has to run again.")
+            elif result.passed and not result.failed:
+                remember(result, before)
+            yield result
+
+
+def _run_one(name: str) -> Result:
+    target = PREPARATIONS.get(suite_of(name))
+    if target and _prepare(target).failed:
+        print(f"{name} cannot run, because `make {target}` has failed.")
+        return Result(name, failed=1)
+    (result,) = run([job_for(name)])
+    return result
+
+
+@functools.cache
+def _prepare(target: str) -> Result:
+    """Make a target once. It is no test, so only its failure counts."""
+    (result,) = run([make(target)])
+    result.passed = 0
+    return result
+
+
+def _digests() -> Digests:
+    return Digests(Path.cwd(), os.environ)
+
+
+def _not_passed(names: list[str]) -> list[str]:
+    digests = _digests()
+    return [name for name in names if not recall(name, digests.of(name))]

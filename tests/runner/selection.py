@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Chooses what runs. A name is a step (``lint``), a suite without hosts (``etcd``) or a file (``e2e/test_x.py``)."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from pathlib import Path
+
+TESTS = Path("tests")
+
+CHECKS = ["unit", "lint", "types"]
+SUITES_WITHOUT_HOSTS = ["etcd", "kubeadm", "integration"]
+CLUSTER_FILES_OF_CI = [
+    "e2e/test_build.py",
+    "e2e/test_hosts.py",
+    "e2e/test_modules.py",
+    "operations/test_total_loss.py",
+    "external/test_build.py",
+    "external/test_failover.py",
+    "operations/test_upgrade.py",
+]
+
+UNDIVIDED = [*CHECKS, *SUITES_WITHOUT_HOSTS, "docs", "sanity"]
+"""`make test-all` runs each of these as a whole, and all other suites file by file."""
+
+
+class UsageError(Exception):
+    """The input is wrong, so nothing runs."""
+
+
+def suite_of(name: str) -> str:
+    return name.partition("/")[0]
+
+
+def select(suites: str) -> list[str]:
+    """Return the names for a value of SUITES, in its order. An empty value selects everything."""
+    files = sorted(str(path.relative_to(TESTS)) for path in TESTS.glob("*/**/test_*.py"))
+    everything = [*UNDIVIDED, *(file for file in files if suite_of(file) not in UNDIVIDED)]
+    selected = []
+    for word in suites.replace("e2e+operations", "e2e operations").split():
+        wanted = str(Path(word)).removeprefix("tests/")
+        found = [wanted] if wanted in files else [name for name in everything if suite_of(name) == wanted]
+        if not found:
+            known = ", ".join(sorted({suite_of(name) for name in everything}))
+            raise UsageError(f"SUITES: found {word!r}, expected a test file (SUITE/test_NAME.py) or one of {known}")
+        selected += found
+    return list(dict.fromkeys(selected)) or everything
+
+
+def part_of(names: list[str], part: str) -> list[str]:
+    """Return the names in a part such as ``2/5``. Only its name decides the part of a file, so new files move none."""
+    match = re.fullmatch(r"(\d+)/(\d+)", part)
+    if not match or not 1 <= int(match[1]) <= int(match[2]):
+        raise UsageError(f"PART: found {part!r}, expected NUMBER/PARTS with a number from 1 to PARTS, such as 2/5")
+    number, parts = int(match[1]), int(match[2])
+    return [name for name in names if int(hashlib.sha256(name.encode()).hexdigest(), 16) % parts == number - 1]
