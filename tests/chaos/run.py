@@ -18,32 +18,16 @@ from pathlib import Path
 
 from interruptions import GRACE_SECONDS, commit, require_own_lab
 from kubelab.lab import Lab
-from operations import OPERATIONS, Upgrade
 from points import WAYS, Point, Results, matches
-from scenarios import KEPT, Build, External, Replace, ScaleUp, Scenario
+from release import RELEASE
+from scenario_choice import choose
+from scenarios import KEPT, Scenario
 from support import ROOT, STATE, lab
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
 # Outside the lab's folder, which `lab down` removes.
 RESULTS = ROOT / ".cache" / "chaos" / "outcomes.jsonl"
-
-SCENARIOS: dict[str, type[Scenario]] = {one.name: one for one in (Build, ScaleUp, Replace, External, *OPERATIONS)}
-
-
-def choose(only: str, folders: str) -> list[Scenario]:
-    """The scenarios that have points for CHAOS_ONLY and that the lab can run.
-
-    Args:
-        only: see ``matches``. It can begin with the name of a scenario. Then the others are not needed.
-        folders: of KUBERNETES_PROGRAMS.
-    """
-    first = only.partition("/")[0]
-    found = [SCENARIOS[first]] if first in SCENARIOS else [*SCENARIOS.values()]
-    left_out = [kind for kind in found if issubclass(kind, Upgrade) and ":" not in folders]
-    if left_out:
-        print("Left out: upgrades. They need two versions: KUBERNETES_VERSION=OLDER:NEWER.")
-    return [kind() for kind in found if kind not in left_out]
 
 
 def run_trial(scenario: Scenario, trial: list[Point], grace: float) -> tuple[dict[Point, bool | None], str]:
@@ -99,7 +83,7 @@ def main() -> int:
     results, version = Results(RESULTS), commit()
     require_own_lab()
     try:
-        scenarios = choose(only, os.environ.get("KUBERNETES_PROGRAMS", ""))
+        scenarios = choose(only, RELEASE.offered)
         ways = [way for way in WAYS if f"/{way}/" in only] or WAYS
         selected = [point for scenario in scenarios for trial in scenario.trials(ways) for point in trial]
         selected = [point for point in selected if not only or matches(point, only)]

@@ -184,7 +184,7 @@ class Scenario:
         wanted = {*self.control_planes, *self.workers}
         eventually(lambda: _usable_nodes() == (wanted, wanted), f"nodes {sorted(wanted)} are Ready, none cordoned", 60)
         members = self.etcd or self.control_planes
-        eventually(lambda: _etcd_is_healthy(members), f"{members} are healthy etcd voters", 60)
+        eventually(lambda: etcd_is_healthy(members), f"{members} are healthy etcd voters", 60)
         assert len(self.authorities()) == 1, f"CAs: found {self.authorities()}, expected one"
 
 
@@ -473,7 +473,7 @@ def _usable_nodes() -> tuple[set[str], set[str]]:
     return {node["metadata"]["name"] for node in nodes}, usable
 
 
-def _etcd_is_healthy(names: tuple[str, ...]) -> bool:
+def etcd_is_healthy(names: tuple[str, ...]) -> bool:
     """Whether exactly these hosts are voters of one cluster with one leader, and none reports an error."""
     try:
         statuses = [signs.etcd(name, "maintenance/status") for name in names]

@@ -19,10 +19,10 @@ from points import (
     matches,
     task_of,
 )
-from run import SCENARIOS, choose
+from sample_points import BUILD, OPERATIONS, REPLACE, SCALE_UP
+from scenario_choice import SCENARIOS, choose
 from scenarios import Build, Scenario
 from support import ROOT
-from test_sample import BUILD, OPERATIONS, REPLACE, SCALE_UP
 
 
 def lines(*changed: bool) -> list[dict[str, object]]:
@@ -100,5 +100,9 @@ def test_points_of_the_sample_exist(point: Point) -> None:
 
 
 def test_upgrade_needs_two_versions() -> None:
-    assert not [scenario.name for scenario in choose("", "/programs/1.36") if "upgrade" in scenario.name]
-    assert [scenario.name for scenario in choose("upgrade/kill/*", "/programs/1.35:/programs/1.36")] == ["upgrade"]
+    assert not [scenario.name for scenario in choose("", ["1.36.2"]) if "upgrade" in scenario.name]
+    assert [scenario.name for scenario in choose("upgrade/kill/*", ["1.35.1", "1.36.2"])] == ["upgrade"]
+
+
+def test_upgrade_cannot_start_at_the_newest_version() -> None:
+    assert choose("upgrade/kill/*", ["1.36.2", "1.35.1"]) == []

@@ -4,17 +4,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
-from pathlib import Path
 
 import pytest
 import testinfra
-from release import RELEASE
-from support import STATE, Run, lab, playbook, succeed
-
-HERE = Path(__file__).parent
-INVENTORY = HERE / "inventory"
-PLAYBOOK = HERE / "preflight.yml"
+from preflight_runs import Runs, preflight
+from support import STATE, lab
 
 # Every kind of swap: from fstab, from units of an administrator and of a package, and from a zram service.
 # Also wrong sysctls in the file that Debian reads last, and the wrong iptables variant.
@@ -43,39 +37,19 @@ done
 """
 
 
-@dataclass(frozen=True)
-class Runs:
-    """The role's runs on the machine and the swap devices between them, in order."""
-
-    machine: testinfra.host.Host
-    swaps_before: str
-    checked: Run
-    swaps_after_check: str
-    done: Run
-    again: Run
-
-
-def run(book: str, *arguments: str) -> Run:
-    """Run a playbook for the machine. The inventory does not set the Kubernetes version."""
-    return playbook("-e", f"cluster_kubernetes_version={RELEASE.version}", *arguments, inventory=INVENTORY, book=book)
-
-
-def preflight(*arguments: str) -> Run:
-    """Run only the role."""
-    return succeed(run(str(PLAYBOOK), "--diff", *arguments))
-
-
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def unprepared() -> Iterator[testinfra.host.Host]:
     """The machine after its boot, with the wrong settings."""
-    lab("vm", "up")
-    machine = testinfra.get_host("ssh://vm1", ssh_config=str(STATE / "vm" / "ssh_config"))
-    machine.check_output(WRONG_SETTINGS)
-    yield machine
-    lab("vm", "down")
+    try:
+        lab("vm", "up")
+        machine = testinfra.get_host("ssh://vm1", ssh_config=str(STATE / "vm" / "ssh_config"))
+        machine.check_output(WRONG_SETTINGS)
+        yield machine
+    finally:
+        lab("vm", "down")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def runs(unprepared: testinfra.host.Host) -> Runs:
     """Run the role in check mode, then for real, and a second time."""
     before = unprepared.file("/proc/swaps").content_string
@@ -84,7 +58,7 @@ def runs(unprepared: testinfra.host.Host) -> Runs:
     return Runs(unprepared, before, checked, between, preflight(), preflight())
 
 
-@pytest.fixture(scope="session", params=["now", "after a reboot"])
+@pytest.fixture(scope="module", params=["now", "after a reboot"])
 def prepared(request: pytest.FixtureRequest, runs: Runs) -> testinfra.host.Host:
     """The machine after the role, and after a reboot."""
     if request.param != "now":

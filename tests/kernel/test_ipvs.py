@@ -8,7 +8,7 @@ from proxy_modes import CONTROL_PLANE, Cluster, add_node_port, answers, in_image
 from support import eventually, host, succeed
 from virtual_worker import MACHINE, SSH, as_worker
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 
 
 @pytest.fixture(scope="module")

@@ -13,6 +13,8 @@ from release import variables
 from support import INVENTORY, Run, api, eventually, node_is_ready, playbook, rewritten, succeed
 from virtual_worker import MACHINE, SSH, as_worker
 
+pytestmark = pytest.mark.state("empty")
+
 CONTROL_PLANE = "cp1"
 ENDPOINT = "10.210.0.21:6443"
 LIMIT = 64 * 1024 * 1024

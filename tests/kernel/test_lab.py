@@ -16,6 +16,8 @@ from kubelab.cache import Cache
 from kubelab.settings import cache_directory
 from support import ROOT, STATE, eventually, lab
 
+pytestmark = pytest.mark.state("empty")
+
 CONFIG = STATE / "vm" / "ssh_config"
 LAB = "/clone/tests/lab/lab"
 UP = """
@@ -29,17 +31,19 @@ Lab().up(["cp1"], Build({"bookworm": Path("/base")}, {}, Path("/srv"), {"cluster
 @pytest.fixture(scope="module")
 def machine():
     root = Cache(cache_directory(), STATE / "logs").get(base(STATE / "logs" / "build.log")) / "root"
-    lab("vm", "up")
-    found = testinfra.get_host("ssh://vm1", ssh_config=str(CONFIG))
-    found.check_output("resize2fs /dev/nvme0n1 && mkdir /base /clone")
-    for source, part, target in ((root, ".", "/base"), (ROOT, "tests/lab", "/clone")):
-        with subprocess.Popen(
-            ["tar", "--create", "--numeric-owner", "-C", source, part], stdout=subprocess.PIPE
-        ) as tar:
-            command = ["ssh", "-F", CONFIG, "vm1", f"tar --extract --numeric-owner -C {target}"]
-            subprocess.run(command, stdin=tar.stdout, check=True)
-    yield found
-    lab("vm", "down")
+    try:
+        lab("vm", "up")
+        found = testinfra.get_host("ssh://vm1", ssh_config=str(CONFIG))
+        found.check_output("resize2fs /dev/nvme0n1 && mkdir /base /clone")
+        for source, part, target in ((root, ".", "/base"), (ROOT, "tests/lab", "/clone")):
+            with subprocess.Popen(
+                ["tar", "--create", "--numeric-owner", "-C", source, part], stdout=subprocess.PIPE
+            ) as tar:
+                command = ["ssh", "-F", CONFIG, "vm1", f"tar --extract --numeric-owner -C {target}"]
+                subprocess.run(command, stdin=tar.stdout, check=True)
+        yield found
+    finally:
+        lab("vm", "down")
 
 
 def test_host_boots_with_the_controllers_of_a_kubelet_and_leaves_nothing(machine):

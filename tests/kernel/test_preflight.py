@@ -12,10 +12,12 @@ from typing import Any
 
 import pytest
 import yaml
-from conftest import INVENTORY, PLAYBOOK, Runs, preflight, run
+from preflight_runs import INVENTORY, PLAYBOOK, Runs, preflight, run
 from release import RELEASE
 from support import ROOT, STATE, Run, ansible_environment, playbook
 from testinfra.host import Host
+
+pytestmark = pytest.mark.state("empty")
 
 SETTINGS = ("net.bridge.bridge-nf-call-iptables", "net.bridge.bridge-nf-call-ip6tables", "net.ipv4.ip_forward")
 

@@ -8,9 +8,11 @@ import subprocess
 from typing import Any
 
 import pytest
-from conftest import INVENTORY
+from preflight_runs import INVENTORY, preflight
 from support import ROOT, ansible_environment
 from testinfra.host import Host
+
+pytestmark = pytest.mark.state("empty")
 
 # kube-proxy in mode ipvs leaves an interface with the services' addresses, and their virtual servers.
 # linux/ip_vs.h: IP_VS_SO_SET_ADD and struct ip_vs_service_user.
@@ -47,6 +49,8 @@ def reset(*arguments: str) -> dict[str, Any]:
 
 @pytest.fixture(scope="module")
 def serving(unprepared: Host) -> Host:
+    """The machine with the kernel modules and the iptables variant of a node, and with virtual servers."""
+    preflight()
     unprepared.check_output(f"set -e; {INTERFACE}")
     unprepared.check_output(f"python3 -c '{SERVERS}'")
     return unprepared

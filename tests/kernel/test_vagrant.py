@@ -15,6 +15,8 @@ import pytest
 import yaml
 from support import ROOT, ansible_environment, eventually, lab
 
+pytestmark = pytest.mark.state("empty")
+
 
 def libvirt_answers() -> bool:
     done = subprocess.run(["virsh", "--connect", "qemu:///system", "version"], capture_output=True, check=False)

@@ -11,7 +11,7 @@ import pytest
 from support import Run, api, cluster_id, eventually, host, lab, node_is_ready, playbook, succeed
 from traffic import PODS, SERVICES, pod, service
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
 ENFORCES = {"flannel": False, "kube-router": True}

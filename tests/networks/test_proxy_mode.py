@@ -12,7 +12,7 @@ from kubelab.settings import HOSTS
 from proxy_modes import CONTROL_PLANE, Cluster, add_node_port, answers, in_image, kubectl, mode, rules
 from support import ROOT, ansible_environment, eventually, findings, host, lab, succeed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 WORKER = "w6"
 NODES = (CONTROL_PLANE, WORKER)
 

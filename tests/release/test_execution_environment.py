@@ -15,7 +15,9 @@ from typing import Any
 import pytest
 from kubelab import chroot, packages
 from release_tools import ARCHIVE, ROOT, run
-from support import HOSTS, INVENTORY, JOBS, NODES, STATE, api, lab
+from support import HOSTS, INVENTORY, JOBS, NODES, STATE, api
+
+pytestmark = pytest.mark.state("empty")
 
 IMAGE = "kubeadm-ha-ee"
 
@@ -63,7 +65,7 @@ def project(clone: Path, installed: Path, podman: dict[str, str], tmp_path_facto
 @pytest.fixture(scope="module")
 def job(
     project: Path, podman: dict[str, str], boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Job]:
+) -> Job:
     """Runs the playbook of a job template. Returns the data of its last event, with `changed` and `artifact_data`."""
     boot()
 
@@ -78,8 +80,7 @@ def job(
         events = (json.loads(path.read_text()) for path in folder.glob("artifacts/*/job_events/*.json"))
         return next(event["event_data"] for event in events if event["event"] == "playbook_on_stats")
 
-    yield start
-    lab("power-off", *HOSTS)  # the next tests reinstall cp1, and need the processors
+    return start
 
 
 def test_plan_names_each_node_and_changes_nothing(job: Job) -> None:

@@ -9,6 +9,8 @@ from release_tools import ARCHIVE, run
 from restores import Cluster
 from support import host, lab
 
+pytestmark = pytest.mark.state("empty")
+
 
 def install(folder, source, unknown=None):
     """Return a function that runs a playbook of this installation, outside of each clone and without an ansible.cfg."""

@@ -40,7 +40,6 @@ FOR_THE_LAB = {
     **dict.fromkeys(("enable_dns_autoscaler", "kubelet_fail_swap_on", "kubelet_protect_kernel_defaults"), False),
     "ansible_user": "root",
     "ansible_ssh_common_args": f"-F {STATE / 'ssh_config'}",
-    "kube_version": RELEASE.version,
     "etcd_version": ETCD,
     "nginx_image_tag": "lab",
     "kube_network_plugin": "cni",
@@ -95,11 +94,11 @@ def _ansible():
     return folder / "bin"
 
 
-def _write_files(folder):
+def _write_files(folder, release):
     """The archive of etcd, a stand-in for the programs that it does not install, and an image of Debian's nginx."""
     with tarfile.open(folder / "etcd.tar.gz", "w:gz", compresslevel=1, dereference=True) as archive:
         for name in ("etcd", "etcdctl", "etcdutl"):
-            archive.add(RELEASE.programs / name, f"etcd-v{ETCD}-linux-amd64/{name}")
+            archive.add(release.programs / name, f"etcd-v{ETCD}-linux-amd64/{name}")
     with tarfile.open(folder / "unused.tar.gz", "w:gz") as archive:
         archive.addfile(tarfile.TarInfo("unused"))
     subprocess.run(["apt-get", "download", "-qq", "nginx", "libnginx-mod-stream"], cwd=folder, check=True)
@@ -141,7 +140,7 @@ def _runtime(folder, files):
     }
 
 
-def _downloads(files, of_runtime, version=RELEASE.version):
+def _downloads(files, of_runtime, version):
     """The variables with the addresses and checksums of all that it downloads."""
     lab = variables()
     programs = f"{lab['cluster_release_url']}/v{version}/bin/linux/amd64"
@@ -166,10 +165,11 @@ def _downloads(files, of_runtime, version=RELEASE.version):
 class Kubespray:
     """An inventory of kubespray in a folder, and its playbooks."""
 
-    def __init__(self, folder, files, with_runtime):
+    def __init__(self, folder, files, with_runtime, version):
+        self._version = version
         self.folder, self.inventory = folder, folder / "inventory.yml"
         urls, self._runtime = _runtime(folder / "files", files) if with_runtime else ({}, {})
-        self._files, self._downloads, self._ansible = files, _downloads(files, urls), _ansible()
+        self._files, self._downloads, self._ansible = files, _downloads(files, urls, version), _ansible()
 
     def prepare(self, control_planes, workers, **of_workers):
         """Write the inventory, and prepare those of its hosts that are not nodes yet."""
@@ -181,7 +181,8 @@ class Kubespray:
 
         groups = {"kube_control_plane": hosts(control_planes, {}), "kube_node": hosts(workers, of_workers)}
         groups["etcd"] = {"children": {"kube_control_plane": None}}
-        everything = {"children": groups, "vars": FOR_THE_LAB | self._downloads | self._runtime}
+        common = FOR_THE_LAB | {"kube_version": self._version} | self._downloads | self._runtime
+        everything = {"children": groups, "vars": common}
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
         new = [
             name for name in (*control_planes, *workers) if not host(name).file("/etc/kubernetes/kubelet.env").exists
@@ -214,11 +215,11 @@ class Kubespray:
 
 
 @contextlib.contextmanager
-def ready(folder, with_runtime=False):
-    """kubespray, with a server for its downloads. It needs a running lab."""
+def ready(folder, with_runtime=False, release=RELEASE):
+    """kubespray, with a server for its downloads. It needs a running lab, and installs this release."""
     if not CHECKOUT or not (CHECKOUT / "cluster.yml").is_file():
         sys.exit(f"KUBESPRAY must name a checkout of kubespray, with its cluster.yml. It is {CHECKOUT or 'not set'}.")
     (folder / "files").mkdir()
-    _write_files(folder / "files")
+    _write_files(folder / "files", release)
     with served(folder / "files") as files:
-        yield Kubespray(folder, files, with_runtime)
+        yield Kubespray(folder, files, with_runtime, release.version)

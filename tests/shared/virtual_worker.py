@@ -24,11 +24,13 @@ def copy_images(control_plane) -> None:
 
 def as_worker(control_plane):
     """The machine on the lab's network, with containerd and its images."""
-    lab("vm", "up", "--in-lab")
-    found = testinfra.get_host(f"ssh://{MACHINE}", ssh_config=str(SSH))
-    resolvers = host(control_plane).file("/etc/resolv.conf").content_string
-    found.check_output(f"resize2fs /dev/nvme0n1 && echo '{resolvers}' > /etc/resolv.conf")
-    found.check_output("apt-get update && apt-get install --yes --no-install-recommends containerd")
-    copy_images(control_plane)
-    yield found
-    lab("vm", "down")
+    try:
+        lab("vm", "up", "--in-lab")
+        found = testinfra.get_host(f"ssh://{MACHINE}", ssh_config=str(SSH))
+        resolvers = host(control_plane).file("/etc/resolv.conf").content_string
+        found.check_output(f"resize2fs /dev/nvme0n1 && echo '{resolvers}' > /etc/resolv.conf")
+        found.check_output("apt-get update && apt-get install --yes --no-install-recommends containerd")
+        copy_images(control_plane)
+        yield found
+    finally:
+        lab("vm", "down")

@@ -21,7 +21,7 @@ def new_lab(boot, keeps_lab, tmp_path_factory):
             }
 
         if not keeps_lab:
-            lab("down")
+            lab("down")  # a file can build several clusters
         boot(*sorted({name for names in groups.values() for name in names}))
         source = ROOT / "inventories" / ("lab_external_etcd" if "etcd" in groups else "lab")
         return functools.partial(playbook, inventory=rewritten(tmp_path_factory.mktemp("inventory"), change, source))

@@ -7,6 +7,8 @@ import pytest
 from release import RELEASE
 from support import findings, lab, succeed
 
+pytestmark = pytest.mark.state("empty")
+
 MACHINES = ("cp1", "w1")
 
 

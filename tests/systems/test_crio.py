@@ -18,7 +18,7 @@ from support import api, cluster_id, findings, host, served, succeed
 from traffic import expect_service_across_nodes
 
 PROGRAMS = os.environ.get("CRIO_PROGRAMS", "")
-pytestmark = pytest.mark.skipif(not PROGRAMS, reason="needs CRIO_PROGRAMS=DIR")
+pytestmark = [pytest.mark.state("empty"), pytest.mark.skipif(not PROGRAMS, reason="needs CRIO_PROGRAMS=DIR")]
 
 CONTROL_PLANE, WORKER = MACHINES = ("cp1", "w1")
 UNIT = """

@@ -12,10 +12,13 @@ import threading
 import pytest
 from containerd2 import pack
 from release import RELEASE
-from support import answers, api, eventually, findings, host, lab, listing, node_is_ready, served, succeed
+from support import answers, api, eventually, findings, host, lab, listing, served, succeed, wait_until_ready
 from traffic import expect_service_across_nodes
 
-pytestmark = pytest.mark.skipif(RELEASE.minor < 30, reason="needs cluster DNS and containerd 2")
+pytestmark = [
+    pytest.mark.state("empty"),
+    pytest.mark.skipif(RELEASE.minor < 30, reason="needs cluster DNS and containerd 2"),
+]
 
 RED_HAT, CLOUD_IMAGE, BUSY = PLANES = ("cp1", "cp2", "cp3")
 WITH_RPM = "w1"
@@ -77,4 +80,6 @@ def test_red_hat_serves_the_endpoint_after_a_reboot(play):
     eventually(lambda: "10.210.0.10/" in host(RED_HAT).check_output("ip address") and answers(), "it has the address")
     for name in (CLOUD_IMAGE, BUSY):
         host(name).check_output("systemctl start keepalived")
-    eventually(lambda: node_is_ready(RED_HAT) and play(book="playbooks/health.yml").code == 0, "all is healthy")
+    wait_until_ready()
+    expect_service_across_nodes(WITH_RPM, RED_HAT)
+    succeed(play(book="playbooks/health.yml"))

@@ -17,7 +17,10 @@ from release import RELEASE, upgrade_arguments, upgrade_target
 from support import Run, answers, api, eventually, findings, host, lab, node_is_ready, succeed
 from traffic import Writer, expect_service_across_nodes
 
-pytestmark = pytest.mark.skipif(RELEASE.minor < 30, reason="needs cluster DNS")
+pytestmark = [
+    pytest.mark.state("empty", older=True),
+    pytest.mark.skipif(RELEASE.minor < 30, reason="needs cluster DNS"),
+]
 
 PODS = {4: "10.244.0.0/16", 6: "fd00:244::/56"}
 SERVICES = {4: "10.96.0.0/12", 6: "fd00:96::/108"}

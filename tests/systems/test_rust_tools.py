@@ -17,7 +17,7 @@ from owner import create_owner
 from release import RELEASE
 from support import cluster_id, findings, host, lab, node_is_ready, succeed
 
-pytestmark = [pytest.mark.on_demand, pytest.mark.skipif(RELEASE.minor < 30, reason="needs containerd 2")]
+pytestmark = [pytest.mark.state("empty"), pytest.mark.skipif(RELEASE.minor < 30, reason="needs containerd 2")]
 
 NODE, PASSWORD = "forky1", "password-of-the-lab"
 LEASE = "/var/lib/kubeadm.ha.lease"

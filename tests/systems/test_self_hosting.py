@@ -3,18 +3,22 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from kubelab import settings
+from only_control_planes import HOSTS, ONLY_CONTROL_PLANES, write_inventory
 from release import RELEASE
-from support import eventually, findings, host, lab, succeed
+from support import eventually, findings, host, lab, playbook, succeed
 
-pytestmark = [pytest.mark.on_demand, pytest.mark.skipif(RELEASE.minor != 20, reason="needs KUBERNETES_VERSION=1.20")]
+pytestmark = [
+    pytest.mark.state(ONLY_CONTROL_PLANES),
+    pytest.mark.skipif(RELEASE.minor != 20, reason="needs KUBERNETES_VERSION=1.20"),
+]
 
-HOSTS = ("cp1", "cp2", "cp3")
 BOOK = "playbooks/self_hosting.yml"
 BACK = ("-e", "self_hosting_state=static_pods")
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout 5s --namespace kube-system"
@@ -33,11 +37,8 @@ OTHERS = {
 
 
 @pytest.fixture(scope="module")
-def play(new_lab):
-    endpoint = f"{settings.HOSTS[HOSTS[0]].address}:6443"
-    run = new_lab({"control_plane": HOSTS}, cluster_control_plane_endpoint=endpoint, cluster_virtual_ip="")
-    succeed(run())
-    return run
+def play(tmp_path_factory):
+    return functools.partial(playbook, inventory=write_inventory(tmp_path_factory.mktemp("inventory")))
 
 
 @pytest.fixture(scope="module")

@@ -17,10 +17,11 @@ from pathlib import Path
 import pytest
 import yaml
 from kubelab.settings import HOSTS
+from plain_commands import commands_for
 from release import RELEASE, variables
 from support import ROOT, STATE, ansible_environment, eventually, host, lab, listing, playbook, succeed
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state("empty")
 
 CONTROL_PLANE, WORKER = NODES = ("cp1", "w1")
 ADDRESS = HOSTS[CONTROL_PLANE].address
@@ -198,15 +199,14 @@ def place(boot, keeps_lab, tmp_path_factory):
     if keeps_lab:
         lab("reinstall", *NODES)
     else:
-        lab("down")
+        lab("down")  # each class needs new hosts
         boot(*NODES)
     return Place(tmp_path_factory.mktemp("export"))
 
 
 @pytest.fixture(scope="class")
 def plain(place):
-    import bare  # it reads the variables of the running lab
-
+    bare = commands_for(RELEASE)
     bare.in_parallel(lambda name: bare.ssh(name, bare.PREPARE, ADDRESS=HOSTS[name].address, VERSION=RELEASE.tag), NODES)
     documents = [
         {
@@ -309,8 +309,7 @@ class TestPlainCommands:
         assert "no answer" in report(inventory)
 
     def test_takes_over_kubelets_of_kubespray_after_a_rollback_and_an_interruption(self, plain):
-        import bare
-
+        bare = commands_for(RELEASE)
         before_kubespray = plain.export("old")
         bare.ssh(WORKER, bare.AGAIN + WITH_PROXY)
         bare.ssh(CONTROL_PLANE, THROUGH_PROXY)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster that kubespray itself has built is taken over, with its etcd, and then operated.
 
-It needs KUBESPRAY=DIR, and KUBERNETES_VERSION=OLDER:NEWER for the upgrade. The tests build on each other.
+It needs KUBESPRAY=DIR. The tests build on each other.
 take_over_etcd.yml runs the module kubespray_etcd.
 """
 
@@ -18,11 +18,26 @@ import kubespray
 import pytest
 import yaml
 from kubelab.settings import HOSTS, STATE
-from release import RELEASE, upgrade_target, variables
-from support import KUBECONFIG, ROOT, ansible_environment, api, eventually, host, lab, node_is_ready, playbook, succeed
+from release import older_release, upgrade_target, variables
+from support import (
+    KUBECONFIG,
+    ROOT,
+    ansible_environment,
+    api,
+    eventually,
+    host,
+    lab,
+    node_is_ready,
+    playbook,
+    succeed,
+    wait_until_ready,
+)
 from traffic import PODS, Writer, expect_service_across_nodes, pod
 
-pytestmark = [pytest.mark.on_demand, pytest.mark.skipif(not kubespray.CHECKOUT, reason="KUBESPRAY is not set")]
+pytestmark = [
+    pytest.mark.state("empty", older=True),
+    pytest.mark.skipif(not kubespray.CHECKOUT, reason="KUBESPRAY is not set"),
+]
 
 FIRST, SECOND, THIRD = CONTROL_PLANES = ("cp1", "cp2", "cp3")
 WORKER, NEW = "w1", "w4"
@@ -68,15 +83,14 @@ class Exported:
 
 @pytest.fixture(scope="module")
 def cluster(boot, keeps_lab, tmp_path_factory):
-    if not keeps_lab:
-        lab("down")  # other tests have other clusters
     boot(*NODES, NEW)
-    with kubespray.ready(tmp_path_factory.mktemp("kubespray"), with_runtime=True) as theirs:
+    with kubespray.ready(tmp_path_factory.mktemp("kubespray"), with_runtime=True, release=older_release()) as theirs:
         is_built = keeps_lab and host(WORKER).file("/etc/kubernetes/kubelet.env").exists
         theirs.prepare(CONTROL_PLANES, [WORKER], kubelet_max_pods=90)
         if not is_built:
             theirs.play("cluster.yml")
     administrator = host(FIRST).file("/etc/kubernetes/admin.conf").content_string
+    KUBECONFIG.touch(mode=0o600)
     KUBECONFIG.write_text(re.sub(r"server: .*", f"server: https://{HOSTS[FIRST].address}:6443", administrator))
     of_lab = {name: value for name, value in variables().items() if re.search("_url|(l|ns|m)_version|_errors", name)}
     folder = theirs.folder / "exported"
@@ -149,8 +163,14 @@ def with_etcd(cluster, **local):
     cluster.set(cluster_configuration={**cluster.get("cluster_configuration"), "etcd": {"local": local}})
 
 
+def etcd_service_is_healthy(name):
+    folder = "/etc/ssl/etcd/ssl"
+    tls = f"--cacert {folder}/ca.pem --cert {folder}/member-{name}.pem --key {folder}/member-{name}-key.pem"
+    return host(name).run(f"curl -sf --max-time 5 {tls} https://127.0.0.1:2379/health").succeeded
+
+
 def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster):
-    with_etcd(cluster, **RELEASE.etcd)
+    with_etcd(cluster, **older_release().etcd)
     host(THIRD).check_output("systemctl stop etcd")
     started = host(FIRST).check_output("systemctl show --property MainPID etcd")
     host(SECOND).check_output("systemctl stop kubelet")
@@ -161,9 +181,12 @@ def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster
     assert f"{SECOND}: kubelet: found stopped" in refused.output
     assert host(FIRST).check_output("systemctl show --property MainPID etcd") == started
     host(THIRD).check_output("systemctl start etcd")
-    eventually(lambda: cluster.play("take_over_etcd", "--check").code == 0, "all control planes work again")
+    eventually(lambda: all(map(etcd_service_is_healthy, CONTROL_PLANES)), "all etcd members are healthy")
+    eventually(lambda: bool(settings(SECOND)), f"the kubelet of {SECOND} answers")
+    wait_until_ready()
+    succeed(cluster.play("take_over_etcd", "--check"))
 
-    with_etcd(cluster, **RELEASE.etcd, extraArgs={"no-such-flag": "1"})
+    with_etcd(cluster, **older_release().etcd, extraArgs={"no-such-flag": "1"})
     failed = cluster.play("take_over_etcd", *cluster.confirm)
     assert "[EtcdMemberUnhealthy]" in failed.output, failed.output
     assert "not defined: -no-such-flag" in failed.output
@@ -172,7 +195,7 @@ def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster
 
 
 def test_etcd_becomes_stacked_through_kills_and_keeps_its_members(cluster):
-    with_etcd(cluster, **RELEASE.etcd)
+    with_etcd(cluster, **older_release().etcd)
     before = members()
     with through_proxy(WORKER):
         with Writer("etcd", per_second=3) as writer:

@@ -1,35 +1,33 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small cluster is built with containerd 1, and upgrade.yml moves it to containerd 2. Kubernetes stays."""
+"""A small cluster has containerd 1, and upgrade.yml moves it to containerd 2. Kubernetes stays."""
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from containerd1_cluster import CONTAINERD1, CONTROL_PLANE, MACHINES, write_inventory
 from containerd2 import pack
 from release import RELEASE, has_coredns
-from support import Run, findings, host, lab, playbook, served, succeed, two_nodes
+from support import Run, findings, host, playbook, served, succeed
 
 pytestmark = [
-    pytest.mark.on_demand,
+    pytest.mark.state(CONTAINERD1),
     pytest.mark.skipif(RELEASE.minor < 24, reason="the lab can use Docker, and containerd 2 needs a later Kubernetes"),
 ]
 
-CONTROL_PLANE, WORKER = MACHINES = ("w8", "w9")
 UPGRADE = "playbooks/upgrade.yml"
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
 
 
 @pytest.fixture(scope="module")
-def server(boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[str, str]]:
-    """The URL of a server with containerd 2, and its release. The hosts are new."""
+def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[str, str]]:
+    """The URL of a server with containerd 2, and its release."""
     folder = tmp_path_factory.mktemp("containerd")
     release = pack(folder)
-    boot(*MACHINES)
-    lab("reinstall", *MACHINES)  # with --keep-lab, they can have an earlier cluster
     with served(folder / "server") as url:
         yield url, release
 
@@ -45,12 +43,11 @@ def nodes() -> dict[str, tuple[str, bool]]:
 
 def test_moves_a_cluster_to_containerd_2(server: tuple[str, str], tmp_path: Path) -> None:
     url, release = server
-    inventory = two_nodes(tmp_path, CONTROL_PLANE, WORKER, cluster_containerd_url=url)
+    inventory = write_inventory(tmp_path, cluster_containerd_url=url)
 
     def run(book: str, version: str = release) -> Run:
         return playbook("-e", f"cluster_container_runtime_version={version}", inventory=inventory, book=book)
 
-    succeed(playbook(inventory=inventory))
     before, etcd = nodes(), host(CONTROL_PLANE).check_output("pgrep -x etcd")
     assert all(runtime.startswith("containerd://1.") for runtime, _cordoned in before.values()), before
 

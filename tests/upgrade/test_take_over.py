@@ -16,9 +16,12 @@ from typing import Any
 import pytest
 from aging import age
 from kubelab.settings import HOSTS
-from release import RELEASE, upgrade_arguments, upgrade_target, variables
+from plain_commands import commands_for
+from release import older_release, upgrade_arguments, upgrade_target, variables
 from support import STATE, Run, api, findings, host, lab, playbook, rewritten, succeed
 from traffic import expect_service_across_nodes
+
+pytestmark = pytest.mark.state("empty", older=True)
 
 CONTROL_PLANE, *WORKERS = NODES = ("cp1", "w1", "w2")
 ADDRESS = HOSTS[CONTROL_PLANE].address
@@ -100,14 +103,13 @@ def etcd_process() -> str:
 
 
 def build(kind: str) -> None:
-    import bare  # it reads the variables of the running lab
-
+    bare = commands_for(older_release())
     bare.in_parallel(lambda name: bare.prepare(name, "stacked"), NODES)
     if kind == "packages":
         repository = variables()["cluster_package_repository"]
         bare.in_parallel(lambda name: bare.ssh(name, USE_PACKAGES, REPOSITORY=repository), NODES)
     else:
-        copy = ["scp", "-F", STATE / "ssh_config", RELEASE.programs / "etcd", f"{CONTROL_PLANE}:/usr/local/bin"]
+        copy = ["scp", "-F", STATE / "ssh_config", older_release().programs / "etcd", f"{CONTROL_PLANE}:/usr/local/bin"]
         subprocess.run(copy, check=True)
         bare.ssh(CONTROL_PLANE, START_ETCD)
     bare.start_nodes(NODES, ADDRESS, bare.STACKED if kind == "packages" else USE_ETCD)
@@ -118,11 +120,12 @@ def build(kind: str) -> None:
 def cluster(
     request: pytest.FixtureRequest, boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactory
 ) -> Cluster:
-    lab("down")
+    lab("down")  # each kind of cluster needs new hosts
     boot(*NODES)
     upgrade_target()
     build(request.param)
     stacked = request.param == "packages"
+    etcd = older_release().etcd
 
     def describe(everything: dict[str, Any]) -> None:
         everything["vars"] |= KINDS[request.param] | {
@@ -130,7 +133,7 @@ def cluster(
             "cluster_virtual_ip": "",
             "cluster_network": "none",
             "cluster_name": "kubernetes",
-            "cluster_configuration": {"etcd": {"local": RELEASE.etcd}} if stacked and RELEASE.etcd else {},
+            "cluster_configuration": {"etcd": {"local": etcd}} if stacked and etcd else {},
             "cluster_patches": {},
         }
         everything["children"]["control_plane"]["hosts"] = {CONTROL_PLANE: None}

@@ -12,9 +12,11 @@ import time
 
 import pytest
 from lookups import looking_up
-from release import RELEASE
+from release import older_release
 from support import CONTROL_PLANES, NODES, Run, api, host, playbook, succeed
 from traffic import Writer
+
+pytestmark = pytest.mark.state("stacked", older=True)
 
 CORDONED, CLIENT = "w2", "w1"
 
@@ -49,7 +51,7 @@ def test_check_mode_only_prints_the_plan(target: str) -> None:
     run = succeed(upgrade(target, "--check"))
     assert f"-> {target}" in run.output
     assert set(run.changed.values()) == {0}
-    assert set(kubelets().values()) == {RELEASE.tag}
+    assert set(kubelets().values()) == {older_release().tag}
 
 
 def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest.FixtureRequest) -> None:
@@ -64,7 +66,7 @@ def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest
         writer.goes_on()
     with request.config.pluginmanager.getplugin("capturemanager").global_and_fixture_disabled():
         print(
-            f"\n{RELEASE.version} to {target} in {seconds:.0f} s. "
+            f"\n{older_release().version} to {target} in {seconds:.0f} s. "
             f"Longest gap of the API: {writer.longest_gap:.1f} s at {writer.gap_began}. "
             f"{len(writer.written)} writes of {writer.started} were acknowledged. {len(waits)} DNS lookups: median "
             f"{statistics.median(waits):.3f} s, longest {max(waits):.1f} s"
@@ -81,7 +83,7 @@ def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest
         name: kept_arguments(text) for name, text in before.items()
     }
     for name, former in members.items():
-        if RELEASE.etcd:  # the inventory sets the tag of the image, so the member has no reason to restart
+        if older_release().etcd:  # the inventory sets the tag of the image, so the member has no reason to restart
             assert etcd_manifest(name) == former
         else:
             assert "--initial-cluster-state=existing" in etcd_manifest(name)

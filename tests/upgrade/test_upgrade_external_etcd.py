@@ -15,40 +15,21 @@ from typing import Any
 
 import pytest
 from lookups import looking_up
-from release import RELEASE, upgrade_arguments, upgrade_target
-from support import ROOT, Run, api, host, lab, playbook, rewritten, succeed
+from mixed_installation import ETCD, MIXED_INSTALLATION, WORKER, write_inventory
+from release import older_release, upgrade_arguments
+from support import Run, api, host, playbook, succeed
 from traffic import PODS, Writer, pod
 
-pytestmark = pytest.mark.on_demand
+pytestmark = pytest.mark.state(MIXED_INSTALLATION, older=True)
 
-ETCD, CONTROL_PLANES, WORKER = ("etcd1", "etcd2", "etcd3"), ("cp1", "cp2"), "w1"
-NODES = (*CONTROL_PLANES, WORKER)
 DOWNLOADS = ("Download the binaries for a later installation", "Pull the images")
 
 Upgrade = Callable[..., Run]
 
 
 @pytest.fixture(scope="module")
-def target(boot: Callable[..., None], keeps_lab: bool) -> str:
-    """The lab's newest version, in a lab with other hosts than those of the other tests."""
-    if not keeps_lab:
-        lab("down")
-    boot(*ETCD, *NODES, "lb1")
-    return upgrade_target()
-
-
-@pytest.fixture(scope="module")
-def inventory(target: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The inventory of a running cluster with external etcd and the version of RELEASE."""
-
-    def reduce(everything: dict[str, Any]) -> None:
-        for group, hosts in (("control_plane", CONTROL_PLANES), ("workers", [WORKER]), ("load_balancers", ["lb1"])):
-            everything["children"][group]["hosts"] = dict.fromkeys(hosts)
-        everything["children"]["control_plane"]["hosts"]["cp2"] = {"cluster_install_method": "packages"}
-
-    folder = rewritten(tmp_path_factory.mktemp("inventory"), reduce, ROOT / "inventories" / "lab_external_etcd")
-    succeed(playbook(inventory=folder))
-    return folder
+def inventory(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return write_inventory(tmp_path_factory.mktemp("inventory"))
 
 
 @pytest.fixture(scope="module")
@@ -77,7 +58,7 @@ def test_check_mode_only_prints_the_plan(upgrade: Upgrade, target: str) -> None:
     api().create(PODS, pod("alone", WORKER, ["sleep", "86400"]))
     run = succeed(upgrade("--check"))
     assert re.search(r"default/alone[^\[]*\[UnmanagedPods\]", run.output)
-    assert f"kubelet and etcd restart, {RELEASE.version} -> {target}" in run.output
+    assert f"kubelet and etcd restart, {older_release().version} -> {target}" in run.output
     assert set(run.changed.values()) == {0}
 
 

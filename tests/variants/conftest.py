@@ -1,20 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The second cluster, which all tests of a session share."""
+"""The second cluster: its inventory, its bare hosts, and its saved copy."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from release import RELEASE
-from support import STATE, Run, playbook, succeed
-
-INVENTORY = Path(__file__).parent / "inventory"
-PREINSTALL = Path(__file__).parent / "preinstall.yml"
-MANIFEST = STATE / "network.manifest"
-"""The manifest of the pod network, with the image of the release under test."""
-HOSTS = ("cp1", "cp2", "w1", "trixie1")
+from support import api, eventually, host
+from variant_cluster import HOSTS, INVENTORY, prepare_hosts, write_manifest
 
 
 @pytest.fixture(scope="session")
@@ -23,29 +16,26 @@ def inventory() -> Path:
     return INVENTORY
 
 
-@pytest.fixture(scope="session")
-def hosts(boot: Callable[..., None]) -> None:
+@pytest.fixture(scope="module")
+def hosts() -> None:
     """The second cluster's hosts. One already has the Kubernetes programs."""
-    boot(*HOSTS)
-    manifest = (Path(__file__).parent / "network.manifest").read_text()
-    MANIFEST.write_text(manifest.replace("PAUSE_IMAGE", RELEASE.image("pause")))
-    succeed(playbook(inventory=INVENTORY, book=str(PREINSTALL)))
+    prepare_hosts()
 
 
-@pytest.fixture(scope="session")
-def checked(hosts: None, inventory: Path, keeps_lab: bool) -> Run:
-    """The build in check mode, on bare hosts."""
-    if keeps_lab:
-        pytest.skip("with --keep-lab, the hosts are not bare")
-    return succeed(playbook("--check", "--diff", inventory=inventory))
+@pytest.fixture(scope="module")
+def cluster() -> None:
+    """The cluster of the state VARIANTS. After the boot, pods outside of kube-system have to add its routes again."""
+    write_manifest()
+    eventually(lambda: all(map(has_pod_routes, HOSTS)), "each node has routes to the pods of the others")
+    eventually(lambda: not condition_taints(), "Kubernetes has removed its taints from the Ready nodes")
 
 
-@pytest.fixture(scope="session")
-def build(hosts: None, inventory: Path) -> Run:
-    """The run that builds the cluster. Its high verbosity extends the search for secrets."""
-    return succeed(playbook("-vvvv", "--diff", inventory=inventory))
+def has_pod_routes(name: str) -> bool:
+    routes = host(name).check_output("ip route show root 10.200.0.0/16")
+    return routes.count(" via ") == len(HOSTS) - 1
 
 
-@pytest.fixture(scope="session")
-def cluster(build: Run) -> None:
-    """A running cluster."""
+def condition_taints() -> list[str]:
+    nodes = api().get("/api/v1/nodes")["items"]
+    keys = [taint["key"] for node in nodes for taint in node["spec"].get("taints", [])]
+    return [key for key in keys if key.startswith("node.kubernetes.io/")]

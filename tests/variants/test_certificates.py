@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 from release import RELEASE
 from support import ROOT, ansible_environment, api, eventually, host, node_is_ready, playbook, succeed
+from variant_cluster import RECEIVER_KEY, VARIANTS
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 FOLDER = "/etc/kubernetes/pki"
 SHARED = (
@@ -30,7 +31,6 @@ LEAVES = (
     *("apiserver", "apiserver-kubelet-client", "front-proxy-client", "apiserver-etcd-client"),
     *("etcd/server", "etcd/peer", "etcd/healthcheck-client"),
 )
-RECEIVER_KEY = "/run/kubeadm-ha-receiver.key"
 
 
 def digests(name: str) -> dict[str, str]:
@@ -49,11 +49,6 @@ def test_second_control_plane_has_the_shared_files_and_its_own_leaf_certificates
 def test_only_root_can_read_the_received_keys(path: str) -> None:
     file = host("cp2").file(f"{FOLDER}/{path}")
     assert (file.user, file.group, file.mode) == ("root", "root", 0o600 if path.endswith(".key") else 0o644)
-
-
-def test_no_certificates_were_uploaded_and_the_receivers_key_was_deleted() -> None:
-    assert api().find("/api/v1/namespaces/kube-system/secrets/kubeadm-certs") is None
-    assert not host("cp2").file(RECEIVER_KEY).exists
 
 
 def run_module(name: str, module: str, arguments: str, *flags: str) -> subprocess.CompletedProcess[str]:
@@ -89,7 +84,6 @@ def test_new_request_replaces_that_of_an_interrupted_import(inventory: Path) -> 
     host("cp2").check_output(f"rm {RECEIVER_KEY}")
 
 
-@pytest.mark.on_demand
 def test_interrupted_join_is_reset_and_repeated_with_the_received_certificates(inventory: Path) -> None:
     """Simulates an interruption on cp2: only some files exist, and a receiver's key is left.
 

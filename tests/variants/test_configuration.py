@@ -6,7 +6,10 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from support import Run, api, eventually, host
+from support import api, eventually, host
+from variant_cluster import VARIANTS
+
+pytestmark = pytest.mark.state(VARIANTS, read_only=True)
 
 CONTROL_PLANES = ("cp1", "cp2")
 each_control_plane = pytest.mark.parametrize("name", CONTROL_PLANES)
@@ -24,25 +27,25 @@ def command(component: str, name: str) -> list[str]:
 
 
 @each_control_plane
-def test_components_have_their_arguments_from_both_forms(build: Run, name: str) -> None:
+def test_components_have_their_arguments_from_both_forms(cluster: None, name: str) -> None:
     assert "--audit-log-maxage=7" in command("kube-apiserver", name)
     assert "--terminated-pod-gc-threshold=100" in command("kube-controller-manager", name)
 
 
 @each_control_plane
-def test_etcd_uses_the_configured_data_folder(build: Run, name: str) -> None:
+def test_etcd_uses_the_configured_data_folder(cluster: None, name: str) -> None:
     assert "--data-dir=/var/lib/etcd/variants" in command("etcd", name)
     assert host(name).file("/var/lib/etcd/variants/member").is_directory
 
 
 @each_control_plane
 @pytest.mark.parametrize("component", ["kube-apiserver", "etcd"])
-def test_patches_change_the_static_pods(build: Run, component: str, name: str) -> None:
+def test_patches_change_the_static_pods(cluster: None, component: str, name: str) -> None:
     assert static_pod(component, name)["metadata"]["annotations"]["example.com/owner"] == "variants"
 
 
 @pytest.mark.parametrize("name", [*CONTROL_PLANES, "w1"])
-def test_kubelet_has_its_arguments_and_its_configuration(build: Run, name: str) -> None:
+def test_kubelet_has_its_arguments_and_its_configuration(cluster: None, name: str) -> None:
     node = api().get(f"/api/v1/nodes/{name}")
     assert node["metadata"]["labels"]["example.com/lab"] == "variants"
     assert node["status"]["capacity"]["pods"] == "60"

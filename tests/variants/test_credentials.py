@@ -13,9 +13,10 @@ from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from support import ROOT, api, host
+from support import CANARY, ROOT, api, host
+from variant_cluster import VARIANTS
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 NONCE_BYTES = 12
@@ -74,3 +75,8 @@ def test_renews_deleted_and_expiring_credentials(created: dict[str, Any], invent
     opened = AESGCM(bytes.fromhex(created["certificate_key"])).decrypt(sealed[:NONCE_BYTES], sealed[NONCE_BYTES:], None)
     assert opened.decode().strip() == host("cp1").check_output("cat /etc/kubernetes/pki/ca.key").strip()
     assert not renew(inventory, created)
+
+
+def test_module_leaks_no_secret(created: dict[str, Any], tmp_path_factory: pytest.TempPathFactory) -> None:
+    """The automatic search covers only files that run a playbook."""
+    assert CANARY.search(tmp_path_factory.getbasetemp()) == []

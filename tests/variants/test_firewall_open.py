@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 import re
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -19,7 +19,7 @@ from release import has_coredns
 from support import ROOT, Run, eventually, host, lab, playbook, succeed, two_nodes
 from traffic import pod, service
 
-pytestmark = pytest.mark.on_demand  # it installs both firewalls
+pytestmark = pytest.mark.state("empty")
 
 CONTROL_PLANE, WORKER = MACHINES = ("w6", "w7")
 OPEN = ("-e", "cluster_firewall=open")
@@ -41,16 +41,13 @@ Play = Callable[..., Run]
 
 
 @pytest.fixture(scope="module")
-def stock(boot: Callable[..., None]) -> Iterator[dict[str, str]]:
+def stock(boot: Callable[..., None]) -> dict[str, str]:
     """The permanent rules of the hosts before the first run."""
     boot(*MACHINES)
-    try:
-        lab("imitate", "firewalld", CONTROL_PLANE)
-        with ThreadPoolExecutor(2) as pool:
-            list(pool.map(lambda name: host(name).check_output(SETUP[name]), MACHINES))
-        yield rules()
-    finally:
-        lab("reinstall", *MACHINES)
+    lab("imitate", "firewalld", CONTROL_PLANE)
+    with ThreadPoolExecutor(2) as pool:
+        list(pool.map(lambda name: host(name).check_output(SETUP[name]), MACHINES))
+    return rules()
 
 
 @pytest.fixture(scope="module")

@@ -10,10 +10,11 @@ import pytest
 import yaml
 from support import ROOT, api, eventually, host
 from traffic import IMAGE
+from variant_cluster import VARIANTS
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 PODS = sorted((ROOT / "tests/unit/fixtures/kube_vip").glob("*.pod"))
 MACHINE = "cp2"
@@ -40,7 +41,6 @@ def mirror() -> dict[str, Any]:
         return {}
 
 
-@pytest.mark.on_demand
 def test_kubelet_starts_the_pod_with_its_capabilities_and_the_kubeconfig() -> None:
     """Uses another image, so the container starts but kube-vip does not run."""
     pod = next(path for path in PODS if path.stem == "three").read_text()

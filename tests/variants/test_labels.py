@@ -9,8 +9,9 @@ from typing import Any
 import pytest
 from release import RELEASE
 from support import Run, api, playbook, succeed
+from variant_cluster import VARIANTS
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 MERGE = "application/merge-patch+json"
 CONTROL_PLANE = {"key": RELEASE.control_plane_key, "effect": "NoSchedule"}
@@ -42,7 +43,6 @@ def test_new_nodes_have_the_configured_labels_and_taints() -> None:
     assert taints("cp2") == []
 
 
-@pytest.mark.on_demand
 def test_removes_old_labels_and_taints_and_keeps_those_from_other_sources(inventory: Path) -> None:
     theirs = {"metadata": {"labels": {"example.com/theirs": "1", "example.com/rack": "8"}}}
     theirs["spec"] = {"taints": [*taints("w1"), THEIRS]}
@@ -72,7 +72,6 @@ def test_removes_old_labels_and_taints_and_keeps_those_from_other_sources(invent
     test_new_nodes_have_the_configured_labels_and_taints()
 
 
-@pytest.mark.on_demand
 def test_control_plane_becomes_unschedulable_and_schedulable_again(inventory: Path) -> None:
     closed = ("-e", '{"cluster_control_plane_schedulable": false}', "--limit", "cp2")
     assert changed(playbook(*closed, inventory=inventory)) == 1

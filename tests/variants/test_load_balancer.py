@@ -15,15 +15,15 @@ from typing import Any
 
 import pytest
 import yaml
-from conftest import MANIFEST
 from kubelab.settings import HOSTS as LAB
 from release import RELEASE
 from support import KUBECONFIG, ROOT, STATE, Run, api, eventually, host, playbook, succeed
+from variant_cluster import MANIFEST, VARIANTS
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import present_certificate, verified_context
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 BALANCERS = ("cp1", "cp2")
 ENDPOINT = "https://10.210.0.21:8443"
@@ -137,7 +137,6 @@ def watch() -> Iterator[Watch]:
         api().delete(f"{CONFIG_MAPS}/{name}")
 
 
-@pytest.mark.on_demand
 def test_connections_survive_a_change_of_back_ends(inventory: Path, watch: Watch) -> None:
     """The new back end refuses connections, like a control plane before its join."""
     addresses = api().get("/api/v1/nodes/w1")["status"]["addresses"]
@@ -155,7 +154,6 @@ def test_connections_survive_a_change_of_back_ends(inventory: Path, watch: Watch
     assert succeed(balance(inventory, MEMBERS)).changed == {"cp1": 0, "cp2": 0}
 
 
-@pytest.mark.on_demand
 def test_reports_and_repairs_a_failed_reload(inventory: Path) -> None:
     """The file is correct and the unit was reloaded, but the old process still runs because the port is in use."""
     node = host("cp2")
@@ -180,7 +178,6 @@ def test_reports_and_repairs_a_failed_reload(inventory: Path) -> None:
         succeed(balance(inventory, MEMBERS))
 
 
-@pytest.mark.on_demand
 def test_haproxy_listens_on_ipv6_and_ipv4(inventory: Path) -> None:
     """The lab has IPv6 only on the loopback interface."""
     succeed(balance(inventory, MEMBERS, "--limit", "cp2", cluster_load_balancer_bind_address="::"))
@@ -192,7 +189,6 @@ def test_haproxy_listens_on_ipv6_and_ipv4(inventory: Path) -> None:
         succeed(balance(inventory, MEMBERS))
 
 
-@pytest.mark.on_demand
 def test_control_plane_outside_the_inventory_stays_a_back_end(inventory: Path, tmp_path: Path) -> None:
     hosts = yaml.safe_load((inventory / "hosts.yml").read_text())
     for group in hosts["all"]["children"].values():
@@ -209,7 +205,6 @@ def test_control_plane_outside_the_inventory_stays_a_back_end(inventory: Path, t
     assert "Warning: cluster: load balancers: found control planes that are not in the inventory: cp2" in run.output
 
 
-@pytest.mark.on_demand
 def test_plan_lists_all_nodes_that_cannot_reach_the_endpoint(inventory: Path) -> None:
     """The lab's network has no host with this address. The only error is that the certificates lack it."""
     run = playbook(

@@ -3,33 +3,25 @@
 
 from __future__ import annotations
 
-import base64
 import json
 from pathlib import Path
 
 import pytest
-from conftest import MANIFEST
-from support import Run, api, host, playbook
+from support import api, playbook
 from traffic import expect_service_across_nodes
+from variant_cluster import MANIFEST, VARIANTS
+
+pytestmark = pytest.mark.state(VARIANTS)
 
 RECORD = "/api/v1/namespaces/kube-system/configmaps/kubeadm-ha-network"
 BACKEND = "/apis/network.test/v1/backends/default"
 
 
-def test_objects_exist_despite_their_order_in_the_manifest(build: Run) -> None:
+def test_objects_exist_despite_their_order_in_the_manifest(cluster: None) -> None:
     assert api().get(BACKEND)["spec"] == {"type": "routes", "metric": 10}
     kept = api().get(RECORD)["data"]
     assert kept["network"] == "manifest"
     assert "DaemonSet.apps pod-network/routes" in kept["objects"].splitlines()
-
-
-def test_output_and_logs_contain_no_secrets_of_the_manifest(build: Run) -> None:
-    kept = base64.b64decode(api().get("/api/v1/namespaces/pod-network/secrets/keys")["data"]["psk"])
-    # The plain text, and its base64 inside a longer text for each alignment.
-    secrets = [kept.decode(), *(base64.b64encode(b" " * lead + kept)[4:28].decode() for lead in range(3))]
-    for text in (build.output, host("cp1").check_output("journalctl --no-pager")):
-        assert [secret for secret in secrets if secret in text] == []
-    assert "Secret keys" in build.output
 
 
 @pytest.mark.parametrize(("server_node", "client_node"), [("w1", "cp2"), ("cp2", "w1")])

@@ -8,6 +8,9 @@ from pathlib import Path
 import pytest
 from release import RELEASE, variables
 from support import STATE, Run, host, playbook
+from variant_cluster import VARIANTS
+
+pytestmark = pytest.mark.state(VARIANTS)
 
 KEY = "/etc/apt/keyrings/kubernetes.asc"
 PACKAGE_VERSION = f"{RELEASE.version}-1.1"

@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import pytest
-from conftest import HOSTS
 from support import api, host
+from variant_cluster import HOSTS, VARIANTS
+
+pytestmark = pytest.mark.state(VARIANTS, read_only=True)
 
 BLOCK = "sed -n '/^# BEGIN kubeadm.ha$/,/^# END kubeadm.ha$/p' /etc/hosts"
 

@@ -13,10 +13,11 @@ from registry import ADDRESS, serving
 from release import RELEASE, only_before, variables
 from support import Run, api, eventually, host, node_is_ready, playbook
 from traffic import IMAGE
+from variant_cluster import VARIANTS
 
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import authority
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 BOOK = str(Path(__file__).parent / "container_runtime.yml")
 RUNTIMES = {

@@ -8,12 +8,13 @@ from pathlib import Path
 
 import pytest
 from support import STATE, api, playbook, succeed
+from variant_cluster import VARIANTS
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi
 
-pytestmark = pytest.mark.usefixtures("cluster")
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 JANE = STATE / "jane.kubeconfig"
 PODS = "/api/v1/namespaces/shop/pods"
@@ -65,7 +66,6 @@ def test_user_has_the_rights_of_her_groups() -> None:
         api().delete(f"{bindings}/developers")
 
 
-@pytest.mark.on_demand
 def test_removed_user_loses_her_bindings_and_new_user_gets_his(inventory: Path, tmp_path: Path) -> None:
     joe = {"name": "joe@example.com", "path": str(tmp_path / "joe"), "bindings": [{"cluster_role": "view"}]}
     others = ("-e", json.dumps({"cluster_users": [joe]}), "--limit", "cp1")

@@ -25,7 +25,7 @@ from pair import (
 )
 from support import CANARY, ROOT, Run, eventually, host, lab, succeed
 
-pytestmark = pytest.mark.usefixtures("hosts")
+pytestmark = [pytest.mark.state("empty"), pytest.mark.usefixtures("hosts")]
 
 KEEPALIVED = {(name, "kubeadm.ha.virtual_ip : Configure keepalived") for name in BALANCERS}
 HAPROXY = {(name, "kubeadm.ha.load_balancer : Configure HAProxy") for name in BALANCERS}
@@ -48,7 +48,7 @@ def test_check_mode_reports_the_same_changes_as_the_run(checked_build: Run, othe
     assert pair.changes > KEEPALIVED | HAPROXY
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def other_router(checked_build: Run) -> None:
     """The plan refuses a router ID that another keepalived uses, and an address that another machine has."""
     settings = ("interface host0", "virtual_router_id 10", "virtual_ipaddress {", "10.210.0.99/32", "}")
@@ -93,7 +93,6 @@ def test_keepalived_accepts_the_rendered_configurations(pair: Run, path: Path) -
     assert tested.rc == 0, tested.stderr
 
 
-@pytest.mark.on_demand
 def test_virtual_ip_stays_with_a_slow_api_server(pair: Run) -> None:
     settle()
     before = states()
@@ -135,9 +134,7 @@ def test_only_the_configuration_file_contains_the_password(
         assert (held.mode, held.user) == (0o600, "root")
     CANARY.known.secret("password", SECRET.encode())
     found = CANARY.search(tmp_path_factory.getbasetemp())
-    # The password's own file, and the key of the simulated API servers.
-    expected = ("/etc/keepalived/authentication.conf: password", "/root/both.pem: cp1: ")
-    assert [line for line in found if not any(place in line for place in expected)] == []
+    assert [line for line in found if "/etc/keepalived/authentication.conf: password" not in line] == []
 
 
 def test_virtual_ip_leaves_a_host_without_haproxy_and_does_not_move_back(guarded: Run) -> None:
@@ -167,7 +164,6 @@ def test_virtual_ip_leaves_a_host_without_power_and_does_not_move_back(guarded: 
     assert owners() == [other(old)]
 
 
-@pytest.mark.on_demand
 def test_run_without_a_password_removes_it(guarded: Run) -> None:
     settle()
     at = owner()

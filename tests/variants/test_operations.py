@@ -11,10 +11,10 @@ from aging import age
 from owner import OPENED, create_owner
 from support import answers, cluster_id, destroy_member, eventually, host, lab, node_is_ready, playbook, succeed
 from traffic import Writer
+from variant_cluster import HOSTS, VARIANTS
 
-pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.on_demand]
+pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
-HOSTS = ("cp1", "cp2", "w1", "trixie1")
 RECOVER = "playbooks/recover.yml"
 
 

@@ -9,6 +9,8 @@ import pytest
 from kubelab.settings import HOSTS
 from support import playbook
 
+pytestmark = pytest.mark.state("empty")
+
 
 def test_refuses_a_service_subnet_that_overlaps_with_the_hosts_network(
     hosts: None, inventory: Path, keeps_lab: bool
