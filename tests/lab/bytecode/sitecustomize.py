@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Makes Python keep what Ansible computes again for each task: the bytecode and the imports of its modules.
 
-`make test` uses this on this machine and on the hosts, because they share its processors. Benchmarks do not.
+Most tests use this on this machine and on the hosts, because they share its processors. Benchmarks do not.
 """
 
 from __future__ import annotations

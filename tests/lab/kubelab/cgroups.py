@@ -15,6 +15,8 @@ import time
 from functools import cache
 from pathlib import Path
 
+from .errors import LabError
+
 NAME = "kubelab"
 MOUNT_POINT = Path("/sys/fs/cgroup")
 
@@ -139,6 +141,17 @@ class ControlGroup:
         except OSError:
             if switch.exists():  # systemd removes a group as soon as it is empty
                 raise
+
+    def wait_until_frozen(self, seconds: float = 10) -> None:
+        """Wait for the last process. One that is in a system call ends this call first."""
+        switch, _frozen, _thawed = self._freezer()
+        report = switch if switch.name == "freezer.state" else switch.with_name("cgroup.events")
+        deadline = time.monotonic() + seconds
+        while {"FROZEN", "frozen 1"}.isdisjoint(report.read_text().splitlines()):
+            if time.monotonic() > deadline:
+                raise LabError(f"host {self.name}", found=f"not frozen after {seconds} s", do="run the command again")
+            time.sleep(0.02)
+            self.set_frozen(True)  # version 1 can miss a process that has just started
 
     def _freezer(self) -> tuple[Path, tuple[str, ...], str]:
         """The file that freezes the group, its values for "frozen" (the first is for writing), and for "thawed"."""

@@ -8,16 +8,19 @@ import dataclasses
 import json
 import os
 import sys
+import time
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-from . import imitations, network, progress, registry
+from . import imitations, network, progress, readiness, registry
 from .artifacts import images
 from .build import Build, build, build_disk, build_vagrant_box, choose
 from .cache import Cache
 from .errors import LabError, UsageError
 from .lab import HostStatus, Lab
 from .releases import Release
+from .saved import copies
+from .saved.catalog import Catalog
 from .settings import (
     CONTROLLER,
     HOSTS,
@@ -83,7 +86,16 @@ def parser() -> argparse.ArgumentParser:
     add.add_argument("--topology", choices=TOPOLOGIES, help="which hosts to boot (default: $TOPOLOGY, or stacked)")
     _add_version(add)
 
-    command("down", _down, "Remove the lab", f"Logs, the cache and {VIRTUAL_MACHINE} stay.")
+    command("down", _down, "Remove the lab", f"Logs, saved states, the cache and {VIRTUAL_MACHINE} stay.")
+
+    add = command("save", _save, "Save the disks, keys, inventory and kubeconfig", "The lab keeps running.")
+    add.add_argument("name", metavar="NAME", help="a state of this name is replaced")
+    add = command("load", _load, "Replace the lab with a saved state", "It waits for a cluster that was ready.")
+    add.add_argument("name", metavar="NAME")
+    add.add_argument("--stale", action="store_true", help="also load a state that no longer fits the code")
+    command("saved", _saved, "Show the saved states")
+    add = command("forget", _forget, "Delete a saved state")
+    add.add_argument("name", metavar="NAME")
 
     add = command("status", _status, "Show the hosts")
     add.add_argument("--json", action="store_true", help="print JSON")
@@ -208,6 +220,57 @@ def _down(options: argparse.Namespace) -> None:
     lab = Lab.active()
     with progress.step(f"remove the lab of {lab.state}"):
         lab.down()
+
+
+def _save(options: argparse.Namespace) -> None:
+    lab = Lab()
+    lab.refuse_another()
+    copies.save(lab, options.name)
+
+
+def _load(options: argparse.Namespace) -> None:
+    lab, name = Lab(), options.name
+    lab.refuse_another()
+    catalog = Catalog(lab.state)
+    record = catalog.record(name)
+    if reason := record.why_stale():
+        advice = "build and save it again"
+        if record.missing_from_cache():
+            raise LabError(f"state {name}", found=reason, do=advice)
+        if not options.stale:
+            raise LabError(f"state {name}", found=reason, do=f"{advice}, or run `lab load {name} --stale`")
+        progress.say(f"warning: state {name} is stale: {reason}")
+    cache, log = Cache(cache_directory(), lab.logs), lab.logs / "build.log"
+    built = build(cache, log, choose(cache, log, None, ":".join(record.versions)))
+    copies.load(lab, catalog.folder(name), record, built)
+    if record.ready:
+        with progress.step("wait for the cluster"):
+            readiness.wait(lab, lab.state / "kubeconfig")
+    else:
+        progress.say("no wait for a cluster, because a host was off or no cluster was ready when the lab was saved")
+
+
+def _saved(options: argparse.Namespace) -> None:
+    catalog = Catalog(STATE)
+    if rows := [_saved_row(catalog, name) for name in catalog.names()]:
+        _print_table([("NAME", "SAVED", "KUBERNETES", "HOSTS", "STATUS"), *rows])
+    else:
+        print("no state is saved")
+
+
+def _saved_row(catalog: Catalog, name: str) -> tuple[str, ...]:
+    try:
+        record = catalog.record(name)
+    except LabError:
+        return name, "-", "-", "-", "damaged"
+    saved_at = time.strftime("%Y-%m-%d %H:%M", time.localtime(record.saved_at))
+    reason = record.why_stale()
+    status = f"stale: {reason}" if reason else "current"
+    return name, saved_at, ":".join(record.versions), " ".join(record.hosts), status
+
+
+def _forget(options: argparse.Namespace) -> None:
+    copies.forget(Lab(), options.name)
 
 
 def _status(options: argparse.Namespace) -> None:

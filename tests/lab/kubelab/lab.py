@@ -68,7 +68,7 @@ class Lab:
 
     def up(self, names: Iterable[str], build: Build) -> list[str]:
         """Boot the hosts that are off, and return their names."""
-        with _exclusive():
+        with exclusive():
             self._claim()
             with progress.step("network, keys and mirror"):
                 sysctls.raise_needed()
@@ -79,7 +79,7 @@ class Lab:
             booted = [machine.host.name for machine in missing]
             if missing:
                 with progress.step(f"boot {' '.join(booted)}"):
-                    _together(missing, lambda machine: self._boot(machine, build))
+                    together(missing, lambda machine: self._boot(machine, build))
             return booted
 
     def refuse_another(self) -> None:
@@ -127,7 +127,7 @@ class Lab:
     def power_on(self, hosts: Iterable[Host]) -> None:
         """Boot hosts that are off. Running hosts do not change."""
         machines = [self.require(host, installed=True) for host in hosts]
-        _together([machine for machine in machines if not machine.running], self._power_on)
+        together([machine for machine in machines if not machine.running], self._power_on)
 
     @staticmethod
     def _power_on(machine: Machine) -> None:
@@ -136,13 +136,13 @@ class Lab:
 
     def power_off(self, hosts: Iterable[Host]) -> None:
         """Kill hosts, like a power failure."""
-        _together([self.require(host, installed=True) for host in hosts], Machine.power_off)
+        together([self.require(host, installed=True) for host in hosts], Machine.power_off)
 
     def reinstall(self, hosts: Iterable[Host], build: Build) -> None:
         """Kill hosts, and boot them with empty disks and the same names."""
         machines = [self.require(host, installed=True) for host in hosts]
         firewall.up()  # the mirror may have other addresses now
-        _together(machines, lambda machine: self._reinstall(machine, build))
+        together(machines, lambda machine: self._reinstall(machine, build))
 
     @classmethod
     def _reinstall(cls, machine: Machine, build: Build) -> None:
@@ -184,12 +184,12 @@ class Lab:
 
     def down(self) -> None:
         """Remove everything of the lab except its logs."""
-        with _exclusive():
+        with exclusive():
             self._take_down()
 
     def _take_down(self) -> None:
         groups = sorted({*cgroups.left_over(), *self.machines, MIRROR_GROUP})
-        _together([ControlGroup(name) for name in groups], _end_group)
+        together([ControlGroup(name) for name in groups], _end_group)
         if network.usable():
             network.down()
         cgroups.remove_all()
@@ -209,7 +209,7 @@ def _end_group(group: ControlGroup) -> None:
     group.remove()
 
 
-def _together(items: list[Item], work: Callable[[Item], None]) -> None:
+def together(items: list[Item], work: Callable[[Item], None]) -> None:
     """Do the work for all items in parallel. Raise the first error after all have ended."""
     if not items:
         return
@@ -232,12 +232,12 @@ def _write_record(record: dict) -> None:
 
 
 @contextmanager
-def _exclusive() -> Iterator[None]:
-    """Allow one `lab up` or `lab down` at a time on this machine."""
+def exclusive() -> Iterator[None]:
+    """Allow one command at a time that creates, copies or removes the lab of this machine."""
     with ACTIVE_RECORD.with_suffix(".lock").open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            with progress.step("wait for another `lab up` or `lab down`"):
+            with progress.step("wait for another command of the lab"):
                 fcntl.flock(lock, fcntl.LOCK_EX)
         yield

@@ -92,6 +92,11 @@ class Machine:
         return self._base_record.exists()
 
     @property
+    def base(self) -> Path:
+        """The folder in the cache with the files that the host has not changed."""
+        return Path(json.loads(self._base_record.read_text())["base"])
+
+    @property
     def supervisor(self) -> Process | None:
         """The process that runs systemd-nspawn, if the host is on."""
         process = Process.load(self._process_record)
@@ -107,7 +112,7 @@ class Machine:
         for name in ("upper", "work", "root", *REAL_FOLDERS):
             (self.folder / name).mkdir(parents=True)
         for name, store in stores.items():
-            _link_store(store, self.folder / name)
+            link_store(store, self.folder / name)
         self._write_identity()
         self._base_record.write_text(json.dumps({"base": str(base)}) + "\n")
 
@@ -122,7 +127,7 @@ class Machine:
             # Debian's installer and Vagrant write this address, which is not the one in the cluster.
             addresses[self.host.name] = "127.0.1.1"
         hosts = "".join(f"{address} {name}\n" for name, address in addresses.items())
-        hosts += "".join(f"{one} {name}\n" for (name, _port), found in firewall.mirrors().items() for one in found)
+        hosts += "".join(_mirror_lines())
         key = self.ssh.host_key(self.host)
         files = {
             "etc/hostname": (f"{self.host.name}\n", 0o644),
@@ -147,9 +152,18 @@ class Machine:
             (self.upper / name).write_text(content)
             (self.upper / name).chmod(mode)
 
+    def update_mirrors(self) -> None:
+        """Give a saved disk the present addresses of the package mirrors, because the firewall allows no others."""
+        file = self.upper / "etc/hosts"
+        lines = file.read_text().splitlines(keepends=True)
+        endings = tuple(f" {name}\n" for name, _port in firewall.mirrors())
+        saved = {line for line in lines if line.endswith(endings)}
+        if saved != set(_mirror_lines()):
+            file.write_text("".join([line for line in lines if line not in saved] + _mirror_lines()))
+
     def power_on(self) -> None:
         """Start the host, and do not wait for it."""
-        base = Path(json.loads(self._base_record.read_text())["base"])
+        base = self.base
         if not base.is_dir():
             raise LabError(
                 f"host {self.host.name}",
@@ -249,7 +263,11 @@ class Machine:
         return folder if folder.is_dir() and any(folder.iterdir()) else None
 
 
-def _link_store(store: Path, target: Path) -> None:
+def _mirror_lines() -> list[str]:
+    return [f"{one} {name}\n" for (name, _port), found in firewall.mirrors().items() for one in found]
+
+
+def link_store(store: Path, target: Path) -> None:
     """Create the image store of a host.
 
     Blobs and layers are hard links, because no program changes these files. Databases are copied. On another file
@@ -261,6 +279,8 @@ def _link_store(store: Path, target: Path) -> None:
         shell.output(["cp", "--archive", "--reflink=auto", f"{store}/.", target])
         return
     for database in store.rglob("*.db"):
+        if database.is_symlink() or not database.is_file():  # in a layer of an image
+            continue
         copy = target / database.relative_to(store)
         copy.unlink()
         shutil.copy2(database, copy)
