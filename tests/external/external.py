@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The third cluster: its hosts, and the state of its etcd members and load balancers."""
+"""The cluster with external etcd: its hosts, and the state of its etcd members and load balancers."""
 
 from __future__ import annotations
 
 import json
-import time
 from pathlib import Path
 from typing import Any
 
 from kubelab.settings import HOSTS as LAB
-from support import ROOT, STATE, Run, api, host, node_is_ready, playbook, rewritten, variables
+from support import ROOT, api, eventually, host, node_is_ready, variables, wait_until_ready
 
 CONTROL_PLANES = ("cp1", "cp2")
 WORKERS = ("w1",)
@@ -17,23 +16,6 @@ NODES = (*CONTROL_PLANES, *WORKERS)
 
 
 LAB_INVENTORY = ROOT / "inventories" / "lab_external_etcd"
-INVENTORY = STATE / "external"
-
-
-def write_inventory() -> None:
-    """Write the lab's inventory without a third control plane and a second worker.
-
-    With external etcd, the quorum does not need them. Runs are faster without them.
-    """
-    INVENTORY.mkdir(parents=True, exist_ok=True)
-
-    def drop(everything: dict[str, Any]) -> None:
-        del everything["children"]["control_plane"]["hosts"]["cp3"]
-        del everything["children"]["workers"]["hosts"]["w2"]
-
-    rewritten(INVENTORY, drop, LAB_INVENTORY)
-
-
 ENDPOINT = variables(LAB_INVENTORY)["cluster_control_plane_endpoint"]
 VIRTUAL_IP = ENDPOINT.rpartition(":")[0]
 
@@ -58,22 +40,6 @@ CONTROL_PLANE_FILES = CLIENT_FILES | {
 
 FIGURES: list[str] = []
 """Measurements, which pytest prints at the end of the session."""
-
-
-def site(*arguments: str, inventory: Path = INVENTORY, **options: Any) -> Run:
-    """Run site.yml, or another playbook, for these hosts."""
-    return playbook(*arguments, inventory=inventory, **options)
-
-
-def site_with_retries(*arguments: str, **options: Any) -> Run:
-    """Run a playbook. Repeat it while it fails because etcd has no leader, for example after a host lost its power."""
-    deadline = time.monotonic() + 180
-    while True:
-        run = site(*arguments, **options)
-        hangs = run.code != 0 and "etcd has to elect a leader" in " ".join(run.output.split())
-        if not hangs or time.monotonic() > deadline:
-            return run
-        assert run.changes == set()
 
 
 def url(name: str, port: int = 2379) -> str:
@@ -169,14 +135,21 @@ def etcd_servers(name: str) -> set[str]:
     return set(servers.partition("=")[2].split(","))
 
 
-def current_inventory(folder: Path) -> Path:
-    """Write the inventory with the present etcd members. Return its folder."""
-    now = dict.fromkeys(members("etcd3"))
+def wait_for_quorum(names: tuple[str, ...]) -> None:
+    """Wait until these members have a leader, and no API server sends its reads to a lost member any longer."""
 
-    def keep(everything: dict[str, Any]) -> None:
-        everything["children"]["etcd"]["hosts"] = now
+    def has_leader() -> bool:
+        statuses = [etcd(name, "maintenance/status") for name in names]
+        leaders = {status.get("leader") for status in statuses}
+        return len(leaders) == 1 and leaders <= {status["header"]["member_id"] for status in statuses}
 
-    return rewritten(folder, keep, INVENTORY)
+    def uses_only_these_members(control_plane: str) -> bool:
+        peers = host(control_plane).check_output("ss -Htn state established dport = :2379 | awk '{print $4}'")
+        return {f"https://{peer}" for peer in peers.split()} == {url(name) for name in names}
+
+    eventually(has_leader, f"{' and '.join(names)} have a leader")
+    eventually(lambda: all(map(uses_only_these_members, CONTROL_PLANES)), "the connections to lost members have ended")
+    wait_until_ready()
 
 
 def pki_files(name: str) -> dict[str, str]:

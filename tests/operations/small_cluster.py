@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small cluster on its own hosts is upgraded. Unlike the others, it is hardened and has a proxy on each node.
+"""A small cluster that is hardened, has a proxy on each node, and keeps Kubernetes' own grace periods and timeouts.
 
-If the lab has an older version, as in `make test`, the upgrade begins there. Otherwise it goes to another patch
-release, whose programs are the same and report another version.
+If the lab has two versions, as by default, its upgrade goes from the older to the newer one. Otherwise it goes to
+another patch release, whose programs are the same and report another version.
 """
 
 from __future__ import annotations
@@ -12,27 +12,25 @@ import contextlib
 import hashlib
 import json
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from charts import history, killed, kubectl, sample
 from kubelab.releases import order
-from lookups import look_up
 from release import RELEASE, has_coredns, variables
-from support import STATE, Run, host, lab, playbook, served, succeed, two_nodes
+from support import STATE, Run, host, lab, playbook, served, two_nodes
 
-CONTROL_PLANE, WORKER = MACHINES = ("etcd4", "etcd5")  # the lab gives them as much processor time as control planes
+CONTROL_PLANE, WORKER = MACHINES = ("cp1", "w1")
 LOG = STATE / "logs" / "small-cluster.log"
 MOST_PODS = {CONTROL_PLANE: "41", WORKER: "42"} if RELEASE.minor > 25 else dict.fromkeys(MACHINES, "110")
 OWN = {
     name: {"cluster_node_kubelet_configuration": {"maxPods": int(pods)}} if pods != "110" else None
     for name, pods in MOST_PODS.items()
 }
-PREVIOUS = max((one for one in RELEASE.offered if order(one) < order(RELEASE.version)), key=order, default=None)
-OLDER, NEWER = sorted([RELEASE.version, PREVIOUS or RELEASE.other_patch], key=order)
+OTHER_VERSION = next(iter(RELEASE.offered[1:]), None)
+OLDER, NEWER = sorted([RELEASE.version, OTHER_VERSION or RELEASE.other_patch], key=order)
 HARDENED = order(OLDER) >= order("1.32.0")  # older versions lack parts of the profile
 SETTINGS = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
 SETTINGS |= {"cluster_security_profile": "hardened"} if HARDENED else {}
@@ -42,7 +40,7 @@ SETTINGS |= {"cluster_security_profile": "hardened"} if HARDENED else {}
 def serve(tree: Path) -> Iterator[str]:
     """The URL of a server with the programs of both releases. The hosts have the images of both."""
     lab("up", *MACHINES)
-    if PREVIOUS:
+    if OTHER_VERSION:
         yield variables()["cluster_release_url"]
         return
     if len(OLDER) != len(NEWER):
@@ -63,16 +61,27 @@ def serve(tree: Path) -> Iterator[str]:
         yield url
 
 
+def _default_timeouts():
+    """The lab's variables without the shorter times, which spare other tests some waiting."""
+    kubelet = variables()["cluster_kubelet_configuration"]
+    return {
+        "cluster_configuration": {"etcd": {"local": RELEASE.etcd}} if RELEASE.etcd else {},
+        "cluster_kubelet_configuration": {name: value for name, value in kubelet.items() if "Frequency" not in name},
+        "cluster_patches": {},
+    }
+
+
 def runner(downloads: str, folder: Path) -> Callable[..., Run]:
     """A function that runs a playbook for the small cluster."""
-    inventory = two_nodes(folder, CONTROL_PLANE, WORKER, own=OWN, cluster_release_url=downloads, **SETTINGS)
+    settings = {**SETTINGS, **_default_timeouts(), "cluster_release_url": downloads}
+    inventory = two_nodes(folder, CONTROL_PLANE, WORKER, own=OWN, **settings)
     ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
     if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
         ignored = [*ignored, "CoreDNSUnsupportedPlugins", "CoreDNSMigration"]
 
-    def play(version: str, book: str, *argv: str, **chart: object) -> Run:
+    def play(version: str, book: str, *argv: str, charts: Sequence[object] = ()) -> Run:
         given = {"cluster_kubernetes_version": version, "cluster_kubeadm_ignore_preflight_errors": ignored}
-        (folder / "group_vars/all/charts.yml").write_text(json.dumps({"cluster_charts": [sample(**chart)]}))
+        (folder / "group_vars/all/charts.yml").write_text(json.dumps({"cluster_charts": charts}))
         return playbook("-e", json.dumps(given), *argv, inventory=inventory, book=book, log=LOG)
 
     return play
@@ -87,18 +96,6 @@ def versions() -> dict[str, str]:
     found = {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes}
     assert {node["metadata"]["name"]: node["status"]["capacity"]["pods"] for node in nodes} == MOST_PODS
     return {**found, "kube-apiserver": image.rpartition(":")[2]}
-
-
-def change_chart(run):
-    """By step, its run, and the chart's objects and revisions after it."""
-    objects = "get deployments,greetings --namespace demo --output jsonpath='{.items[*].kind} {.items[*].text}'"
-    steps = {"built": (None, kubectl(CONTROL_PLANE, objects), history(CONTROL_PLANE))}
-    stopped = killed(CONTROL_PLANE, lambda: run(OLDER, "site.yml", values={"ready": False}))
-    steps["killed"] = (stopped, kubectl(CONTROL_PLANE, objects), history(CONTROL_PLANE))
-    changed = run(OLDER, "site.yml", "--diff", values={"greeting": "welcome", "password": "Another-Kanarienvogel"})
-    steps["changed"] = (changed, kubectl(CONTROL_PLANE, objects), history(CONTROL_PLANE))
-    removed = run(OLDER, "site.yml", state="absent")
-    return {**steps, "removed": (removed, kubectl(CONTROL_PLANE, objects), None)}
 
 
 def keys_in_etcd():
@@ -137,31 +134,3 @@ def watch_through_a_pause():
         asked = pool.submit(host(WORKER).run, watch)
         host(CONTROL_PLANE).check_output(f"sleep 3; kill -STOP {process}; sleep 6; kill -CONT {process}")
     return asked.result().rc
-
-
-def build_and_upgrade(tree: Path, folder: Path) -> SimpleNamespace:
-    """Return the runs, and what the cluster was like between them. test_9_upgrade.py judges them."""
-    seen = SimpleNamespace()
-    with serve(tree) as downloads:
-        run = runner(downloads, folder)
-        succeed(run(OLDER, "site.yml"))
-        kubectl(CONTROL_PLANE, "create secret generic kept --from-literal=key=value")
-        seen.before, seen.unchanged = observe(), succeed(run(OLDER, "site.yml"))
-        seen.chart = change_chart(run)
-        succeed(run(NEWER, "playbooks/upgrade.yml"))
-        seen.again, seen.after = succeed(run(NEWER, "playbooks/upgrade.yml")), observe()
-        if HARDENED:
-            seen.rotation = run(NEWER, "playbooks/encryption.yml", "--diff", "-e", "encryption_action=rotate")
-        seen.rotated_keys, seen.health = (
-            keys_in_etcd(),
-            run(NEWER, "playbooks/health.yml", "-e", "health_probe_pods=true", state="absent"),
-        )
-    seen.lookups = [waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)] if has_coredns() else []
-    seen.watch = watch_through_a_pause()
-    # The hosts stay for the search for secrets. Their programs would take processor time from the other tests.
-    for name in MACHINES:
-        host(name).run(
-            "systemctl stop kubelet bridge-network 'kubelet-approver*' 'local-proxy*';"
-            " pkill -KILL '^(kube-|etcd|coredns)'"
-        )
-    return seen

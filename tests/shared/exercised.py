@@ -1,34 +1,111 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which modules have really run. Those in no list here must run in tests/e2e or tests/operations, also in CI."""
+"""Names the test file that runs each module, and the one in which each playbook changes a cluster."""
 
 from __future__ import annotations
 
 RAN: set[str] = set()
-"""Modules with a successful task in this session."""
+"""For the present file: modules with a successful task, and playbooks whose change the search for secrets has seen."""
 
-ELSEWHERE = {
-    "tests/external/test_2_hosts.py": ("certificate_issue", "certificate_request", "etcd_authority", "etcd_static_pod"),
-    # The rest runs only on demand.
+BY_FILE = {
     "tests/backup/test_timer.py": ("cluster_backup", "latest_snapshot", "snapshot_etcd_key"),
-    "tests/endpoint/test_2_change.py": ("cluster_endpoint", "node_endpoint"),
-    "tests/external/test_6_foreign.py": ("api_server_etcd",),
+    "tests/e2e/test_build.py": ("host_packages", "operation", "site.yml"),
+    "tests/e2e/test_modules.py": (
+        "certificate_info",
+        "certificate_renew",
+        "cluster_dns",
+        "cluster_health",
+        "cluster_node",
+        "cluster_plan",
+        "container_runtime",
+        "encryption_keys",
+        "etcd_maintenance",
+        "etcd_member",
+        "etcd_member_info",
+        "etcd_snapshot",
+        "held_packages",
+        "host_prepared",
+        "interrupted_packages",
+        "join_credentials",
+        "kubeadm_init",
+        "kubeadm_join",
+        "kubeadm_upgrade",
+        "kubeconfigs",
+        "kubelet_certificate",
+        "kubelet_upgrade",
+        "kubernetes_objects",
+        "node_drain",
+        "node_info",
+        "node_labels",
+        "node_security",
+        "node_settings",
+        "reboot_info",
+        "remove_node_plan",
+        "service_config",
+        "static_pod_restart",
+        "user_access",
+        "verified_binaries",
+        "virtual_ip_info",
+    ),
+    "tests/endpoint/test_change.py": ("cluster_endpoint", "node_endpoint"),
+    "tests/external/test_build.py": ("certificate_issue", "certificate_request", "etcd_authority", "etcd_static_pod"),
+    "tests/external/test_foreign.py": ("api_server_etcd",),
     "tests/networks/test_proxy_mode.py": ("kube_proxy_mode",),
-    "tests/offline/test_3_bundle.py": ("bundle_images", "offline_bundle"),
-    "tests/operations/test_4_recover.py": ("control_plane_pods", "etcd_wipe"),
-    "tests/operations/test_5_tuned_settings.py": ("kube_proxy_settings", "kubelet_settings"),
-    "tests/operations/test_5_quorum.py": ("kubelet_restart",),
-    "tests/operations/test_7_maintenance.py": ("before_shutdown", "node_ready"),
-    "tests/operations/test_7_rotate_ca.py": ("cluster_ca", "cluster_ca_published"),
+    "tests/offline/test_bundle.py": ("bundle_images", "offline_bundle"),
+    "tests/operations/test_bundle.py": ("health_report", "support_bundle"),
+    "tests/operations/test_certificates.py": ("certificates.yml", "certificates_plan"),
+    "tests/operations/test_chart.py": ("helm_release",),
+    "tests/operations/test_maintenance.py": (
+        "before_shutdown",
+        "etcd_maintenance.yml",
+        "node_ready",
+        "reboot.yml",
+        "reboot_plan",
+    ),
+    "tests/operations/test_quorum.py": ("kubelet_restart",),
+    "tests/operations/test_recover.py": ("control_plane_pods", "etcd_wipe"),
+    "tests/operations/test_reset.py": ("kubeadm_reset", "reset.yml", "reset_plan"),
+    "tests/operations/test_rotate_ca.py": ("cluster_ca", "cluster_ca_published"),
+    "tests/operations/test_scale.py": ("remove_node.yml",),
+    "tests/operations/test_secrets.py": (
+        "export.yml",
+        "export_info",
+        "export_inventory",
+        "kubespray_etcd",
+        "self_hosting",
+    ),
+    "tests/operations/test_settings.py": ("control_plane_settings",),
+    "tests/operations/test_snapshot.py": (
+        "cluster_snapshot",
+        "open_snapshot",
+        "open_snapshot.yml",
+        "rehearse_restore",
+        "snapshot.yml",
+    ),
+    "tests/operations/test_total_loss.py": ("cluster_restore", "recover.yml", "recover_plan"),
+    "tests/operations/test_tuned_settings.py": ("kube_proxy_settings", "kubelet_settings"),
+    "tests/operations/test_upgrade.py": (
+        "control_plane_files",
+        "drain_plan",
+        "encryption.yml",
+        "encryption_plan",
+        "local_proxy",
+        "pod_probe",
+        "upgrade.yml",
+        "upgrade_plan",
+        "upgrade_settings",
+    ),
+    "tests/systems/test_self_hosting.py": ("self_hosting.yml",),
     "tests/upgrade/test_export.py": ("kubespray_node",),
+    "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml",),
     "tests/variants/test_certificates.py": ("pki_export", "pki_import"),
     "tests/variants/test_firewall_open.py": ("host_firewall",),
 }
-"""A session in which all tests of such a file pass must have run its modules. The fixture ``boot`` checks this."""
+"""If all tests of such a file pass, it must have run these. A unit test checks that none is missing."""
 
 UNRECORDED = {
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
     "tests/etcd/test_restore.py": ("etcd_restore",),  # the same
-    "tests/offline/test_3_bundle.py": ("bundle_packages",),  # the action host_packages calls it; on demand
+    "tests/offline/test_bundle.py": ("bundle_packages",),  # the action host_packages calls it
     "tests/unit/test_old_names.py": (
         "cluster_snapshot_info",
         "cluster_snapshot_open",
@@ -43,11 +120,6 @@ def record(tasks):
     RAN.update(line["module"].removeprefix("kubeadm.ha.") for line in tasks if line["outcome"] == "ok")
 
 
-def other_place(module):
-    """The file that tests a listed module."""
-    return next((path for path, names in (*ELSEWHERE.items(), *UNRECORDED.items()) if module in names), None)
-
-
-def expect_modules_of(files):
-    missing = {name: path for path in files for name in ELSEWHERE.get(path, ()) if name not in RAN}
-    assert not missing, f"{__file__} lists modules that did not run: {missing}"
+def expect_all_of(path):
+    missing = set(BY_FILE.get(path, ())) - RAN
+    assert not missing, f"{__file__} lists {sorted(missing)} for {path}, which ran only {sorted(RAN)}"

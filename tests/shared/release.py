@@ -9,6 +9,7 @@ from __future__ import annotations
 import functools
 import json
 import os
+import re
 import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -16,7 +17,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 from kubelab.releases import order
 from kubelab.settings import CLONE, STATE
 
@@ -166,10 +166,9 @@ class Release:
         return self.minor >= 33
 
 
-@functools.cache
 def variables() -> dict[str, Any]:
     """The variables that ``lab up`` sets for this release, such as the URL of its programs."""
-    return dict(yaml.safe_load((STATE / "kubernetes.yml").read_text()))
+    return dict(json.loads((STATE / "kubernetes.yml").read_text()))
 
 
 def newest() -> str:
@@ -178,8 +177,8 @@ def newest() -> str:
 
 
 def upgrade_target() -> str:
-    """The newest version that the running lab offers. Skip the test if it is the version of RELEASE."""
-    if newest() == RELEASE.version:
+    """The newest version that the running lab offers. Skip the test if clusters already start with it."""
+    if newest() == variables()["cluster_kubernetes_version"]:
         pytest.skip("the lab has no newer version: set KUBERNETES_VERSION=OLDER:NEWER")
     return newest()
 
@@ -187,21 +186,45 @@ def upgrade_target() -> str:
 def upgrade_arguments() -> tuple[str, str]:
     """Arguments of a playbook with the variables that a user changes for ``upgrade_target``."""
     target = upgrade_target()
-    mirror = variables()["cluster_package_repository"].replace(f"v{RELEASE.series}", f"v{target.rpartition('.')[0]}")
+    mirror = re.sub(r"/v1\.\d+/", f"/v{target.rpartition('.')[0]}/", variables()["cluster_package_repository"])
     return "-e", f"cluster_kubernetes_version={target} cluster_package_repository={mirror}"
 
 
-def _release() -> Release:
+def _release(*options: str) -> Release:
     """The release that ``lab up`` uses. The lab builds it first, if necessary."""
-    done = subprocess.run([CLONE / "tests/lab/lab", "release"], stdout=subprocess.PIPE, text=True, check=True)
+    done = subprocess.run([CLONE / "tests/lab/lab", "release", *options], stdout=subprocess.PIPE, text=True, check=True)
     found = json.loads(done.stdout)
     programs, images = Path(found["programs"]), tuple(found["images"])
     return Release(found["version"], programs, images, found["etcd"], tuple(found["versions"]))
 
 
-RELEASE = _release()
+def _release_under_test() -> Release:
+    """Unless the user has chosen the versions, the lab also gets the minor version before, for upgrades."""
+    release = _release()
+    is_chosen = os.environ.get("KUBERNETES_VERSION") or os.environ.get("KUBERNETES_PROGRAMS")
+    if is_chosen or release.minor == 20:  # Debian's source package has no other version
+        return release
+    if len(release.offered) > 1:  # those of a running lab, which may have started with the older one
+        versions = sorted(release.offered, key=order, reverse=True)
+    else:
+        versions = [release.version, f"1.{release.minor - 1}"]
+    return _release(f"--kubernetes-version={':'.join(versions)}")
+
+
+RELEASE = _release_under_test()
 # Hosts that this session boots use these versions, even if the lab ran another one before.
 os.environ["KUBERNETES_VERSION"] = ":".join(RELEASE.offered)
+
+
+def oldest_first() -> str:
+    """The value of KUBERNETES_VERSION for a file whose state has ``older=True``."""
+    return ":".join(sorted(RELEASE.offered, key=order))
+
+
+@functools.cache
+def older_release() -> Release:
+    """The release with which the clusters of such a file start."""
+    return _release(f"--kubernetes-version={oldest_first()}")
 
 
 def only_before(minor: int, what: str) -> pytest.MarkDecorator:

@@ -24,7 +24,8 @@ import exercised
 import testinfra
 import yaml
 from canary import Canary
-from kubelab import settings
+from kubelab import readiness, settings
+from kubelab.lab import Lab
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -40,12 +41,18 @@ JOBS = "extensions/patterns/kubernetes_cluster/playbooks"  # of the job template
 KUBECONFIG = STATE / "kubeconfig"
 
 CANARY = Canary(STATE)
-"""Keeps the output of all runs of this session and searches it for secrets."""
+"""Keeps the output of all runs of a test file, and searches it for secrets."""
+
+INVENTORIES: list[Path] = []
+"""The inventories of these runs. After a failure, the health report uses the last one."""
 
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 WORKERS = ("w1", "w2")
 NODES = (*CONTROL_PLANES, *WORKERS)
 HOSTS = (*NODES, "lb1", "lb2")
+
+WARNINGS_OF_THE_MACHINE = {"DiskSpace", "ProbeRepeated"}
+"""All hosts share this machine's disk and processors. So a healthy API server can miss a probe's first second."""
 
 _RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)", re.MULTILINE)
 
@@ -135,13 +142,14 @@ def playbook(
         seconds: the time limit of the run.
     """
     log.parent.mkdir(parents=True, exist_ok=True)
+    INVENTORIES.append(inventory)
     with contextlib.ExitStack() as stack:
         record = stack.enter_context(tempfile.NamedTemporaryFile("r", prefix="record-", dir=log.parent))
         environment = {
             **ansible_environment(),
             "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parent / "callbacks"),
             "ANSIBLE_CALLBACKS_ENABLED": "record",
-            "KUBEADM_HA_RECORD": record.name,  # one file for each run, because suites run in parallel
+            "KUBEADM_HA_RECORD": record.name,  # one file for each run, because runs can overlap
             **(CANARY.environment() if searched else {}),
             **(env or {}),
         }
@@ -161,6 +169,8 @@ def playbook(
     log.write_text(done.stdout)
     run = Run(done.returncode, done.stdout, [json.loads(line) for line in recorded.splitlines()])
     exercised.record(run.tasks)
+    if searched and run.code == 0 and run.changes and "--check" not in argv:
+        exercised.RAN.add(Path(book).name)
     if searched:
         CANARY.keep(book, argv, run.code, run.output, recorded, changed=bool(run.changes))
     return run
@@ -217,9 +227,9 @@ def succeed(run: Run) -> Run:
 
 
 def findings(run: Run) -> set[str]:
-    """The codes in the output of health.yml. The hosts have the disk of this machine, so its warning does not count."""
+    """The codes in the output of health.yml, without the warnings that are about this machine."""
     assert "Health of cluster" in run.output, run.output
-    return {*re.findall(r" \[(\w+)]\. ", run.output)} - {"DiskSpace"}
+    return {*re.findall(r" \[(\w+)]\. ", run.output)} - WARNINGS_OF_THE_MACHINE
 
 
 def shuffled(folder: Path, inventory: Path = INVENTORY) -> Path:
@@ -320,6 +330,11 @@ def answers() -> bool:
         return True
     except RequestFailed:
         return False
+
+
+def wait_until_ready(kubeconfig: Path = KUBECONFIG) -> None:
+    """Wait until the API, all nodes, both leaders and all pods of kube-system are ready. No playbook runs."""
+    readiness.wait(Lab(), kubeconfig)
 
 
 def node_is_ready(name: str) -> bool:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Searches everything that playbook runs print and leave behind for the cluster's secrets.
 
-Each run has its own fact cache. A sampler records processes and temporary files on all hosts. At the end of a session,
+Each run has its own fact cache. A sampler records processes and temporary files on all hosts. After each test file,
 the search looks for every private key, token and certificate key. It covers these records, the hosts' disks, memory and
 journals, and this machine's temporary folders.
 """
@@ -29,7 +29,7 @@ WITHOUT_HOSTS = ("artifacts.yml", "bundle.yml")
 
 
 class Canary:
-    """The records of one session's runs.
+    """The records of one test file's runs.
 
     Args:
         state: the lab's folder. The records are in a folder below it.
@@ -43,10 +43,15 @@ class Canary:
     def __init__(self, state: Path) -> None:
         self._state = state
         self._folder = state / "canary" / str(os.getpid())
+        self.reset()
+
+    def reset(self) -> None:
+        """Forget all secrets and records."""
+        shutil.rmtree(self._folder, ignore_errors=True)
         self._begin = time.time()
         self._numbers = itertools.count(1)
         self.known = Known()
-        self.harvest = Harvest(state, self.known)
+        self.harvest = Harvest(self._state, self.known)
         self.ways: set[tuple[str, str]] = set()
         self._lock = threading.Lock()
         self._sampler: Sampler | None = None
@@ -62,6 +67,11 @@ class Canary:
                     (self._folder / name).mkdir(parents=True)
                 self._folder.chmod(0o700)
         return self._folder
+
+    @property
+    def runs(self) -> Path:
+        """The folder with the output of each run."""
+        return self._create_folder() / "runs"
 
     def environment(self) -> dict[str, str]:
         """Environment variables that make ansible-playbook write its cache, log and temporary files to the folder."""
@@ -92,7 +102,7 @@ class Canary:
         """Keep the output of a run."""
         way = CHECKED if "--check" in argv else REAL if changed else UNCHANGED
         self.ways.add((Path(book).name, FAILING if code else way))
-        (self._create_folder() / "runs" / f"{next(self._numbers)} {Path(book).stem}").write_text("\n".join(shown))
+        (self.runs / f"{next(self._numbers)} {Path(book).stem}").write_text("\n".join(shown))
 
     def search(self, *own: Path) -> list[str]:
         """Search everything. Return one line for each place with a secret.
