@@ -17,7 +17,14 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups, checks, formats, outcomes, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
+    attempts,
+    backups,
+    checks,
+    formats,
+    outcomes,
+    report,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import (
     FAIL,
     UNKNOWN,
@@ -31,6 +38,9 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, known_faults, notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
+
+_OTHER_STEPS = ("__health_started", "__health_ended")
+"""Variables of the role health, with the results of the steps of ``pod_probe`` that run on one control plane."""
 
 
 class ActionModule(action.PlanAction):
@@ -65,9 +75,12 @@ class ActionModule(action.PlanAction):
         failed = action.module_errors(action.registered(options, task_vars))
         findings = [*checks.run(state), *each(UNKNOWN, failed)]
         findings += [*known_faults.findings(state, findings)]
+        pod_probes: list[Mapping[str, Any]] = []
         if options["probes"]:
             results = action.registered({**options, "observation": options["probes"]}, task_vars)
             findings += outcomes.of_probes(state, results, options["probes_end"])
+            pod_probes = [*results.values(), *(task_vars.get(name, {}) for name in _OTHER_STEPS)]
+        findings += attempts.findings(state, pod_probes)
         backup = settings.of(inventory).get("digest", "")
         timers = {host: look.backup for host, look in state.looks.items() if host in state.wanted.control_plane}
         findings += backups.findings(backup, timers, time.time())

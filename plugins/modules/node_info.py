@@ -403,7 +403,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, repeated, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
@@ -497,6 +497,8 @@ def main() -> None:
         if by_hand:
             with contextlib.suppress(RequestFailed):  # the look at the cluster reports it
                 found["health"]["host"]["by_hand"] = by_hand.result()
+    if found["health"]:
+        found["health"]["repeated"] = repeated.noted()
     try:
         found["virtual_ip"] = probing.result()
     except OSError as error:

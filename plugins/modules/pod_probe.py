@@ -86,15 +86,23 @@ findings:
   returned: success
   type: list
   elements: dict
+repeated:
+  description:
+    - The requests that have succeeded only after a failure, for M(kubeadm.ha.health_report). Its form may change.
+  returned: when there are such requests
+  type: dict
+  version_added: 1.2.0
 """
 
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import repeated
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, describe
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import probe_pods, probe_traffic, temporary, verdict
 
@@ -144,6 +152,8 @@ def main() -> None:
     result: dict[str, Any] = {"name": "", "pods": {}, "findings": []}
     with reported(module):
         result |= {} if module.check_mode else steps[module.params["step"]](module.params)
+    if probes := repeated.noted():
+        result["repeated"] = {"node": own_node.identity(), "probes": probes}
     errors, warnings = verdict.sort_out(result["findings"], module.params["ignored"])
     for problem in warnings:
         module.warn(str(problem))

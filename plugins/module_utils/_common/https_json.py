@@ -38,6 +38,12 @@ class RequestFailed(Failure):
         super().__init__(message)
 
     @property
+    def request(self) -> str:
+        """The method and the URL, or empty if the message lacks them."""
+        plain = _REQUEST.fullmatch(str(self))
+        return plain[1] if plain else ""
+
+    @property
     def reason(self) -> str:
         """The message without the request."""
         return _REQUEST.sub(r"\2", str(self)).rstrip(".")

@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
+from . import repeated
 from .https_json import RequestFailed
 
 T = TypeVar("T")
@@ -42,12 +43,14 @@ def result(
         RequestFailed: the error of the last attempt, or an earlier one that ``repeats`` does not accept.
     """
     deadline = time.monotonic() + seconds
-    while True:
-        try:
-            found = attempt()
-            if done(found) or time.monotonic() >= deadline:
-                return found
-        except RequestFailed as error:
-            if not repeats(error) or time.monotonic() >= deadline:
-                raise
-        time.sleep(pause)
+    with repeated.request() as failures:
+        while True:
+            try:
+                found = attempt()
+                if done(found) or time.monotonic() >= deadline:
+                    return found
+            except RequestFailed as error:
+                if not repeats(error) or time.monotonic() >= deadline:
+                    raise
+                failures.append(error)
+            time.sleep(pause)

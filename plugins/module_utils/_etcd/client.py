@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 
-from .._common import constants
+from .._common import constants, repeated
 from .._common.files import read_text
 from .._common.https_json import Document, JsonClient, RequestFailed
 from .._common.problems import CLUSTER, Problem
@@ -316,11 +316,15 @@ def _error(member_id: str, status: Document) -> str:
 
 
 def _status(urls: tuple[str, ...], context: ssl.SSLContext, timeout: float) -> Document:
+    failures: list[RequestFailed] = []
     for url in urls:
         try:
-            return call(url, context, "/maintenance/status", timeout)
-        except RequestFailed:
+            status = call(url, context, "/maintenance/status", timeout)
+        except RequestFailed as error:
+            failures.append(error)
             continue
+        repeated.note_request(failures)
+        return status
     return {}
 
 

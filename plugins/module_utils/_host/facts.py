@@ -20,7 +20,7 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from .._common import constants, https_json, restore_record, versions
+from .._common import constants, https_json, repeated, restore_record, versions
 from .._common.files import read_each, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import data_dir as etcd_data
@@ -227,9 +227,15 @@ def _endpoint(endpoint: str | None, timeout: float) -> dict[str, Any]:
     error = _unreachable(endpoint, timeout) if endpoint else None
     if not endpoint or error:
         return {"answers": False, "ca": None, "error": error}
+    failures: list[RequestFailed] = []
     for _attempt in range(2):  # a load balancer can choose an API server that has just stopped
-        with contextlib.suppress(RequestFailed):
-            return {"answers": True, "ca": _hash(kube_api.cluster_info(f"https://{endpoint}", timeout)), "error": None}
+        try:
+            info = kube_api.cluster_info(f"https://{endpoint}", timeout)
+        except RequestFailed as failure:
+            failures.append(failure)
+            continue
+        repeated.note_request(failures)
+        return {"answers": True, "ca": _hash(info), "error": None}
     return {"answers": False, "ca": None, "error": None}
 
 

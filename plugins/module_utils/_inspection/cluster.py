@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from .._common import repeated
 from .._common.https_json import Document, NoAnswer, RequestFailed
 from .._common.problems import CLUSTER, Problem
 from .._kubernetes import client as kube_api
@@ -214,10 +215,13 @@ def _conditions(node: Document) -> Iterator[tuple[str, str]]:
 def _ask_kubelet(api: KubeApi, node: str) -> str:
     path = f"/api/v1/nodes/{node}/proxy/healthz"
     try:
-        try:
-            api.request("GET", path)
-        except NoAnswer:  # the kubelet asks the API who may read this page, so a short stall of either looks the same
-            api.request("GET", path, timeout=_KUBELET_SECONDS)
+        with repeated.request() as failures:
+            try:
+                api.request("GET", path)
+            except NoAnswer as error:
+                # The kubelet asks the API who may read this page, so a short stall of either looks the same.
+                failures.append(error)
+                api.request("GET", path, timeout=_KUBELET_SECONDS)
     except RequestFailed as error:
         if error.status != 404:  # a virtual kubelet lacks this page
             return str(error).partition("/proxy/healthz: ")[2]

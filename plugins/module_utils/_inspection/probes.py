@@ -11,7 +11,7 @@ import struct
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
-from .._common import constants, wait
+from .._common import constants, repeated, wait
 from .._common.files import read_text
 from .._common.https_json import Document, NoAnswer, RequestFailed, split_endpoint
 from .._common.problems import Problem
@@ -104,14 +104,15 @@ def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Proble
 
 def connection(address: str, port: int, timeout: float) -> str:
     """Why no TCP connection is possible; empty if it is."""
-    error = ""
+    errors: list[str] = []
     for _attempt in range(_ATTEMPTS):
         try:
             socket.create_connection((address, port), timeout / _ATTEMPTS).close()
+            repeated.note(f"connection to port {port} of {address}", errors)
             return ""
         except (OSError, UnicodeError) as failure:
-            error = str(failure)
-    return error
+            errors.append(str(failure))
+    return errors[-1]
 
 
 def cluster_dns(configuration: str) -> tuple[str, str]:
@@ -125,7 +126,8 @@ def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:
     """Why this server does not resolve the name; empty if it does. The format is that of RFC 1035."""
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.rstrip(".").split("."))
     query = struct.pack("!6H", 1, 0x0100, 1, 0, 0, 0) + labels + struct.pack("!BHH", 0, 1, 1)
-    error = ""
+    target = f"cluster DNS at {server}"
+    errors: list[str] = []
     for _attempt in range(_ATTEMPTS):
         try:
             with socket.socket(socket.AF_INET6 if ":" in server else socket.AF_INET, socket.SOCK_DGRAM) as client:
@@ -134,9 +136,11 @@ def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:
                 client.send(query)
                 code = client.recv(512)[3] & 0x0F
         except (OSError, IndexError) as failure:
-            error = f"no answer ({failure})"
+            errors.append(f"no answer ({failure})")
             continue
         if not code:
+            repeated.note(target, errors)
             return ""
-        error = f"{WRONG_ANSWER} {dict(zip((2, 3, 5), ('SERVFAIL', 'NXDOMAIN', 'REFUSED'))).get(code, code)}"
-    return error
+        errors.append(f"{WRONG_ANSWER} {dict(zip((2, 3, 5), ('SERVFAIL', 'NXDOMAIN', 'REFUSED'))).get(code, code)}")
+    repeated.forget(target)  # a probe pod asks in several rounds
+    return errors[-1]

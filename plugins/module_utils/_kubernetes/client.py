@@ -11,7 +11,7 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-from .._common import constants
+from .._common import constants, repeated
 from .._common.files import read_text
 from .._common.https_json import (
     Document,
@@ -28,6 +28,7 @@ from . import kubeconfig
 CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 
 _PAGE = 250
+_LOST_ETCD = "rpc error: code = Unavailable"  # the admission gives it the status 403
 _IMPATIENT = (0.2, 0.2, 0.2, 0.4)
 """The time-outs of the first attempts of a read, as parts of the full one.
 
@@ -47,23 +48,27 @@ class KubeApi(JsonClient):
 
     def request(self, method: str, path: str, *arguments: Any, **options: Any) -> Document:
         """Like a read, a dry run is repeated if it meets a connection that an etcd host has reset."""
-        for _attempt in _IMPATIENT if "dryRun=All" in path else ():
-            try:
-                return super().request(method, path, *arguments, **options)
-            except RequestFailed as error:
-                if "rpc error: code = Unavailable" not in error.reason:  # the admission gives it the status 403
-                    raise
-        return super().request(method, path, *arguments, **options)
+        with repeated.request(is_answer=_is_denial) as failures:
+            for _attempt in _IMPATIENT if "dryRun=All" in path else ():
+                try:
+                    return super().request(method, path, *arguments, **options)
+                except RequestFailed as error:
+                    if _LOST_ETCD not in error.reason:
+                        raise
+                    failures.append(error)
+            return super().request(method, path, *arguments, **options)
 
     def get(self, path: str, **options: Any) -> Document:
         """The object at ``path``. The read is repeated if the server does not answer, or has an internal error."""
-        for part in _IMPATIENT:
-            try:
-                return self.request("GET", path, timeout=part * self._timeout, **options)
-            except RequestFailed as error:
-                if not isinstance(error, NoAnswer) and error.status != 500:
-                    raise
-        return self.request("GET", path, **options)
+        with repeated.request() as failures:
+            for part in _IMPATIENT:
+                try:
+                    return self.request("GET", path, timeout=part * self._timeout, **options)
+                except RequestFailed as error:
+                    if not isinstance(error, NoAnswer) and error.status != 500:
+                        raise
+                    failures.append(error)
+            return self.request("GET", path, **options)
 
     def each(self, path: str) -> Iterator[Document]:
         """The objects of a list, read in pages. None if the API server lacks this kind."""
@@ -112,6 +117,10 @@ class KubeApi(JsonClient):
             if error.status == 404:
                 return False
             raise
+
+
+def _is_denial(error: RequestFailed) -> bool:
+    return 400 <= error.status < 500 and _LOST_ETCD not in error.reason
 
 
 def has_admin() -> bool:

@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 import time
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from .._common import constants, versions
+from .._common import constants, repeated, versions
 from .._common.https_json import Document, RequestFailed, url
 from .._common.problems import Problem
 from .._inspection import stuck_pods
@@ -81,14 +80,18 @@ def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds:
         list(pool.map(create, range(len(specs)), specs))
     deadline = time.monotonic() + seconds
     waiting: dict[str, stuck_pods.Sign] = {}
+    failures: list[RequestFailed] = []
     while specs.keys() - found.keys() and time.monotonic() < deadline:
         time.sleep(0.3 + len(specs) / 200)
-        with contextlib.suppress(RequestFailed):
+        try:
             for pod in group.pods():
                 if outcome := _outcome(pod):
                     found[pod["spec"]["nodeName"]] = outcome
                 elif sign := stuck_pods.sign(pod):
                     waiting[pod["metadata"]["uid"]] = sign
+            repeated.note_request(failures)
+        except RequestFailed as error:
+            failures.append(error)
     waiting = {uid: sign for uid, sign in waiting.items() if sign.node not in found}
     events = stuck_pods.last_events(api.each(f"{temporary.NAMESPACE}/events"), waiting) if waiting else {}
     for uid, sign in waiting.items():

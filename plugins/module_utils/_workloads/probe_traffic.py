@@ -22,7 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any
 
-from .._common import wait
+from .._common import repeated, wait
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, verified_context
 from .._common.problems import Problem
@@ -33,6 +33,7 @@ from .verdict import FAIL, WARN, Record, record
 _ACCOUNT = "root/var/run/secrets/kubernetes.io/serviceaccount"
 _CLONE_NEWNET, _IP_MTU, _IPV6_MTU = 0x40000000, 14, 24
 _SECONDS = 3.0
+_SMALL_PACKET = 100
 
 
 def send(pod: Mapping[str, Any], seconds: float) -> list[Record]:
@@ -45,12 +46,25 @@ def send(pod: Mapping[str, Any], seconds: float) -> list[Record]:
     except OSError as error:
         return [not_possible(pod["node"], f"no way into its network ({error})")]
     attempts = itertools.count()
+    failures: list[Record] = []
 
     def is_settled(found: list[Record]) -> bool:
+        failures.extend(found)
         return not found or (next(attempts) >= 2 and all(one["status"] != FAIL for one in found))
 
     found = wait.result(lambda: [*_attempt(pod, process)], seconds, 1, done=is_settled)
-    return found if os.path.exists(process) else [not_possible(pod["node"], "a pod that was deleted")]
+    if not os.path.exists(process):
+        return [not_possible(pod["node"], "a pod that was deleted")]
+    still_failing = {_target(one) for one in found}
+    for one in failures:
+        if _target(one) not in still_failing:
+            repeated.note(one["subject"], [one["found"]])
+    return found
+
+
+def _target(finding: Record) -> str:
+    """The same for an API server that does not answer, and for one that rejects the token."""
+    return finding["subject"].removesuffix(", from a pod")
 
 
 def _enter(uid: str, address: str) -> str:
@@ -138,7 +152,7 @@ def _reach(address: str) -> tuple[str, int]:
             size = route.getsockopt(
                 *((socket.IPPROTO_IPV6, _IPV6_MTU) if ":" in address else (socket.IPPROTO_IP, _IP_MTU))
             )
-        return "", size if not _echo(address, size) and _echo(address, 100) else 0
+        return "", size if not _echo(address, size) and _echo(address, _SMALL_PACKET) else 0
     except OSError as error:
         return str(error), 0
 
@@ -150,7 +164,7 @@ def _connect(address: str) -> None:
         try:
             client.connect((address, 53))
         except ConnectionRefusedError:
-            if not _echo(address, 100):
+            if not _echo(address, _SMALL_PACKET):
                 raise
 
 
@@ -160,15 +174,22 @@ def _echo(address: str, size: int) -> bool:
     mark = os.urandom(8)
     total = sum(struct.unpack("!4H", mark), kind << 8) % 0xFFFF
     packet = (struct.pack("!BBH", kind, 0, 0xFFFF - total) + mark).ljust(size - header, b"\0")
+    target = f"ping of {size} bytes to {address}, from a pod"
+    errors: list[str] = []
     with socket.socket(_family(address), socket.SOCK_RAW, protocol) as client:
         client.connect((address, 0))
         client.settimeout(_SECONDS / 6)
         deadline = time.monotonic() + _SECONDS
         while time.monotonic() < deadline:
-            with contextlib.suppress(OSError):
+            try:
                 client.send(packet)
                 while time.monotonic() < deadline:  # the peer pings this pod, too
                     if client.recv(1 << 16)[0 if ":" in address else header :][4:12] == mark:
+                        # It takes one large packet to learn the MTU of the path.
+                        repeated.note(target, errors if size == _SMALL_PACKET else errors[1:])
                         return True
+            except OSError as error:
+                errors.append(str(error))
             time.sleep(0.1)
+    repeated.forget(target)
     return False

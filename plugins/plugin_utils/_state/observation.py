@@ -167,6 +167,7 @@ class Observation:
         health: what runs on the host; None if it was not asked for.
         cluster_health: what its API server shows; None if it was not asked for, or without an answer.
         cluster_health_error: why there was no answer.
+        repeated: see ``repeated.noted``. Empty without ``health``.
     """
 
     node_name: str
@@ -227,6 +228,7 @@ class Observation:
     health: Host | None = None
     cluster_health: Cluster | None = None
     cluster_health_error: str = ""
+    repeated: tuple[list[str], ...] = ()
 
     @property
     def is_member(self) -> bool:
@@ -268,6 +270,7 @@ class Observation:
             "health": health and Host.from_dict(health["host"]),
             "cluster_health": health and health["cluster"] and Cluster.from_dict(health["cluster"]),
             "cluster_health_error": health and health["error"],
+            "repeated": health and health.get("repeated"),  # release 1.1 does not return it
             **dict.fromkeys((*_OF_API, "api_error", "api_forbids", "init_phases", "etcd_record")),
             "api_answers": api and api["answers"],
             "api_emptied": api and api["emptied"],
