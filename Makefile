@@ -187,7 +187,7 @@ test-chaos: $(VENV)/installed ## interrupt runs at every point; continues after 
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/chaos/run.py
 
 .PHONY: soak
-soak: $(VENV)/installed age ## live through random operations and faults: SEED=1 STEPS=10; see tests/soak/README.md
+soak: $(VENV)/installed age ## live through random operations and faults: SEED=1 STEPS=10; STATE=stacked starts from a saved cluster; see tests/soak/README.md
 	tests/soak/soak
 
 .PHONY: test

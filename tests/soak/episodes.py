@@ -43,7 +43,10 @@ class Episode:
                 return
             if not (refusal := self._expect_success(self._run(self.command))):
                 return
+            before = self.cluster.id, self.cluster.has_two_cas
             follow_advice(self.cluster, refusal, self._run)
+            after = self.cluster.id, self.cluster.has_two_cas
+            assert after != before, f"its advice has not led to the next stage of the new CA: {refusal}"
         raise AssertionError(f"still refused after its advice: {refusal}")
 
     def _run(self, command, *, alone=True):

@@ -3,13 +3,12 @@
 
 import contextlib
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import signs
 import workload
 from restores import SECRETS
 from runs import Attempt, Command
-from support import eventually
+from support import eventually, wait_until_ready
 
 MOST_COMMANDS = 3
 
@@ -34,6 +33,12 @@ def wait_for_calm(cluster, seconds):
     """Give Kubernetes the time for what it repairs by itself."""
     with contextlib.suppress(AssertionError):
         eventually(lambda: not _unready(cluster) or time.sleep(1.5), "all nodes and pods are Ready", seconds)
+
+
+def wait_until_working(cluster):
+    """Wait for the API, both leaders, and all nodes and pods."""
+    wait_until_ready(cluster.kubeconfig)
+    wait_for_calm(cluster, 120)
 
 
 def ask_health(cluster):
@@ -62,18 +67,18 @@ def follow_advice(cluster, last, run):
             last = ask_health(cluster)
             if not complaints(last):
                 return
-            assert last.advice, f"a dead end after {followed}: {last}"
+            assert last.advice and last.advice.book != "health", f"a dead end after {followed}: {last}"
+        elif followed:
+            assert last.advice != last.command, f"the advised command only advises another try: {last}"
         assert len(followed) < MOST_COMMANDS, f"not healthy after {followed}: {last}"
         last = run(last.advice)
         followed.append(last.log.parent.name)
 
 
 def expect_working(cluster, writer):
-    wait_for_calm(cluster, 120)
-    with ThreadPoolExecutor() as pool:
-        asked = pool.submit(ask_health, cluster)
-        workload.expect_new_pods(cluster)
-        writer.goes_on(1)
+    wait_until_working(cluster)
+    workload.expect_new_pods(cluster)
+    writer.goes_on(1)
     written = {**writer.written}
     lost = sorted(written.items() - stored(cluster).items())
     assert not lost, f"{len(lost)} acknowledged writes are lost, such as {lost[0][0]}"
@@ -90,10 +95,7 @@ def expect_working(cluster, writer):
     wanted = dict.fromkeys(cluster.nodes, ("Ready", "open", f"v{cluster.memory.version}"))
     assert seen == wanted, f"nodes: found {seen}, expected {wanted}"
 
-    report = asked.result()
-    if found := complaints(report):  # the report is older than what the test has seen
-        cluster.note(f"  asking again, after {sorted({one['code'] for one in found})} in {report.log}", shown=True)
-        report = ask_health(cluster)
+    report = ask_health(cluster)
     assert not complaints(report), f"the cluster works, but its report disagrees: {report}"
     assert report.succeeded, str(report)
     unready = [name for name in _unready(cluster) if not name.startswith("probe-")]

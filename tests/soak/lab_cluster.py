@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The cluster of one seed: its hosts, its inventory, its API, and what the test remembers of it."""
 
+from __future__ import annotations
+
 import functools
 import json
 import time
 from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
 
 import charts
 import interruptions
@@ -14,8 +17,7 @@ from ansible.utils.vars import merge_hash
 from kubelab.settings import HOSTS, Host
 from owner import Owner
 from release import RELEASE
-from sites import Site
-from support import INVENTORY, STATE, lab, variables
+from support import INVENTORY, ROOT, STATE, lab, rewritten, variables
 from traffic import IMAGE
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -26,6 +28,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 PKI = "/etc/kubernetes/pki"
 POD_SUBNETS = {4: "10.244.0.0/16", 6: "fd00:244::/56"}
 SERVICE_SUBNETS = {4: "10.96.0.0/12", 6: "fd00:96::/108"}
+EXTENDED = ("cluster_configuration", "cluster_kubelet_configuration", "cluster_patches")
+"""The test adds to these variables of the lab, and does not replace them."""
+FIRST_SETTINGS = {"max_pods": 100, "event_ttl": 60, "port": 6443}
 # With kubeadm's intervals, two idle clusters need half of a small machine, and etcd loses its leader under load.
 HEARTBEAT, ELECTION, PROBE = 300, 3000, {"readinessProbe": {"periodSeconds": 5}}
 LEADER = {"leader-elect-retry-period": "5s", "leader-elect-renew-deadline": "20s", "leader-elect-lease-duration": "25s"}
@@ -45,6 +50,7 @@ LANES = {
     1: Lane(("cp1", "cp2", "cp3", "w4", "w5"), ("w1", "w2"), "lb1", Host("virtual", "10.210.0.17")),
     2: Lane(("etcd1", "etcd2", "etcd3", "etcd4", "etcd5"), ("w3", "w9"), "lb2", Host("virtual", "10.210.0.18")),
 }
+LANE_OF_STATES = replace(LANES[1], virtual=Host("virtual", "10.210.0.10"))
 
 
 @dataclass
@@ -55,7 +61,7 @@ class Memory:
     groups: dict
     endpoint: str
     version: str = RELEASE.version
-    settings: dict = field(default_factory=lambda: {"max_pods": 100, "event_ttl": 60, "port": 6443})
+    settings: dict = field(default_factory=FIRST_SETTINGS.copy)
     encrypted: bool = False
     former_ca: str = ""
     removed: list = field(default_factory=list)
@@ -65,20 +71,23 @@ class Memory:
     """By path, the writes that a snapshot must have."""
     restored: bool = False
     """Whether there was a restore after the newest snapshot."""
+    state: str = ""
+    """The state of the tests from which the cluster comes, if any."""
 
 
 class Cluster:
-    def __init__(self, seed, lane):
-        self.shape, self.folder = seeds.shape(seed), STATE.resolve() / "soak" / str(seed)
+    def __init__(self, seed, lane, state=""):
+        self._seed = seed
+        self.shape, self.folder = seeds.shape(seed, state), STATE.resolve() / "soak" / str(seed)
+        self.kubeconfig = self.folder / "kubeconfig"
         self.owner, self.api, self.off = Owner(self.folder), _Client(self), set()
         hosts = LANES[lane]
-        self.most_planes = {"single": 1, "external": 2, "stacked": 3}[self.shape.topology]
         groups = {"control_plane": [*hosts.servers[: self.most_planes]], "workers": [hosts.workers[0]]}
         if self.shape.topology == "external":
             groups["etcd"] = [*hosts.servers[self.most_planes :]]
         if self.shape.endpoint in ("balancer", "virtual_ip"):
             groups["load_balancers"] = [hosts.balancer]
-        self.memory = Memory(lane, groups, self.shape.endpoint, encrypted=self.shape.hardened)
+        self.memory = Memory(lane, groups, self.shape.endpoint, encrypted=self.shape.hardened, state=state)
 
     def save(self):
         (self.folder / "memory.json").write_text(
@@ -87,6 +96,7 @@ class Cluster:
 
     def load(self):
         self.memory = Memory(**json.loads((self.folder / "memory.json").read_text()))
+        self.shape = seeds.shape(self._seed, self.memory.state)
 
     def note(self, text, *, shown=False):
         line = f"{time.strftime('%H:%M:%S')} {text}"
@@ -97,7 +107,15 @@ class Cluster:
 
     @property
     def lane(self):
-        return LANES[self.memory.lane]
+        return LANE_OF_STATES if self.memory.state else LANES[self.memory.lane]
+
+    @property
+    def most_planes(self) -> int:
+        return {"single": 1, "external": 2, "stacked": 3}[self.shape.topology]
+
+    @property
+    def bundle(self) -> Path | None:
+        return self.folder.parent / f"bundle-{self.memory.lane}" if self.shape.bundle else None
 
     @property
     def planes(self):
@@ -121,20 +139,26 @@ class Cluster:
         enough = len(self.planes) == self.most_planes > 1
         return self.planes[self.shape.endpoint == "direct" :] if enough else []
 
-    @property
-    def _used(self):
-        return self.folder.parent / f"lane-{self.memory.lane}.hosts"
+    def _used(self, lane: int) -> Path:
+        return self.folder.parent / f"lane-{lane}.hosts"
 
     def clear_lane(self):
         """Power off the hosts of the lane's former cluster."""
-        if self._used.exists():
-            interruptions.switch_off(*{*self._used.read_text().split()})
-            self._used.unlink()
+        used = self._used(self.memory.lane)
+        if used.exists():
+            interruptions.switch_off(*{*used.read_text().split()})
+            used.unlink()
+
+    def mark_as_used(self, *names: str) -> None:
+        """Let the next soak in their lane power these hosts off. A state has hosts in both lanes."""
+        for number, lane in LANES.items():
+            if own := {*lane.servers, *lane.workers, lane.balancer}.intersection(names):
+                with self._used(number).open("a") as used:
+                    print(*own, file=used)
 
     def install(self, *names):
         """Boot empty machines."""
-        with self._used.open("a") as used:
-            print(*names, file=used)
+        self.mark_as_used(*names)
         interruptions.reinstall(*names)
         if 6 in self.shape.families:
             lab("imitate", "ipv6", *names)
@@ -173,13 +197,21 @@ class Cluster:
     def inventory(self, folder):
         """Write the present inventory."""
         folder.mkdir(parents=True, exist_ok=True)
-        return Site(folder, self.memory.groups, self._variables()).inventory()
+        # The lab's inventory may still have the profile or the topology of a state.
+        base = INVENTORY if self.memory.state else ROOT / "inventories/lab"
 
-    def _variables(self):
-        shape, memory, usual = self.shape, self.memory, variables(INVENTORY)
+        def change(everything):
+            groups = self.memory.groups
+            everything["children"] = {name: {"hosts": dict.fromkeys(hosts)} for name, hosts in groups.items()}
+            everything["vars"] |= self._variables(variables(base))
+
+        return rewritten(folder, change, base)
+
+    def _variables(self, usual):
+        shape, memory = self.shape, self.memory
         virtual = "load_balancers" in memory.groups and shape.endpoint != "balancer"
         given = {
-            "cluster_kubeconfig_path": str(self.folder / "kubeconfig"),
+            "cluster_kubeconfig_path": str(self.kubeconfig),
             "cluster_kubernetes_version": memory.version,
             "cluster_package_repository": usual["cluster_package_repository"].replace(
                 f"v{RELEASE.series}", f"v{memory.version.rpartition('.')[0]}"
@@ -188,12 +220,10 @@ class Cluster:
             "cluster_virtual_ip": self.address(self.lane.virtual) if virtual else "",
             "cluster_pod_subnet": ",".join(POD_SUBNETS[one] for one in shape.families),
             "cluster_service_subnet": ",".join(SERVICE_SUBNETS[one] for one in shape.families),
-            "cluster_kubelet_configuration": usual["cluster_kubelet_configuration"]
-            | {"maxPods": memory.settings["max_pods"]},
-            "cluster_configuration": usual["cluster_configuration"]
-            | {"apiServer": {"extraArgs": {"event-ttl": f"{memory.settings['event_ttl']}m"}}},
         }
-        given = merge_hash(merge_hash({"cluster_patches": usual["cluster_patches"]}, given), self._frugal())
+        given = merge_hash({name: value for name, value in usual.items() if name in EXTENDED} | given, self._settings())
+        if not memory.state:
+            given = merge_hash(given, self._frugal())
         if memory.endpoint == "local":
             addresses = {name: self.address(HOSTS[name]) for name in self.hosts}
             given |= {"cluster_load_balancer": "local", "soak_addresses": addresses}
@@ -205,10 +235,20 @@ class Cluster:
         elif memory.encrypted:
             given["cluster_encryption"] = "aescbc"
         if shape.bundle:
-            given |= {"cluster_bundle": f"{self.folder.parent}/bundle-{memory.lane}", "cluster_bundle_images": [IMAGE]}
+            given |= {"cluster_bundle": str(self.bundle), "cluster_bundle_images": [IMAGE]}
         if shape.charts:
             given["cluster_charts"] = [charts.sample()]
             given["cluster_control_plane_schedulable"] = True  # for its pod, while the only worker is drained
+        return given
+
+    def _settings(self) -> dict:
+        """Return the variables that steps change. A state was built without them, and gets each with its change."""
+        values = self.memory.settings
+        given = {}
+        if not self.memory.state or values["max_pods"] != FIRST_SETTINGS["max_pods"]:
+            given["cluster_kubelet_configuration"] = {"maxPods": values["max_pods"]}
+        if not self.memory.state or values["event_ttl"] != FIRST_SETTINGS["event_ttl"]:
+            given["cluster_configuration"] = {"apiServer": {"extraArgs": {"event-ttl": f"{values['event_ttl']}m"}}}
         return given
 
     def _frugal(self):
@@ -240,7 +280,7 @@ class _Client:
         cluster, server = self._cluster, None
         if cluster.memory.endpoint == "local" and cluster.off:  # the kubeconfig may name the dead host
             server = next(f"https://{cluster.socket(HOSTS[one])}" for one in cluster.planes if one not in cluster.off)
-        return getattr(_api((cluster.folder / "kubeconfig").read_text(), server), name)
+        return getattr(_api(cluster.kubeconfig.read_text(), server), name)
 
 
 @functools.cache

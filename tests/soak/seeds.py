@@ -76,7 +76,18 @@ class Shape:
         return {"encryption": self.hardened, "rehearse_restore": self.topology != "external"}.get(operation, True)
 
 
-def shape(seed):
+_STACKED = Shape("stacked", "virtual_ip", hardened=False, families=(4,), bundle=False, charts=False)
+STATE_SHAPES = {
+    "stacked": _STACKED,
+    "hardened": replace(_STACKED, hardened=True),
+    "external_etcd": replace(_STACKED, topology="external"),
+}
+"""The clusters of tests/shared/states.py. With one of them, the seed chooses only the steps."""
+
+
+def shape(seed, state=""):
+    if state:
+        return STATE_SHAPES[state]
     table, seat = divmod(seed - 1, SEEDS)
     chance = random.Random(f"shapes {table}")
     return Shape(**{name: chance.sample(deck, SEEDS)[seat] for name, deck in SHAPES.items()})
