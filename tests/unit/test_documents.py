@@ -7,6 +7,7 @@ import re
 from pathlib import Path
 
 import pytest
+from runner.selection import CHECKS, CLUSTER_FILES_OF_CI, SUITES_WITHOUT_HOSTS, suite_of
 
 ROOT = Path(__file__).resolve().parents[2]
 README = ROOT / "README.md"
@@ -78,14 +79,17 @@ def possible_marks(place: str) -> set[str]:
     path = ROOT / "tests" / place
     if not path.exists():
         return set()
-    in_ci = re.findall(r"(?m)^ *suite ([\w ]+)", (ROOT / "tests/run").read_text())
-    if place.partition("/")[0] not in " ".join(in_ci).split():
+    if place == "sanity":  # ansible-test has these tests
         return {"on demand"}
-    texts = [one.read_text() for one in (path.glob("test_*.py") if path.is_dir() else [path])]
-    return {
-        *("on demand" for text in texts if "mark.on_demand" in text),
-        *("in CI" for text in texts if not re.search(r"(?m)^pytestmark = .*(\n .*)*on_demand", text)),
-    }
+    marks = set()
+    for file in path.glob("test_*.py") if path.is_dir() else [path]:
+        name, text = str(file.relative_to(ROOT / "tests")), file.read_text()
+        in_ci = name in CLUSTER_FILES_OF_CI or suite_of(name) in (*CHECKS, *SUITES_WITHOUT_HOSTS)
+        if not in_ci or "mark.on_demand" in text:
+            marks.add("on demand")
+        if in_ci and not re.search(r"(?m)^pytestmark = .*(\n .*)*on_demand", text):
+            marks.add("in CI")
+    return marks
 
 
 def test_table_of_tests_has_the_marks_of_the_tests_that_it_names() -> None:
