@@ -51,9 +51,14 @@ systemd-analyze:
 
 test test-all: systemd-analyze
 
+.PHONY: test-tools
+test-tools: $(VENV)/installed age ## install what you need to run a test file with pytest
+
+# With all versions that the tests use.
 .PHONY: lab-build
-lab-build:
-	$(PYTHON) $(LAB).py build
+lab-build: $(VENV)/installed
+	versions=$$(PYTHONPATH=tests/lab:tests/shared python -c 'import release; print(*release.RELEASE.offered, sep=":")'); \
+		$(LAB) build --kubernetes-version "$$versions"
 
 .PHONY: lab-up
 lab-up: ## boot the lab's hosts

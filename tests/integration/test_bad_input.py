@@ -2,7 +2,7 @@
 """Wrong inventories, and the messages for them. Each kind is here once; tests/unit has its other forms.
 
 The plan checks most of them in this process. ansible-playbook runs only for errors that playbooks find themselves.
-Errors that need a connection to hosts are in tests/e2e/test_7_refusals.py.
+Errors that need a connection to hosts are in tests/e2e/test_refusals.py.
 """
 
 from __future__ import annotations

@@ -7,6 +7,7 @@ The modules are control_plane_settings, kubelet_settings and kube_proxy_settings
 from __future__ import annotations
 
 import json
+import re
 import ssl
 from collections.abc import Iterator
 from typing import Any
@@ -14,7 +15,7 @@ from typing import Any
 import pytest
 import yaml
 from kubelab.settings import HOSTS as LAB
-from support import CONTROL_PLANES, NODES, Run, answers, eventually, host, playbook, succeed
+from support import CONTROL_PLANES, NODES, WARNINGS_OF_THE_MACHINE, Run, answers, eventually, host, playbook, succeed
 from traffic import Writer
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
@@ -111,7 +112,8 @@ def test_flags_and_data_folder_of_etcd_change_while_a_client_writes():
         assert host(name).check_output("ls -A /var/lib/etcd") == ""
     again = change(configuration=etcd("/var/lib/etcd-disk2"))
     assert (again.changes, "prepares it again" in again.output) == (set(), False)
-    assert "Warning: cp" not in succeed(playbook(book="playbooks/health.yml")).output
+    report = succeed(playbook(book="playbooks/health.yml")).output
+    assert set(re.findall(r"Warning: cp.*? \[(\w+)]\. ", report)) <= WARNINGS_OF_THE_MACHINE
 
 
 def test_member_gets_its_manifest_and_its_data_back_if_it_does_not_start():

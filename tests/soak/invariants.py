@@ -8,7 +8,7 @@ import signs
 import workload
 from restores import SECRETS
 from runs import Attempt, Command
-from support import eventually, wait_until_ready
+from support import WARNINGS_OF_THE_MACHINE, eventually, wait_until_ready
 
 MOST_COMMANDS = 3
 
@@ -49,7 +49,7 @@ def complaints(report):
     """The findings of a health report, without the warnings that a working cluster of this test can have."""
     findings = report.statistic("health_result").get("findings")
     assert findings, str(report)
-    usual = {"DiskSpace", "ComponentRestarts"}
+    usual = {*WARNINGS_OF_THE_MACHINE, "ComponentRestarts"}
     usual |= {"UnfinishedCA"} if report.cluster.has_two_cas else set()
     usual |= {"EtcdVoters", "EtcdMemberCount"} if len(report.cluster.planes) == 2 else set()
     usual |= {"NoRedundancy"}  # a lane has one load balancer

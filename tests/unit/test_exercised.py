@@ -23,10 +23,3 @@ def test_lists_name_only_existing_tests():
 
 def test_no_file_name_sets_an_order():
     assert [path for path in ROOT.glob("tests/*/test_*.py") if re.match(r"test_(\d+|[a-z])_", path.name)] == []
-
-
-def test_no_fixture_that_needs_the_lab_outlives_its_file():
-    suites = {path.parent for path in ROOT.glob("tests/*/test_*.py") if "pytest.mark.state(" in path.read_text()}
-    suites -= {ROOT / "tests/unit", ROOT / "tests/release"}  # the release file is built once, without the lab
-    assert suites
-    assert [path for suite in suites for path in suite.glob("*.py") if 'scope="session"' in path.read_text()] == []

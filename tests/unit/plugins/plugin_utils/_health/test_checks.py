@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The checks of the health report. tests/operations/test_1_health.py breaks a real cluster."""
+"""The checks of the health report. tests/operations/test_health.py breaks a real cluster."""
 
 from __future__ import annotations
 
