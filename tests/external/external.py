@@ -4,11 +4,15 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kubelab.settings import HOSTS as LAB
-from support import ROOT, api, eventually, host, node_is_ready, variables, wait_until_ready
+from support import KUBECONFIG, ROOT, api, eventually, host, node_is_ready, variables, wait_until_ready
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi
 
 CONTROL_PLANES = ("cp1", "cp2")
 WORKERS = ("w1",)
@@ -143,12 +147,14 @@ def wait_for_quorum(names: tuple[str, ...]) -> None:
         leaders = {status.get("leader") for status in statuses}
         return len(leaders) == 1 and leaders <= {status["header"]["member_id"] for status in statuses}
 
-    def uses_only_these_members(control_plane: str) -> bool:
-        peers = host(control_plane).check_output("ss -Htn state established dport = :2379 | awk '{print $4}'")
-        return {f"https://{peer}" for peer in peers.split()} == {url(name) for name in names}
+    def reads_at_once(control_plane: str) -> bool:
+        server = KubeApi(replace(kubeconfig.parse(KUBECONFIG.read_text()), server=url(control_plane, 6443)), 2)
+        # It uses its connections to the members in turn, and has others for each kind of object.
+        paths = ("/readyz", "/api/v1/nodes/w1", "/api/v1/namespaces/kube-system/configmaps/kubeadm-config")
+        return all(server.request("GET", path) for path in paths for _member in ETCD)
 
     eventually(has_leader, f"{' and '.join(names)} have a leader")
-    eventually(lambda: all(map(uses_only_these_members, CONTROL_PLANES)), "the connections to lost members have ended")
+    eventually(lambda: all(map(reads_at_once, CONTROL_PLANES)), "each API server reads from them")
     wait_until_ready()
 
 

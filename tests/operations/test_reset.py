@@ -17,7 +17,9 @@ from dataclasses import dataclass
 
 import pytest
 import support
+from canary import WAYS
 from support import (
+    CANARY,
     CONTROL_PLANES,
     HOSTS,
     INVENTORY,
@@ -265,6 +267,10 @@ def test_reset_removes_the_load_balancer(done: Run, name: str) -> None:
 def test_second_reset_changes_nothing(done: Run, cluster_id: str) -> None:
     again = succeed(reset("-e", f"reset_confirm={cluster_id}"))
     assert set(again.changed.values()) == {0}
+
+
+def test_search_for_secrets_has_seen_each_kind_of_run() -> None:
+    assert {("reset.yml", way) for way in WAYS} <= CANARY.ways
 
 
 def test_hosts_can_become_a_new_cluster(done: Run) -> None:

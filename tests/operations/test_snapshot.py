@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 import support
+from canary import CHECKED
 from owner import OPENED, Owner, create_owner
 from release import RELEASE
 from support import CANARY, CONTROL_PLANES, ROOT, Run, api, host, lab, succeed
@@ -146,6 +147,10 @@ def test_rehearses_a_restore_on_a_running_control_plane_and_leaves_nothing(taken
     assert programs() == before
     assert not host("cp1").file(rehearsal.FOLDER).exists
     assert SECRET_VALUE not in run.output
+
+
+def test_search_for_secrets_has_seen_the_check_mode_of_both_readers() -> None:
+    assert {("open_snapshot.yml", CHECKED), ("rehearse_restore.yml", CHECKED)} <= CANARY.ways
 
 
 def test_refuses_a_private_key_as_public_key_and_sends_it_to_no_host(owner: Owner, secret: None) -> None:

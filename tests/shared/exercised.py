@@ -96,7 +96,6 @@ BY_FILE = {
     ),
     "tests/systems/test_self_hosting.py": ("self_hosting.yml",),
     "tests/upgrade/test_export.py": ("kubespray_node",),
-    "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml",),
     "tests/variants/test_certificates.py": ("pki_export", "pki_import"),
     "tests/variants/test_firewall_open.py": ("host_firewall",),
 }
@@ -112,8 +111,9 @@ UNRECORDED = {
         "kubeadm_config",
         "snapshot_key",
     ),
+    "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml",),  # without the search for secrets
 }
-"""These modules are no tasks of recorded runs, so no record proves this list."""
+"""These are not in recorded runs, so no record proves this list."""
 
 
 def record(tasks):

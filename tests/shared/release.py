@@ -202,13 +202,10 @@ def _release_under_test() -> Release:
     """Unless the user has chosen the versions, the lab also gets the minor version before, for upgrades."""
     release = _release()
     is_chosen = os.environ.get("KUBERNETES_VERSION") or os.environ.get("KUBERNETES_PROGRAMS")
-    if is_chosen or release.minor == 20:  # Debian's source package has no other version
+    # A running lab keeps its versions, and Debian's source package has only 1.20.
+    if is_chosen or len(release.offered) > 1 or release.minor == 20:
         return release
-    if len(release.offered) > 1:  # those of a running lab, which may have started with the older one
-        versions = sorted(release.offered, key=order, reverse=True)
-    else:
-        versions = [release.version, f"1.{release.minor - 1}"]
-    return _release(f"--kubernetes-version={':'.join(versions)}")
+    return _release(f"--kubernetes-version={release.version}:1.{release.minor - 1}")
 
 
 RELEASE = _release_under_test()
