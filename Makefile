@@ -232,7 +232,6 @@ test-release: release-tools ## test the release file, its execution environment 
 lab-down: ## remove all lab hosts and keep the caches
 	$(LAB) down
 	$(LAB) vm down
-	rm -f .lab/kubeconfig* # their cluster no longer exists
 
 .PHONY: clean
 clean: lab-down ## remove the lab, its caches and the Python environment

@@ -53,7 +53,11 @@ def test_damaged_state_is_refused(record, tmp_path):
     write(saved.folder("mine") / catalog.RECORD, "{")
     with pytest.raises(LabError, match="unreadable"):
         saved.record("mine")
+    data = saved.folder("mine") / "hosts/cp1/etcd"
+    data.mkdir(parents=True)
     record.write(saved.folder("mine"))
+    assert saved.record("mine").hosts == ["cp1"]
+    data.rmdir()
     with pytest.raises(LabError, match="cp1"):
         saved.record("mine")
 

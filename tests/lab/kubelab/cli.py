@@ -247,7 +247,7 @@ def _load(options: argparse.Namespace) -> None:
         with progress.step("wait for the cluster"):
             readiness.wait(lab, lab.state / "kubeconfig")
     else:
-        progress.say("no wait for a cluster, because a host was off or no cluster was ready when the lab was saved")
+        progress.say("no wait for a cluster, because none was ready when the lab was saved")
 
 
 def _saved(options: argparse.Namespace) -> None:
@@ -266,6 +266,8 @@ def _saved_row(catalog: Catalog, name: str) -> tuple[str, ...]:
     saved_at = time.strftime("%Y-%m-%d %H:%M", time.localtime(record.saved_at))
     reason = record.why_stale()
     status = f"stale: {reason}" if reason else "current"
+    if not record.ready:
+        status += "; no ready cluster"
     return name, saved_at, ":".join(record.versions), " ".join(record.hosts), status
 
 

@@ -197,7 +197,7 @@ class Lab:
             sysctls.restore(record["sysctls"])
         if (self.state / "hosts").exists():
             shutil.rmtree(self.state / "hosts")
-        for path in (self._kubectl, *self.ssh.files, *variables.files(self.state)):
+        for path in (self._kubectl, *self.ssh.files, *variables.files(self.state), *variables.kubeconfigs(self.state)):
             shutil.rmtree(path) if path.is_dir() and not path.is_symlink() else path.unlink(missing_ok=True)
         ACTIVE_RECORD.unlink(missing_ok=True)
 

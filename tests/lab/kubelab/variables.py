@@ -55,6 +55,11 @@ def files(state: Path) -> tuple[Path, Path]:
     return state / "kubernetes.yml", state / "inventory"
 
 
+def kubeconfigs(state: Path) -> list[Path]:
+    """The kubeconfigs that playbooks have written for the clusters of the lab, with the copies of former ones."""
+    return [path for pattern in ("kubeconfig*", "*.kubeconfig") for path in state.glob(pattern) if path.is_file()]
+
+
 def write_inventory(state: Path, topology: str | None, values: Mapping[str, Any]) -> None:
     """Write kubernetes.yml and the folder ``inventory``, which has links to it and to the files of the topology.
 

@@ -7,8 +7,8 @@ import hashlib
 import json
 import re
 import time
-from collections.abc import Iterable
-from dataclasses import asdict, dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from ..errors import LabError, UsageError
@@ -40,9 +40,13 @@ class Record:
     """Whether .lab/kubeconfig showed a ready cluster."""
     images: dict[str, list[str]]
     """By host, the names of containerd's images."""
+    parts: Sequence[str] = ()
+    """The files and folders at the top of the state and of its disks."""
 
     def write(self, folder: Path) -> None:
-        (folder / RECORD).write_text(json.dumps(asdict(self), indent=2) + "\n")
+        """Write the record into a complete state."""
+        parts = sorted(str(path.relative_to(folder)) for path in (*folder.glob("*"), *folder.glob("hosts/*/*")))
+        (folder / RECORD).write_text(json.dumps(asdict(replace(self, parts=parts)), indent=2) + "\n")
 
     def missing_from_cache(self) -> list[str]:
         return [folder for folder in self.cache_folders if not Path(folder).is_dir()]
@@ -83,20 +87,20 @@ class Catalog:
                 f"state {name}",
                 found="it was not saved",
                 expected=f"one of {' '.join(self.names())}" if self.names() else "",
-                do=f"build a cluster, and run `lab save {name}`",
+                do="see `lab saved`; the states test-* exist once a test has used them",
             )
         return self.folder(name)
 
     def record(self, name: str) -> Record:
-        """Return the record of a state that has all its disks."""
+        """Return the record of a state that has all its parts."""
         folder, advice = self.existing(name), f"run `lab forget {name}`, and save it again"
         try:
             record = Record(**json.loads((folder / RECORD).read_text()))
         except (OSError, ValueError, TypeError) as error:
             raise LabError(f"state {name}", found=f"its record is unreadable ({error})", do=advice) from error
-        for host in record.hosts:
-            if not (folder / "hosts" / host / "upper").is_dir():
-                raise LabError(f"state {name}", found=f"the disk of {host} is missing", do=advice)
+        for part in record.parts:
+            if not (folder / part).exists():
+                raise LabError(f"state {name}", found=f"{part} is missing", do=advice)
         return record
 
 

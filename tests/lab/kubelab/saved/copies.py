@@ -32,7 +32,8 @@ def save(lab: Lab, name: str) -> None:
     with exclusive():
         if not lab.installed:
             raise LabError("the lab", found="it has no hosts", do="run `make cluster` or `lab up` first")
-        record = _describe(lab)
+        with progress.step("look at the cluster and its images"):
+            record = _describe(lab)
         catalog.root.mkdir(mode=0o700, exist_ok=True)  # the disks have private keys
         with _scratch(catalog) as scratch, progress.step(f"save {' '.join(record.hosts)} as {name}"):
             copy = scratch / "new"
@@ -49,8 +50,6 @@ def load(lab: Lab, source: Path, record: Record, build: Build) -> None:
     """Replace the lab with a copy of a saved state, and boot the hosts that were on."""
     lab.down()
     with exclusive(), progress.step(f"copy the disks of {source.name}"):
-        for kubeconfig in lab.state.glob("*kubeconfig*"):
-            kubeconfig.unlink()
         together(record.hosts, lambda host: _copy_disk(source, lab.state, host))
         _copy_files(lab, source, lab.state)
         for machine in lab.installed:
@@ -69,7 +68,11 @@ def forget(lab: Lab, name: str) -> None:
 def _describe(lab: Lab) -> Record:
     kubeconfig = lab.state / "kubeconfig"
     # The API learns only later that a host is gone.
-    all_on = len(lab.running) == len(lab.installed)
+    faults = [f"{entry.host} is {entry.state}" for entry in lab.status() if entry.state != "running"]
+    if not faults:
+        faults = readiness.why_not_ready(lab, kubeconfig) if kubeconfig.exists() else [f"there is no {kubeconfig}"]
+    if faults:
+        progress.say(f"warning: a load of this state will not wait for a cluster, because {'; '.join(faults)}")
     return Record(
         saved_at=time.time(),
         code=code_digest(),
@@ -77,7 +80,7 @@ def _describe(lab: Lab) -> Record:
         versions=variables.read(lab.state).get("lab_versions", []),
         hosts=[machine.host.name for machine in lab.installed],
         running=lab.running,
-        ready=all_on and kubeconfig.exists() and not readiness.why_not_ready(lab, kubeconfig),
+        ready=not faults,
         images=images.names(lab),
     )
 
@@ -98,8 +101,8 @@ def _scratch(catalog: Catalog) -> Iterator[Path]:
 def _frozen(machines: Sequence[Machine]) -> Iterator[None]:
     """Freeze all hosts, so that their disks show one moment, as after a power failure of all of them."""
     groups = [machine.group for machine in machines if machine.running and not machine.group.frozen]
-    # By default, this signal would end the program and leave the hosts frozen.
-    handler = signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # By default, these signals would end the program and leave the hosts frozen.
+    handlers = {number: signal.signal(number, signal.default_int_handler) for number in (signal.SIGHUP, signal.SIGTERM)}
     try:
         for group in groups:
             group.set_frozen(True)
@@ -109,7 +112,8 @@ def _frozen(machines: Sequence[Machine]) -> Iterator[None]:
     finally:
         for group in groups:
             group.set_frozen(False)
-        signal.signal(signal.SIGTERM, handler)
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
 
 
 def _copy_disk(source: Path, target: Path, host: str) -> None:
@@ -125,7 +129,7 @@ def _copy_disk(source: Path, target: Path, host: str) -> None:
 
 def _copy_files(lab: Lab, source: Path, target: Path) -> None:
     """Copy the SSH keys, the inventory and the kubeconfigs."""
-    names = [path.name for path in (*lab.ssh.files, *variables.files(source), *source.glob("*kubeconfig*"))]
+    names = [path.name for path in (*lab.ssh.files, *variables.files(source), *variables.kubeconfigs(source))]
     for name in (*names, f"hosts/{RECIPE}"):
         if (source / name).exists():
             _copy(source / name, target / name)

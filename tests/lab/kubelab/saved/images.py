@@ -23,7 +23,7 @@ def names(lab: Lab) -> dict[str, list[str]]:
 
     def ask(host: str) -> None:
         with contextlib.suppress(LabError):
-            listed = shell.output(lab.ssh.command(HOSTS[host], f"timeout 5 {_CTR} list --quiet")).split()
+            listed = shell.output(["timeout", "20", *lab.ssh.command(HOSTS[host], f"{_CTR} list --quiet")]).split()
             images[host] = [name for name in listed if not name.startswith("sha256:")]
 
     together([entry.host for entry in lab.status() if entry.state == "running"], ask)
