@@ -70,6 +70,7 @@ def test_upgrade_keeps_the_hardened_profile_and_the_proxies(built, upgraded):
 
 
 @hardened
+@pytest.mark.on_demand  # it takes three minutes
 def test_rotation_gives_all_secrets_a_new_key(run, upgraded):
     succeed(run(NEWER, "playbooks/encryption.yml", "--diff", "-e", "encryption_action=rotate"))
     assert small_cluster.keys_in_etcd() == {"key2"}

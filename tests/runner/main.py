@@ -95,6 +95,8 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
 
 
 def _run_all(names: list[str], only_lists: bool) -> Iterator[Result]:
+    if not names:
+        print("This part has none of the selected files.")
     digests = _digests()
     for name in names:
         before = digests.of(name)

@@ -67,7 +67,10 @@ def read(saved: Path, variables: Mapping[str, str] = os.environ) -> Plan:
     if state and lane != 1:
         raise ValueError(f"LANE: the state {state} needs the whole lab. Leave LANE out.")
     versions = variables.get("KUBERNETES_VERSION") or ("" if variables.get("KUBERNETES_PROGRAMS") else "1.33:1.34")
-    return Plan(seed, lane, replay or seeds.steps(seed, number("STEPS", 10)), number("FROM", 0), versions, state)
+    steps, first = replay or seeds.steps(seed, number("STEPS", 10)), number("FROM", 0)
+    if first > len(steps):
+        raise ValueError(f"FROM: found {first}, expected at most {len(steps)}, which is the number of steps")
+    return Plan(seed, lane, steps, first, versions, state)
 
 
 def _of_checkpoint(saved: Path, name: str) -> Plan:
