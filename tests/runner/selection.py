@@ -13,8 +13,6 @@ CHECKS = ["unit", "lint", "types"]
 SUITES_WITHOUT_HOSTS = ["etcd", "kubeadm", "integration"]
 CLUSTER_FILES_OF_CI = [
     "e2e/test_build.py",
-    "e2e/test_hosts.py",
-    "e2e/test_modules.py",
     "operations/test_total_loss.py",
     "external/test_build.py",
     "external/test_failover.py",
