@@ -170,7 +170,7 @@ def archives(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
                 name = program.name.replace("-", ":", 1)
                 Image(f"quay.io/coreos/{name}", {"usr/local/bin/etcd": program}).write(target / f"{name}.tar")
 
-    ingredients = {"programs": " ".join(release.programs.key for release in releases), "parts": debian.key}
+    ingredients = {"programs": " ".join(sorted(release.programs.key for release in releases)), "parts": debian.key}
     return Artifact("images", "container images", build, {**ingredients, "go": str(GO_ENVIRONMENT)}, (Path(__file__),))
 
 

@@ -56,7 +56,7 @@ def mirror(cache: Cache, log: Path, releases: Sequence[Release]) -> Artifact:
             apt_repository.write(target, minor, list(offered.values()), log)
 
     ingredients = {
-        "programs": " ".join(release.programs.key for release in releases),
+        "programs": " ".join(sorted(release.programs.key for release in releases)),
         "parts": debian.key,
         "helm": helm().key,
     }
