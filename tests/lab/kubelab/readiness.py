@@ -15,8 +15,8 @@ from .errors import LabError
 from .lab import Lab
 
 LEADERS = ("kube-controller-manager", "kube-scheduler")
-RENEWAL_SECONDS = 6
-"""A leader renews its lease every two seconds."""
+RENEWAL_SECONDS = 10
+"""A leader renews its lease every two seconds, or every five in the soak test."""
 
 Document = Mapping[str, Any]
 
