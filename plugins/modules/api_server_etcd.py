@@ -166,9 +166,10 @@ def restart(change: Change, timeout: float) -> None:
     def put_back() -> None:
         write_atomic(MANIFEST, change.before.encode(), os.stat(MANIFEST).st_mode & 0o777)
 
-    def problem(log: str, _restored: bool) -> Problem:
+    def problem(log: str, is_back: bool) -> Problem:
         found = f"not running with the new endpoints, or not ready (its log ends with: {log})"
-        action = "Its old manifest is restored. See the kubelet's journal, correct the cause, and run again."
+        outcome = "and it is ready again" if is_back else "but it is still not ready"
+        action = f"Its old manifest is restored, {outcome}. See the kubelet's journal for the cause."
         return Problem(api_servers.own_name(), "API server", found, "ready", action, "PodNotHealthy")
 
     guarded.change("kube-apiserver", timeout, write=write, works=works, put_back=put_back, problem=problem)

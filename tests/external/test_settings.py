@@ -28,7 +28,7 @@ def test_invalid_argument_stops_at_the_first_member_and_the_old_manifest_returns
         run = playbook(*with_variables(cluster_etcd_extra_args={"snapshot-count": "many"}, etcd_timeout_seconds=15))
         client.goes_on()
     assert run.code != 0
-    assert "Its old manifest was restored." in " ".join(run.output.split())
+    assert "Its old manifest was restored, and the member is healthy again." in " ".join(run.output.split())
     assert (client.wrong, client.lost()) == ([], [])
     eventually(etcd_is_healthy, "all members are healthy")
     assert set(succeed(playbook("--limit", "etcd")).changed.values()) == {0}
