@@ -51,6 +51,7 @@ action_groups:
     - join_credentials
     - kube_proxy_mode
     - kube_proxy_settings
+    - kube_vip_handover
     - kubeadm_config
     - kubeadm_init
     - kubeadm_join

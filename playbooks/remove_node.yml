@@ -4,6 +4,15 @@
   vars:
     __operation: remove_node
 
+- name: Move the virtual IP to a control plane that stays
+  hosts: remove_node_reset # a single host, so an error ends the run
+  gather_facts: false
+  ignore_unreachable: true # then the address moves by itself
+  tasks:
+    - name: Hand over the virtual IP of kube-vip
+      kubeadm.ha.kube_vip_handover:
+      when: hostvars[groups.remove_node_api_host[0]].cluster_virtual_ip_provider | default('') == 'kube-vip'
+
 - name: Run the user's tasks before the drain
   hosts: remove_node_before_drain
   gather_facts: false

@@ -14,6 +14,7 @@ description:
   - Waits until the other etcd members have a quorum, and another API server is ready. Then it locks etcd for one
     minute. So no other run stops a member or an API server before this host is down.
   - A cluster with one or two members has no quorum without this host. The module accepts this.
+  - Moves the virtual IP of kube-vip to another control plane, or warns if none takes it.
   - Then it lets systemd end the API server some seconds after the shutdown begins. So clients do not wait for it, and
     the host stops soon.
   - Does nothing on workers.

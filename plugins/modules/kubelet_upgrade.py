@@ -141,6 +141,7 @@ class Upgrade:
             for change in security.permissions(parts, self._module.run_command):
                 change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
+        guarded.hand_over_virtual_ip()  # a new kubelet can restart all containers
         run = self._module.run_command
         guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)
 

@@ -7,14 +7,12 @@ NETWORK_IMAGES is a folder with a subfolder for each network: manifest.yml, and 
 from __future__ import annotations
 
 import os
-import subprocess
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 import pytest
-from support import STATE, Run, playbook, rewritten, succeed
+from support import Run, import_images, playbook, rewritten, succeed
 
 IMAGES = Path(os.environ.get("NETWORK_IMAGES", "")).resolve()
 HOSTS = ("cp1", "w1", "w3")
@@ -43,15 +41,7 @@ def folder(network: str) -> Path:
 def hosts(boot: Callable[..., None], folder: Path) -> None:
     """Hosts with the network's images."""
     boot(*HOSTS)
-
-    def load(host: str) -> None:
-        for archive in sorted(folder.glob("*.tar")):
-            with archive.open("rb") as stream:
-                argv = ["ssh", "-F", STATE / "ssh_config", host, "ctr --namespace k8s.io images import -"]
-                subprocess.run(argv, stdin=stream, capture_output=True, check=True)
-
-    with ThreadPoolExecutor() as threads:
-        list(threads.map(load, HOSTS))
+    import_images(HOSTS, sorted(folder.glob("*.tar")))
 
 
 @pytest.fixture(scope="module")

@@ -39,6 +39,7 @@ OWN_VARIABLES = {
     "production": ("ADDONS",),
     "systems": ("CRIO_PROGRAMS",),
     "upgrade": ("KUBESPRAY",),
+    "virtual_ip": ("NETWORK_IMAGES",),
 }
 
 

@@ -70,6 +70,15 @@ def host(name: str) -> testinfra.host.Host:
     return testinfra.get_host(f"ssh://{name}", ssh_config=str(STATE / "ssh_config"))
 
 
+def import_images(names: Collection[str], archives: Collection[Path]) -> None:
+    """Give these hosts the images in archives from `docker save`."""
+    for name in names:
+        argv = ["ssh", "-F", STATE / "ssh_config", name, "ctr --namespace k8s.io images import -"]
+        for archive in archives:
+            with archive.open("rb") as stream:
+                subprocess.run(argv, stdin=stream, capture_output=True, check=True)
+
+
 @dataclass(frozen=True)
 class Run:
     """One finished run of ansible-playbook.

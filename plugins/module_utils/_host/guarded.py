@@ -12,6 +12,8 @@ import os
 import time
 from collections.abc import Callable, Iterator
 
+from ansible.module_utils.common.warnings import warn
+
 from .._common import constants, wait
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import maintenance, membership
@@ -19,7 +21,7 @@ from .._etcd.client import Member
 from .._etcd.cluster import EtcdCluster
 from .._etcd.lock import Lock
 from .._kubernetes import client as kube_api
-from . import api_servers, pod_logs, stopped_pods, systemd
+from . import api_servers, kube_vip, pod_logs, stopped_pods, systemd
 
 _NODE_LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
@@ -38,6 +40,8 @@ def turn(
     full: bool = False,
 ) -> Iterator[None]:
     """Hold the lock in etcd, and check under it that the cluster can spare what stops on this host.
+
+    If an API server or a member stops, the virtual IP of kube-vip first moves to another host.
 
     Args:
         patience: seconds to wait for the lock.
@@ -70,7 +74,15 @@ def turn(
             refuse([problem(cluster.members())])
         if api_server:
             spare_api_server(patience if others_seconds is None else others_seconds)
+        if api_server or member:
+            hand_over_virtual_ip()
         yield
+
+
+def hand_over_virtual_ip() -> None:
+    """Only plans refuse a missing standby. Here it is a warning, because this restart may be its repair."""
+    if problem := kube_vip.hand_over():
+        warn(str(problem))
 
 
 def spare_api_server(patience: float) -> None:

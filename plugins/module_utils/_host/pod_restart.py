@@ -20,7 +20,7 @@ from .._etcd import client as etcd
 from .._etcd import maintenance, space
 from .._etcd.cluster import EtcdCluster
 from .._kubernetes import client as kube_api
-from . import guarded, static_pods, stopped_pods, systemd
+from . import guarded, kube_vip, static_pods, stopped_pods, systemd
 
 # A program reads these files when it starts. Some programs also follow changes of some of them.
 _FILES = re.compile(rf"""(?:{constants.KUBERNETES}|{constants.KUBELET}/pki)/[\w./-]+\.(?:crt|key|conf|pem)\b""")
@@ -74,6 +74,8 @@ def restart(pod: str, host: str, run: systemd.Runner, patience: float, also_read
         _restart_member(host, run, patience)
     elif kube_api.local_is_ready():
         with guarded.turn(patience, api_server=pod == _API_SERVER):
+            if pod == kube_vip.POD:
+                guarded.hand_over_virtual_ip()
             _restart(pod, host, run, patience, also_reads)
     else:  # etcd may have no quorum
         _restart(pod, host, run, patience, also_reads)
@@ -132,9 +134,13 @@ def change_member(
     def is_healthy() -> bool:
         return is_healthy_member(name, cluster, full=full)
 
-    def problem(log: str, _restored: bool) -> Problem:
+    def problem(log: str, is_back: bool) -> Problem:
         found = f"it not healthy after a change of its manifest (its log ends with: {log})"
-        action = "Its old manifest was restored. See the kubelet's journal and etcd's log, and correct the cause."
+        if is_back:
+            outcome = "and the member is healthy again"
+        else:
+            outcome = "but the member is still down. Restart no other member. recover.yml shows how to repair it"
+        action = f"Its old manifest was restored, {outcome}. See the kubelet's journal and etcd's log for the cause."
         return Problem(name, f"etcd member {name}", found, "it healthy", action, "EtcdMemberUnhealthy")
 
     serves = bool(_pids(_API_SERVER))

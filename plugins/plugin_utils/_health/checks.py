@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._state import unfinished
-from . import add_ons, charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, working
+from . import add_ons, charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, standby, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 
 ALL: Sequence[Check] = (
@@ -113,6 +113,8 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
     ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
     # A member on a host that does not answer also keeps the others from restarting.
     ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]
+    # A renewal is also the repair of a kube-vip whose certificate has expired.
+    ours += [Finding(WARN, finding.problem) for finding in standby.before_api_server_restarts(state, hosts)]
     if system_pods:
         needed = [working.new_pods, drift.mounted_config_maps, restarts.permissions]
         ours += [one for one in run(state, needed) if one.status == FAIL]

@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.reboot import POS
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, reserves, restarts, running
+from .._health import drift, reserves, restarts, running, standby
 from .._health.finding import State
 from .._input.wanted import Wanted
 from .._state import conflicts
@@ -101,6 +101,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     surprises = (one for one in restarts.next_start.function(state) if one.problem.host in made.hosts)
     rolling.look_first(made, state, [*found, *surprises], drained & cluster.nodes.keys())
+    made.add(standby.before_reboots(state, made.hosts), wanted.needs)
     if made.hosts.keys() & (wanted.control_plane | wanted.etcd) - wanted.workers:
         made.refusals += rolling.unhealthy_members(state, starting)
         made.refusals += rolling.missing_control_planes(made, state)

@@ -29,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import drift, restarts
+from .._health import drift, restarts, standby
 from .._health.finding import State
 from .._input import installation, runtimes
 from .._input.wanted import Wanted
@@ -294,6 +294,7 @@ def _look_first(made: Upgrade, state: State) -> None:
         findings.append(Finding(FAIL, problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))
     findings += each(FAIL, health.problems(state, [drift.kubelets_by_hand], {*rewritten, *made.kubelets}))
     findings += each(WARN, new_version.surprises(state, rewritten, made.path))
+    findings += standby.before_api_server_restarts(state, rewritten)
     rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 
 

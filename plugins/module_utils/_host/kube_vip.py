@@ -1,0 +1,110 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Move the virtual IP of kube-vip to another control plane, before something stops on this one."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+from .._common import wait
+from .._common.files import WRITTEN, read_text
+from .._common.https_json import RequestFailed
+from .._common.problems import Problem, some
+from .._kubernetes import client as kube_api
+from .._kubernetes import leaders, lease_transfer
+from . import api_servers, commands, leftovers, static_pods, virtual_ip_probe
+
+POD = "kube-vip"
+
+_LEASE = f"{leaders.LEASES}/plndr-cp-lock"
+# With our manifest, a standby reads the Lease at least every 2.2 s, and a holder gives up after 7 s without a renewal.
+_OFFER_SECONDS = 4.0
+_SEARCH_SECONDS = 30.0
+_START_SECONDS = 15.0
+
+
+def held_address() -> str:
+    """Return the virtual IP if the collection's kube-vip has it on this host, and otherwise an empty text."""
+    manifest = read_text(virtual_ip_probe.KUBE_VIP_MANIFEST) or ""
+    settings = leftovers.kube_vip(manifest)
+    if settings is None or not manifest.startswith(WRITTEN):
+        return ""
+    if not _pids():  # a killed kube-vip leaves its address behind, and renews no Lease
+        return ""
+    address = settings[0].partition("/")[0]
+    return address if virtual_ip_probe.has(virtual_ip_probe.interfaces(), address) else ""
+
+
+def hand_over() -> Problem | None:
+    """Give the virtual IP to a control plane whose API server is ready, or return why this host keeps it.
+
+    The only control plane keeps it without a problem.
+    """
+    address = held_address()
+    if not address:
+        return None
+    try:
+        api = kube_api.local_admin()
+        standbys = api_servers.other_api_servers(api)
+        if not standbys:
+            return None
+        if not wait.result(lambda: _transfer_lease(api, standbys), _SEARCH_SECONDS, pause=1.0):
+            return _no_standby(address, f"no working kube-vip with a ready API server on {some(sorted(standbys))}")
+    except RequestFailed as error:
+        return _no_standby(address, f"a failed request ({error})")
+    _restart()
+    return None
+
+
+def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:
+    # Most operations restart the hosts in this order, so the address tends to go to one that has had its turn.
+    for node, node_address in sorted(standbys.items()):
+        if not api_servers.ready(node_address):
+            continue
+        if lease_transfer.transfer(api, _LEASE, api_servers.own_name(), node, _OFFER_SECONDS):
+            return True
+    return False
+
+
+def _restart() -> None:
+    """End kube-vip, which would announce the address for some more seconds, and wait until it is a standby again."""
+    former = _pids()
+    for pid in former:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGTERM)
+
+    def has_started() -> bool:
+        return bool(_pids() - former)
+
+    if wait.until(has_started, _START_SECONDS):
+        return
+    # After several ends, the kubelet waits for up to five minutes. Its own restart resets that.
+    with contextlib.suppress(OSError, subprocess.SubprocessError):
+        commands.output("systemctl", "try-restart", "kubelet.service")
+    wait.until(has_started, _START_SECONDS)
+
+
+def _pids() -> set[int]:
+    """Return the processes of the static pod. Another kube-vip on this host may announce Services."""
+    pids = set()
+    for pid, _flags in static_pods.processes(POD):
+        with contextlib.suppress(OSError):
+            if b"cp_enable=true" in Path(f"/proc/{pid}/environ").read_bytes().split(b"\0"):
+                pids.add(pid)
+    return pids
+
+
+def _no_standby(address: str, found: str) -> Problem:
+    return Problem(
+        host=api_servers.own_name(),
+        subject=f"virtual IP {address}",
+        found=found,
+        expected="another control plane that takes it",
+        action="The API is unavailable while this host's API server is down. health.yml shows what the others lack.",
+        code="NoStandby",
+    )

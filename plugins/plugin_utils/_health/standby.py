@@ -1,0 +1,117 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whether another host takes over the control plane endpoint while one is down. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
+
+from .._state import unfinished
+from .finding import FAIL, WARN, Finding, NotObserved, State
+
+_CODE = "NoStandby"
+
+
+def before_api_server_restarts(state: State, hosts: Collection[str]) -> list[Finding]:
+    """Return why clients would lose the API while the API server of one of these hosts is down."""
+    return _findings(state, [*_kube_vip(state, hosts), *_server_lists(state, hosts)])
+
+
+def before_reboots(state: State, hosts: Collection[str]) -> list[Finding]:
+    """Return why clients would lose the API while one of these hosts is down."""
+    return before_api_server_restarts(state, hosts) + _findings(state, [*_keepalived(state, hosts)])
+
+
+def _findings(state: State, problems: list[Problem]) -> list[Finding]:
+    # The standby may be the host that an interrupted run has taken down. This run first waits for it.
+    resumes = state.control_planes and unfinished.cordoned(state.api)
+    return [Finding(WARN if resumes else FAIL, problem) for problem in problems]
+
+
+def _kube_vip(state: State, hosts: Collection[str]) -> Iterator[Problem]:
+    if not state.wanted.virtual_ip or not state.wanted.virtual_ip.in_pods:
+        return
+    try:
+        # The API also shows the pods of hosts outside of --limit.
+        pods = {pod.name: pod for pod in state.cluster.pods}
+    except NotObserved:
+        return
+    nodes = [name for name, node in state.api.nodes.items() if node["control_plane"]]
+    faults = {state.host_of(node): _fault_of_pod(pods.get(f"kube-system/kube-vip-{node}")) for node in nodes}
+    yield from _holders_without_standby(state, hosts, faults)
+
+
+def _fault_of_pod(pod: components.Pod | None) -> str:
+    if pod is None:
+        return "kube-vip does not run"
+    if pod.reason:
+        return f"kube-vip: {components.with_log(pod.reason, pod.log)}"
+    return ""
+
+
+def _keepalived(state: State, hosts: Collection[str]) -> Iterator[Problem]:
+    if not state.wanted.virtual_ip or state.wanted.virtual_ip.in_pods:
+        return
+    faults = {host: _fault_of_load_balancer(state, host) for host in state.wanted.virtual_ip_hosts}
+    yield from _holders_without_standby(state, hosts, faults)
+
+
+def _fault_of_load_balancer(state: State, host: str) -> str:
+    if host not in state.hosts:  # the run has not asked it
+        return ""
+    for name in ("keepalived", "haproxy"):
+        program = state.hosts[host].programs.get(name)
+        if program is None or program.error:
+            return f"{name} does not run"
+    return ""
+
+
+def _holders_without_standby(state: State, hosts: Collection[str], faults: dict[str, str]) -> Iterator[Problem]:
+    for host in sorted(state.looks.keys() & set(hosts)):
+        if not state.looks[host].virtual_ip.get("has_address"):
+            continue
+        others = {other: fault for other, fault in sorted(faults.items()) if other != host}
+        if not others or not all(others.values()):
+            continue
+        details = "; ".join(f"on {other}, {fault}" for other, fault in others.items())
+        yield Problem(
+            host=host,
+            subject="virtual IP",
+            found=f"no other host that can take it ({details})",
+            expected="at least one",
+            action="The API would be unavailable during this host's restart. "
+            f"Run site.yml{state.version_option}, or repair these programs.",
+            code=_CODE,
+        )
+
+
+def _server_lists(state: State, hosts: Collection[str]) -> Iterator[Problem]:
+    """Find load balancers and node-local proxies that know only one of several API servers."""
+    if not state.control_planes:
+        return
+    addresses = {node.get("address") for node in state.api.nodes.values() if node["control_plane"]}
+    if len(addresses) < 2:
+        return
+    for host in sorted(state.control_planes.keys() & set(hosts)):
+        only_this = {state.looks[host].address}
+        proxies = [name for name in state.looks if _servers_of(state, name) & addresses == only_this]
+        if proxies:
+            yield Problem(
+                host=host,
+                subject="API server",
+                found=f"no other server in the HAProxy of {some(proxies)}",
+                expected="all control planes",
+                action=f"Their clients would lose the API during this host's restart. Run site.yml{state.version_option}.",
+                code=_CODE,
+            )
+
+
+def _servers_of(state: State, host: str) -> set[str]:
+    observation = state.looks[host]
+    if host in state.wanted.load_balancers:
+        return set(observation.back_ends)
+    return set(observation.proxy_servers) if state.wanted.local_proxy else set()

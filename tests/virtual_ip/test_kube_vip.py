@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Planned restarts with the real kube-vip. NETWORK_IMAGES/kube-vip has its image from `docker save`."""
+
+import contextlib
+import os
+from pathlib import Path
+
+import pytest
+from release import upgrade_arguments, upgrade_target
+from support import (
+    api,
+    eventually,
+    findings,
+    host,
+    import_images,
+    playbook,
+    rewritten,
+    succeed,
+    wait_until_ready,
+)
+from traffic import Writer
+
+ARCHIVES = sorted(Path(os.environ.get("NETWORK_IMAGES", ""), "kube-vip").glob("*.tar"))
+CONTROL_PLANES = ("cp1", "cp2", "cp3")
+ADDRESS = "10.210.0.10"
+MANIFEST = "/etc/kubernetes/manifests/kube-vip.yaml"
+HANDOVER = "tests/virtual_ip/handover.yml"
+REBOOT = "playbooks/reboot.yml"
+LONGEST_GAP_SECONDS = 3
+"""Without a handover, the address moves only after its Lease of ten seconds has expired."""
+
+pytestmark = [
+    pytest.mark.state("empty", older=True),
+    pytest.mark.skipif(not ARCHIVES, reason="needs NETWORK_IMAGES=DIR with kube-vip/*.tar"),
+]
+
+
+@pytest.fixture(scope="module")
+def run(boot, tmp_path_factory):
+    def change(everything):
+        everything["children"] = {"control_plane": {"hosts": dict.fromkeys(CONTROL_PLANES)}}
+        everything["vars"] |= {"cluster_virtual_ip_provider": "kube-vip", "cluster_control_plane_schedulable": True}
+
+    boot(*CONTROL_PLANES)
+    import_images(CONTROL_PLANES, ARCHIVES)
+    inventory = rewritten(tmp_path_factory.mktemp("inventory"), change)
+    succeed(playbook(inventory=inventory))
+    wait_until_ready()
+    return lambda book, *argv: playbook(*argv, book=book, inventory=inventory)
+
+
+def holder():
+    (name,) = (name for name in CONTROL_PLANES if host(name).check_output(f"ip -oneline address show to {ADDRESS}"))
+    return name
+
+
+def standbys():
+    return sorted(set(CONTROL_PLANES) - {holder()})
+
+
+@contextlib.contextmanager
+def without_outage(label):
+    with Writer(label, per_second=4) as writer:
+        yield
+        writer.goes_on()
+    print(f"{label}: the longest gap between two writes is {writer.longest_gap:.1f} s")
+    assert writer.lost() == writer.wrong == []
+    assert writer.longest_gap < LONGEST_GAP_SECONDS, writer.gap_began
+
+
+def set_wrong_interface(names):
+    def has_ended_twice(name):
+        pod = api().find(f"/api/v1/namespaces/kube-system/pods/kube-vip-{name}") or {}
+        containers = pod.get("status", {}).get("containerStatuses", [])
+        return "ens70" in str(pod) and any(container["restartCount"] >= 2 for container in containers)
+
+    for name in names:
+        host(name).check_output(f"sed '/name: vip_interface/{{n;s/value: .*/value: ens70/}}' {MANIFEST} >/etc/wrong")
+        host(name).check_output(f"mv /etc/wrong {MANIFEST}")
+    eventually(lambda: all(map(has_ended_twice, names)), "kube-vip ends at each start")
+
+
+def test_handover_passes_over_a_standby_that_hangs(run):
+    first, (hanging, working) = holder(), standbys()
+    assert succeed(run(HANDOVER, "--check")).changed == {first: 1, hanging: 0, working: 0}
+    assert holder() == first
+    host(hanging).check_output("pkill -STOP -x kube-vip")
+    try:
+        with without_outage("handover"):
+            succeed(run(HANDOVER, "--limit", first))
+    finally:
+        host(hanging).check_output("pkill -CONT -x kube-vip")
+    assert holder() == working
+    assert succeed(run(HANDOVER, "--limit", first)).changes == set()
+
+
+def test_holder_without_a_standby_is_not_taken_down_until_site_has_repaired_one(run):
+    only = holder()
+    reboot = (REBOOT, "--check", "--limit", only, "-e", "reboot_force=true")
+    set_wrong_interface(standbys())
+    with without_outage("no-standby"):
+        refusals = [
+            run(*reboot),
+            run("playbooks/upgrade.yml", "--check", *upgrade_arguments()),
+            run("playbooks/remove_node.yml", "-e", f"remove_node_name={only}"),
+        ]
+    for refused in refusals:
+        assert "[NoStandby]" in str(refused.failures), refused.output
+        assert refused.changes == set()
+    assert holder() == only
+    succeed(run("site.yml"))
+    wait_until_ready()
+    assert "[NoStandby]" not in succeed(run(*reboot)).output
+
+
+def test_reboot_of_the_holder(run):
+    first = holder()
+    with without_outage("reboot"):
+        succeed(run(REBOOT, "--limit", first, "-e", "reboot_force=true"))
+    assert holder() != first
+
+
+def test_upgrade(run):
+    with without_outage("upgrade"):
+        upgraded = succeed(run("playbooks/upgrade.yml", *upgrade_arguments()))
+    assert "[NoStandby]" not in upgraded.output
+    assert api().get("/version")["gitVersion"] == f"v{upgrade_target()}"
+    health = succeed(run("playbooks/health.yml", *upgrade_arguments()))
+    assert findings(health) == set(), health.output
+
+
+def test_removal_of_the_holder(run):
+    first, version = holder(), api().get("/version")["gitVersion"]
+    with without_outage("removal"):
+        succeed(
+            run("playbooks/remove_node.yml", "-e", f"remove_node_name={first} cluster_kubernetes_version={version}")
+        )
+    assert api().find(f"/api/v1/nodes/{first}") is None
+    assert holder() != first
