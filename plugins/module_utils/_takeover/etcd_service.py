@@ -178,7 +178,9 @@ class Service:
 
         def problem(log: str, _restored: bool) -> Problem:
             found = f"not healthy as a pod (its log ends with: {log})"
-            action = f"{SERVICE} runs it again, and the next members stay. Correct the cause, and run again."
+            is_back = wait.until(lambda: self._is_healthy(self._flags["name"]), 0.0)
+            outcome = "runs it again" if is_back else "was started again, but the member is still down"
+            action = f"{SERVICE} {outcome}, and the next members stay. Correct the cause, and run again."
             return Problem(self._host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy")
 
         name = own.name if (own := self._own()) else ""
