@@ -49,6 +49,10 @@ def test_ca_is_replaced_while_the_cluster_serves() -> None:
         eventually(answers, "the API answers")
         for name in NODES:
             eventually(lambda name=name: node_is_ready(name), f"{name} is Ready")
+        if stage == 1:
+            report = run_playbook(book="playbooks/health.yml").output
+            assert "[UnfinishedCA]" in report
+            assert "[ChangedByHand]" not in report, report
     api().delete(f"{PODS}/old")
     assert not works(before)
     assert cluster_id() != former

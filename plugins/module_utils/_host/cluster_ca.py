@@ -177,7 +177,14 @@ def keep_signing() -> None:
     """After kubeadm has written the manifest. A controller manager does not start with a signing file of two CAs."""
     manifest = read_text(_MANIFEST) if os.path.exists(pki.SIGNING_CA) else None
     if manifest:
-        write({_MANIFEST: _SIGNER.sub(rf"\g<1>{pki.SIGNING_CA}", manifest)})
+        write({_MANIFEST: as_in_rotation(manifest)})
+
+
+def as_in_rotation(manifest: str) -> str:
+    """Return kubeadm's manifest with the signing file of a CA rotation, if this host is in one."""
+    if not os.path.exists(pki.SIGNING_CA):
+        return manifest
+    return _SIGNER.sub(rf"\g<1>{pki.SIGNING_CA}", manifest)
 
 
 def write(files: dict[str, str]) -> None:

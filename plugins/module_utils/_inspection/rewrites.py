@@ -23,7 +23,7 @@ from .._common import constants, versions
 from .._common.files import find_program, read_text
 from .._common.https_json import Document, RequestFailed
 from .._common.proxy import without_proxy
-from .._host import own_node, static_pods
+from .._host import cluster_ca, own_node, static_pods
 from .._kubeadm import patches
 from .._kubernetes import components, object_diff
 from .._kubernetes.client import KubeApi
@@ -108,7 +108,7 @@ def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, f
         manifest = read_text(f"{constants.MANIFESTS}/{name}.yaml")
         if not manifest:
             return nothing
-        texts = (manifest, _written(name, cluster, version, files))
+        texts = (manifest, cluster_ca.as_in_rotation(_written(name, cluster, version, files)))
         if len({re.sub(r"(?m)^ +- --initial-cluster(-state)?=.*\n", "", text) for text in texts}) == 1:
             return nothing
         # Hosts have no library for YAML.
