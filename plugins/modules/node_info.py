@@ -526,6 +526,7 @@ def main() -> None:
     kind["second_address"] = node_address.second(links, address, options["virtual_ip"])
     # On a node, the plan does not need them, and the number of routes grows with the cluster.
     kind["networks"] = [] if found["kubeadm_files"] else machine.host_networks()
+    kind["bridge_subnets"] = machine.bridge_subnets(links)
     kind["interface"] = node_address.name(links, address)
     kind["link"] = node_address.link(links, address)
     ports = {*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, options["etcd_client_port"]}

@@ -274,6 +274,12 @@ def networks(addresses: str, routes: str) -> list[dict[str, str]]:
     ]
 
 
+def bridge_subnets(links: list[dict[str, Any]]) -> list[str]:
+    """Return the pod ranges that pod networks have given their interfaces, from the result of ``ip -json address``."""
+    bridges = [link for link in links if link.get("ifname") in ("cni0", "kube-bridge", "flannel.1")]
+    return [found["network"] for found in networks(json.dumps(bridges), "[]")]
+
+
 def host_networks() -> list[dict[str, str]] | None:
     """See ``networks``; None if the program ip is missing or fails."""
     try:

@@ -41,7 +41,6 @@ EARLY = frozenset(
         *("etcd_client", "dns"),
     )
 )
-_BRIDGES = ("cni0", "kube-bridge", "flannel.1")
 
 
 @dataclass(frozen=True)
@@ -178,13 +177,9 @@ def _why_pods_end(made: Restore, look: Observation, node: Mapping[str, Any] | No
     if look.ca and made.keys.ca not in (look.ca, *look.kubelet.get("other_cas", ())):
         return "they trust another CA"
     subnets = [ipaddress.ip_network(one) for one in node.get("subnets", ())]
-    own = [
-        one["network"]
-        for one in look.machine.get("networks") or ()
-        if one["device"] in _BRIDGES and one["kind"] == "address"
-    ]
+    own = look.machine.get("bridge_subnets", ())
     fits = all(any(ipaddress.ip_network(one).overlaps(subnet) for subnet in subnets) for one in own)
-    return "" if fits or not node else f"their node has another subnet in {made.source.title}"
+    return "" if fits or not subnets else f"their node has another subnet in {made.source.title}"
 
 
 def _can_stay(made: Restore, host: str, look: Observation) -> bool:

@@ -203,9 +203,7 @@ def test_workers_join_again_if_only_the_former_ca_is_left(world):
 
 def test_nodes_that_were_added_or_replaced_lose_their_pods_and_removed_ones_leave(world):
     world.source.nodes["gone"] = world.source.nodes.pop("w1")
-    world.change(
-        "w2", machine=MACHINE | {"networks": [{"device": "cni0", "kind": "address", "network": "10.244.7.0/24"}]}
-    )
+    world.change("w2", machine=MACHINE | {"bridge_subnets": ["10.244.7.0/24"]})
     made = world.restore(f"{ID}-1")
     assert (made.losing.keys(), made.deleted, made.staying) == ({"w1", "w2"}, ["gone"], set())
 
