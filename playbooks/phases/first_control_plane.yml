@@ -66,6 +66,23 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
 
+# If a later step fails, the user needs the kubeconfig to find the cause.
+- name: Give the administrator access
+  hosts: plan_initialise:plan_join:plan_charts:plan_dns
+  gather_facts: false
+  tasks:
+    - name: Write the kubeconfig of a new cluster, or a missing one
+      ansible.builtin.import_role:
+        name: kubeadm.ha.cluster_verify
+        tasks_from: _access
+        rolespec_validate: false # it would run for each host
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      ignore_errors: true # noqa: ignore-errors - the verification tries again
+      when:
+        - not ansible_check_mode and recover_made is not defined
+        - groups.plan_initialise | default([]) is truthy or cluster_verify_kubeconfig | expanduser is not exists
+
 - name: Apply the objects of the pod network
   hosts: plan_network
   gather_facts: false

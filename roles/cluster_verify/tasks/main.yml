@@ -12,15 +12,9 @@
   register: __cluster_verify_health
 
 - name: Write the kubeconfigs of the administrator and of users
-  kubeadm.ha.kubeconfigs:
-    path: "{{ cluster_verify_kubeconfig }}"
-    endpoint: "{{ lookup('kubeadm.ha.endpoint', external=true) if cluster_load_balancer | default('', true) == 'local' else cluster_verify_endpoint }}"
-    nodes: "{{ __cluster_verify_health.nodes }}"
-    ca_hash: "{{ __cluster_verify_health.ca | default('', true) }}"
-    cluster: "{{ cluster_verify_cluster_name }}"
-    users: "{{ cluster_verify_users }}"
-    oidc: "{{ cluster_oidc | default({}, true) }}"
-    user_bindings: "{{ __cluster_verify_health.user_bindings }}"
+  ansible.builtin.import_tasks: _kubeconfigs.yml
+  vars:
+    __cluster_verify_with_users: true
 
 - name: Print a summary
   ansible.builtin.debug:
