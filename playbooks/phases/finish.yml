@@ -16,7 +16,7 @@
       register: __site_charts
       vars:
         ansible_pipelining: true # otherwise Ansible writes the values to a temporary file on the host
-      # With a pod network, the run goes on and fails at its end. The user needs the kubeconfig to find the cause.
+      # With a pod network, the run goes on and fails at its end.
       ignore_errors: true # noqa: ignore-errors
 
     - name: Fail without a pod network
@@ -32,6 +32,7 @@
     - name: Move pods that share a node
       kubeadm.ha.cluster_dns:
         nodes: "{{ cluster_plan_made.nodes }}"
+        after_drains: true # like a cordon, the taint of a node without a network leaves no trace
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
 

@@ -210,7 +210,9 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
     if plan.api_host:
         names = {nodes[host].node_name for host in joining(plan)}
         plan.cordoned = [name for name in cordoned(nodes[plan.api_host]) if name in names]
-        plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns)
+        plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns) or _dns_waits_for_network(
+            wanted, nodes[plan.api_host], nodes
+        )
     _pass_over_prepared(plan, seen)
     for host in with_other_version(plan, wanted, seen):  # only upgrade.yml changes their binaries
         plan.steps[host] = replace(
@@ -332,6 +334,21 @@ def _spreads_dns(plan: Plan, wanted: Wanted, dns: Mapping[str, Any]) -> bool:
         deployed = phases.first_missing_phase({*INIT_PHASES} - {"addon/coredns"}, wanted.skip_phases) is not None
         return joins and deployed and wanted.network != pod_network.NONE
     return bool(dns.get("movable") or (joins and dns.get("crowded")))
+
+
+def _dns_waits_for_network(wanted: Wanted, cluster: Observation, nodes: Mapping[str, Observation]) -> bool:
+    """Whether the places of the DNS pods are still open, as after a build that has stopped without a pod network."""
+    if (
+        wanted.details.recovers
+        or wanted.network == pod_network.NONE
+        or len(nodes) < 2
+        or cluster.dns.get("pods", 0) < 2
+    ):
+        return False
+    if not cluster.dns["ready"]:
+        return True
+    all_ready = all(cluster.nodes.get(node.node_name, {}).get("ready") for node in nodes.values())
+    return bool(cluster.dns["crowded"]) and not all_ready
 
 
 def _addresses(wanted: Wanted, seen: Mapping[str, Observation | None]) -> dict[str, str]:

@@ -62,3 +62,9 @@ def test_new_node_allows_to_spread_dns(dns: dict[str, Any], spreads: bool) -> No
 def test_dns_without_a_ready_pod_is_a_warning() -> None:
     found = made(SimulatedCluster(1, 0).converge(), {**SPREAD, "ready": [], "starting": {"a": "ErrImagePull"}})
     assert "cluster DNS: found 0 of 2 pods Ready (a: ErrImagePull)" in describe(found.warnings)
+
+
+@pytest.mark.parametrize(("workers", "spreads"), [(1, True), (0, False)])
+def test_continued_build_spreads_pods_that_still_wait_for_the_network(workers: int, spreads: bool) -> None:
+    pending = {**SPREAD, "ready": [], "starting": {"a": "Pending", "b": "Pending"}}
+    assert made(SimulatedCluster(1, workers).converge(), pending).spreads_dns is spreads
