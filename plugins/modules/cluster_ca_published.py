@@ -55,6 +55,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.published_ca import PublishedCA
 
@@ -77,7 +78,8 @@ def main() -> None:
         published = PublishedCA(kube_api.local_admin(), read_text(constants.CLUSTER_CA) or "")
         objects = published.differing()
         if not module.check_mode:
-            published.publish(module.params["timeout_seconds"])
+            with awaited_pods.explaining(awaited_pods.of_system):
+                published.publish(module.params["timeout_seconds"])
         former = published.former_pods()
         if former and published.several:
             module.warn(str(not_restarted(former)))

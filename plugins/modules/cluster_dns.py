@@ -55,12 +55,14 @@ moved:
 """
 
 import time
+from collections.abc import Callable
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, message
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Refusal, message
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_network
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 
@@ -96,8 +98,8 @@ class Spread:
         to_come = set(self._names) - {node["metadata"]["name"] for node in nodes}
         return bool(dns["movable"] or (dns["crowded"] and to_come))
 
-    def run(self, patience: float) -> None:
-        """Move pods, and wait until all are Ready. Also return if no pod has moved in time.
+    def run(self, patience: float, is_futile: Callable[[], bool] = lambda: False) -> None:
+        """Move pods, and wait until all are Ready. Also return if no pod has moved in time, or waiting is futile.
 
         Raises:
             Refusal: pods have moved, and not all of them are Ready in time.
@@ -105,7 +107,7 @@ class Spread:
         """
         deadline = time.monotonic() + patience
         while not self.refused:
-            late = time.monotonic() >= deadline
+            late = time.monotonic() >= deadline or (not self.moved and is_futile())
             try:
                 if self._settles(late=late):
                     return
@@ -168,9 +170,11 @@ def main() -> None:
         if module.check_mode:
             changed = spread.is_needed()
         else:
-            spread.run(module.params["timeout_seconds"])
+            network = blocked_network.Watch(kube_api.local_admin, names)
+            with awaited_pods.explaining(awaited_pods.of_system):
+                spread.run(module.params["timeout_seconds"], network.is_blocked)
             changed = bool(moved)
-    except (RequestFailed, Refusal, ValueError) as error:
+    except (RequestFailed, Failure, ValueError) as error:
         module.fail_json(msg=message(error), changed=bool(moved), moved=moved)
     if spread.refused:
         module.warn(

@@ -54,7 +54,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, components
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, published_endpoint
 
@@ -80,9 +80,10 @@ def main() -> None:
         changes += published_endpoint.changes(kube_api.local_admin(), endpoint, module.params["timeout_seconds"])
         if changes and not module.check_mode:
             kube_api.kubelet_api(endpoint).get("/version")
-            expect_leaders(kube_api.local_admin(), module.params["timeout_seconds"])
-            for change in changes:
-                change.apply()
+            with awaited_pods.explaining(awaited_pods.of_system):
+                expect_leaders(kube_api.local_admin(), module.params["timeout_seconds"])
+                for change in changes:
+                    change.apply()
     subjects = [change.subject for change in changes]
     module.exit_json(changed=bool(changes), changed_objects=subjects, diff=[change.diff() for change in changes])
 

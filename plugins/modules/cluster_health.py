@@ -15,7 +15,8 @@ description:
   - If cluster DNS has pods, one of them must be Ready, unless they wait for a drained node. The module warns if one
     node has most of them.
   - Warns about NetworkPolicy objects that the pod network ignores.
-  - Fails with all problems that remain after O(timeout_seconds).
+  - Fails with all problems that remain after O(timeout_seconds). The pods that it waited for come first, with their
+    events and last log lines. It fails earlier if the pod network can never start on one of the O(nodes).
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -56,7 +57,7 @@ options:
     description:
       - Also wait until the cluster works. It needs leaders, and no crashing pod of the control plane or of kube-proxy
         on the O(nodes). With O(ready), this host must also reach a Service, cluster DNS and its pods.
-      - Other critical pods that are not Ready cause warnings.
+      - Other critical pods that are not Ready cause warnings, unless they are only starting.
     type: bool
     version_added: 1.1.0
     default: false
@@ -138,6 +139,7 @@ import time
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -145,14 +147,20 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, describe
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, cluster_facts, own_node, pod_routes
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, verdicts, verification
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import (
+    awaited_pods,
+    blocked_network,
+    components,
+    verdicts,
+    verification,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, pods, users
@@ -295,22 +303,24 @@ def main() -> None:
         supports_check_mode=True,
     )
     deadline = time.monotonic() + module.params["timeout_seconds"]
+    network = blocked_network.Watch(kube_api.local_admin, module.params["nodes"] if module.params["ready"] else [])
     while True:
         found, problems = look(module.params)
         is_last, warnings = module.check_mode or time.monotonic() >= deadline, []
         if not module.check_mode and found["nodes"] and (is_last or not problems):
             errors, warnings = not_working(module.params, found["nodes"])
             problems += errors
-        if is_last or not problems:
+        if is_last or not problems or network.is_blocked():
             break
         time.sleep(1)
     if problems and not module.check_mode:
-        module.fail_json(msg=describe(problems))
+        evicted = partial(awaited_pods.of_workloads, workloads=module.params["workloads"])
+        module.fail_json(msg=awaited_pods.explain(problems, evicted, awaited_pods.of_system))
     try:
         if module.params["leaders"] and not module.check_mode:
             problems = leaders.wait_for(kube_api.local_admin(), components.electing(), module.params["timeout_seconds"])
             if problems:
-                module.fail_json(msg=describe(problems))
+                module.fail_json(msg=awaited_pods.explain(problems, awaited_pods.of_system))
         found["workloads"] = pods.workloads_on(kube_api.local_admin(), module.params["drains"])
         found["user_bindings"] = [one.as_dict() for one in users.bound(kube_api.local_admin())]
     except RequestFailed as error:

@@ -107,11 +107,13 @@ action:
 
 import base64
 import json
+from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases, rendered
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
@@ -149,7 +151,12 @@ def main() -> None:
         if options["state"] == "present" and not options["digest"]:
             options["digest"] = releases.digest(module.sha256(options["chart"]), options["packed_text"] or values)
         release = change.Change(module, kube_api.local_admin(), values, lock)
-        action = release.make()
+        try:
+            action = release.make()
+        except change.WaitFailed as failure:
+            own_pods = partial(awaited_pods.of_namespace, namespace=options["namespace"])
+            hide = partial(rendered.hidden, values=values)
+            module.fail_json(msg=awaited_pods.explain(failure.problems, own_pods, awaited_pods.of_system, hide=hide))
     module.exit_json(changed=bool(action), action=action, diff=release.diffs)
 
 

@@ -23,7 +23,8 @@ options:
       - V(begin) changes kube-proxy's ConfigMap, and restarts no pod. Then all nodes wait.
       - V(restart) replaces the pod of a node that waits.
       - V(clean) waits for the rules of the new pod, removes those of the other modes, and connects to a Service. It
-        runs on the node, and all other steps run on a control plane.
+        runs on the node, and all other steps run on a control plane. With Calico 3.32 or later, it also waits for
+        calico-node, which changes its data plane.
       - V(done) records that the node no longer waits.
       - V(undo) is V(begin) with the former configuration.
     type: str
@@ -68,8 +69,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_logs, proxy_rules
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods, proxy_mode
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, probes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import calico, pods, proxy_mode
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi, is_ready, local_admin
 
 STEADY_SECONDS = 5  # kube-proxy has no readiness probe
@@ -115,6 +116,13 @@ def try_service(api: KubeApi, node: str) -> None:
     refuse(probes.problems(node, probes.SERVICE, {address: error}))
 
 
+def wait_for_calico(module: AnsibleModule, api: KubeApi, node: str) -> None:
+    """It only warns, because the probe pod decides whether the node works."""
+    if not calico.wait_until_settled(api, node, module.params["timeout_seconds"]):
+        for problem in awaited_pods.report(api, awaited_pods.of_network(api, node)):
+            module.warn(str(problem))
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -143,6 +151,7 @@ def main() -> None:
         for change in () if module.check_mode else changes:
             change.apply()
         if step == "clean" and not module.check_mode:
+            wait_for_calico(module, api, node)
             try_service(api, node)  # before the removal, the old rules could have answered
     module.exit_json(
         changed=bool(changes), changes=[one.subject for one in changes], diff=[one.diff() for one in changes]

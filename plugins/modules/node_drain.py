@@ -11,7 +11,8 @@ short_description: Drain a node, or make it schedulable again
 version_added: 0.1.0
 description:
   - Runs C(kubectl drain) on a control plane. PodDisruptionBudgets are respected.
-  - If the drain fails, the module uncordons the node, unless it was cordoned before.
+  - If the drain fails, the module uncordons the node, unless it was cordoned before. The message names the
+    remaining pods, with their events and last log lines.
   - Draining deletes the data in C(emptyDir) volumes, and pods that no controller recreates. The module warns of these
     pods.
   - It does not wait for a pod that is 10 seconds past the end of its grace period, for example because of a finalizer.
@@ -110,6 +111,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.proxy import without_proxy
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import seconds_since
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods as pod_state
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready, local_admin
@@ -285,7 +287,9 @@ def main() -> None:
             result = note(cluster, options["name"], options["hook"], check_mode=module.check_mode)
         else:
             owner = options["owner"] or USER
-            result = drain(cluster, options["name"], options["timeout_seconds"], owner, check_mode=module.check_mode)
+            name, seconds = options["name"], options["timeout_seconds"]
+            with awaited_pods.explaining(partial(awaited_pods.of_drain, node=name, seconds=seconds)):
+                result = drain(cluster, name, seconds, owner, check_mode=module.check_mode)
             if result["unmanaged"]:
                 module.warn(str(deleted(options["name"], result["unmanaged"])))
             if not module.check_mode and not result["left"]:

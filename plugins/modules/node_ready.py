@@ -50,14 +50,17 @@ name:
   sample: w1
 """
 
+from functools import partial
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
@@ -91,7 +94,9 @@ def main() -> None:
         if not module.check_mode and not wait.until(lambda: is_ready(api.get(path), boot, runtime), seconds):
             event = f"the start of its container runtime {runtime}" if runtime else "the reboot"
             found, action = f"not Ready {seconds} s after {event}", "See the kubelet's journal on that host."
-            raise Refusal([Problem(name, "node", found, "Ready", action, "NodeNotReady")])
+            problem = Problem(name, "node", found, "Ready", action, "NodeNotReady")
+            network = partial(awaited_pods.of_network, node=name)
+            raise Failure(awaited_pods.explain([problem], network, connect=lambda: api))
     module.exit_json(changed=False, name=name)
 
 

@@ -35,6 +35,11 @@ _ADVICE = {
     "deadline exceeded": "See the pods in its namespace. If they need more time, set timeout_seconds in its entry. "
     "If they wait for a hook of the chart, set wait: false.",
 }
+_FAILED_WAIT = ("deadline exceeded", "timed out waiting", "not ready", "BackoffLimitExceeded")
+
+
+class WaitFailed(Refusal):
+    """Helm has waited for the pods of a release without success."""
 
 
 class Change:
@@ -232,7 +237,8 @@ class Change:
             (advice for words, advice in _ADVICE.items() if words in error), "Correct its entry or the cause."
         )
         found, action = f"an error ({text})", f"{action} Then run the same command again."
-        return Refusal([Problem(CLUSTER, self._subject(), found, "a deployed release", action, "ReleaseFailed")])
+        failure = WaitFailed if any(words in error for words in _FAILED_WAIT) else Refusal
+        return failure([Problem(CLUSTER, self._subject(), found, "a deployed release", action, "ReleaseFailed")])
 
 
 def _mark(number: int) -> str:

@@ -5,31 +5,33 @@
 
 from __future__ import annotations
 
-import contextlib
 import datetime
 import time
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
 from .._common import constants
 from .._common.files import read_text
-from .._common.https_json import Document, RequestFailed
+from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
 from .._host import static_pods
 from .._kubernetes import client as kube_api
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
 from .._kubernetes.leaders import LEASES
-from . import logs
+from . import logs, pod_evidence
 
 _CRITICAL = ("system-node-critical", "system-cluster-critical")
 _RENEWAL_SECONDS = 3  # a leader renews its lease every 2 s
 _QUOTED_LOGS = 5
+_START_SECONDS = 120
+_HARMLESS_AT_START = ("Unhealthy", "DNSConfigForming")
 
 
 @dataclass(frozen=True)
 class Pod:
-    """A pod of the control plane, or one with a critical priority, such as those of kube-proxy and the pod network.
+    """A pod of the control plane or of the pod network, or one with a critical priority, such as that of kube-proxy.
 
     Attributes:
         name: with its namespace.
@@ -41,6 +43,8 @@ class Pod:
         restarts: how often its containers have started again.
         config_maps: those that it needs as volumes, with their namespace.
         crashed_seconds: how long ago one of them ended with an error; None if none did.
+        events: with a reason, its last warnings.
+        starting: see ``is_starting``.
     """
 
     name: str
@@ -52,6 +56,8 @@ class Pod:
     restarts: int
     crashed_seconds: float | None
     config_maps: list[str]
+    events: str = ""
+    starting: bool = False
 
 
 def seconds_since(moment: str) -> float:
@@ -60,19 +66,76 @@ def seconds_since(moment: str) -> float:
     return time.time() - then.timestamp()
 
 
-def pods(api: KubeApi, up: Collection[str]) -> list[Pod]:
-    """The critical pods, without those on other nodes than the Ready ones in ``up``."""
-    daemons = api.each("/apis/apps/v1/daemonsets")
-    namespaces = {one["metadata"]["namespace"] for one in daemons if _is_critical(one["spec"]["template"])}
+def has_live_kubelet(node: Document) -> bool:
+    """Without news from its kubelet, the condition Ready of a node is Unknown."""
+    return _ready_condition(node).get("status") in ("True", "False")
+
+
+def lacks_network(node: Document) -> bool:
+    """Whether the kubelet reports that its node is not Ready for lack of a pod network."""
+    condition = _ready_condition(node)
+    return condition.get("status") == "False" and "NetworkReady=false" in condition.get("message", "")
+
+
+def _ready_condition(subject: Document) -> Document:
+    conditions = subject.get("status", {}).get("conditions") or ()
+    return next((condition for condition in conditions if condition["type"] == "Ready"), {})
+
+
+def system_pods(api: KubeApi) -> Iterator[Document]:
+    """The active pods of the pod network, and those with a critical priority."""
+    namespaces = {"kube-system"}
+    for daemon_set in api.each("/apis/apps/v1/daemonsets"):
+        template = daemon_set["spec"]["template"]
+        if _is_critical(template) or pod_state.installs_network(template["spec"]):
+            namespaces.add(daemon_set["metadata"]["namespace"])
+    for namespace in sorted(namespaces):
+        for pod in filter(pod_state.is_active, api.each(f"/api/v1/namespaces/{namespace}/pods")):
+            if _is_critical(pod) or pod_state.is_of_network(pod):
+                yield pod
+
+
+def pods(api: KubeApi, up: Collection[str], without_network: Collection[str] = ()) -> list[Pod]:
+    """The ``system_pods`` without a node or on the Ready ones in ``up``, and the pod network's on nodes without it."""
     found: list[Pod] = []
-    failing = 0
-    for namespace in sorted({"kube-system", *namespaces}):
-        for pod in api.each(f"/api/v1/namespaces/{namespace}/pods"):
-            node = pod["spec"].get("nodeName", "")
-            if _is_critical(pod) and pod_state.is_active(pod) and (not node or node in up):
-                found.append(_describe(api, pod, quote=failing < _QUOTED_LOGS))
-                failing += bool(found[-1].reason)
+    failing: Counter[bool] = Counter()  # other pods must not use up the quotes of the pod network
+    for pod in system_pods(api):
+        node, of_network = pod["spec"].get("nodeName", ""), pod_state.is_of_network(pod)
+        if not node or node in up or (of_network and node in without_network):
+            found.append(_describe(api, pod, quote=failing[of_network] < _QUOTED_LOGS))
+            failing[of_network] += bool(found[-1].reason)
     return found
+
+
+def is_starting(pod: Document, events: list[Document]) -> bool:
+    """Whether a pod that is not Ready has just begun, and shows no fault but a probe that does not pass yet."""
+    since = _ready_condition(pod).get("lastTransitionTime") or pod["metadata"].get("creationTimestamp")
+    if not since or seconds_since(since) > _START_SECONDS:
+        return False
+    started = pod_evidence.failing_container(pod).get("state", {}).get("running", {}).get("startedAt")
+    if started and seconds_since(started) > _START_SECONDS:
+        return False
+    if pod_state.is_stuck(pod) or has_just_crashed(pod):
+        return False
+    return all(event.get("reason") in _HARMLESS_AT_START for event in pod_evidence.current_warnings(events))
+
+
+def has_just_crashed(pod: Document) -> bool:
+    return any(seconds < _START_SECONDS for seconds in _crashes(pod, "state") + _crashes(pod, "lastState"))
+
+
+def _crashes(pod: Document, state: str) -> list[float]:
+    """The seconds since each crash. The runtime reports 255 for the containers that a reboot has ended."""
+    ends = [status.get(state, {}).get("terminated") or {} for status in pod_state.containers(pod)]
+    return [seconds_since(end["finishedAt"]) for end in ends if end.get("exitCode", 0) % 255 and end["finishedAt"]]
+
+
+def _decisive_line(api: KubeApi, pod: Document) -> str:
+    """The last line of a program that still runs tells nothing, unless it is an error."""
+    after_crash = has_just_crashed(pod)
+    log = pod_evidence.log(api, pod, after_crash=after_crash)
+    is_running = "running" in pod_evidence.failing_container(pod).get("state", {})
+    return logs.last_error(log) if is_running and not after_crash else logs.decisive(log)
 
 
 def _is_critical(pod: Document) -> bool:
@@ -81,28 +144,23 @@ def _is_critical(pod: Document) -> bool:
 
 def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
     metadata, containers = pod["metadata"], pod_state.containers(pod)
-    reason, log = "" if kube_api.is_ready(pod) else pod_state.reason(pod), ""
-    failing = next((one["name"] for one in containers if not one["ready"]), "")
-    if reason and failing and quote:
-        path = f"/api/v1/namespaces/{metadata['namespace']}/pods/{metadata['name']}/log"
-        with contextlib.suppress(RequestFailed):
-            answer = api.request("GET", f"{path}?container={failing}&tailLines=300", timeout=2.0)
-            log = logs.decisive(answer.get("text", ""))
-    # The runtime reports 255 for the containers that a reboot has ended.
-    ends = [one.get("lastState", {}).get("terminated") or {} for one in containers]
-    crashes = [seconds_since(one["finishedAt"]) for one in ends if one.get("exitCode", 0) % 255 and one["finishedAt"]]
+    reason = "" if kube_api.is_ready(pod) else pod_state.reason(pod)
+    events = pod_evidence.events(api, pod) if reason and quote else []
     owners = {owner["kind"] for owner in metadata.get("ownerReferences", ())}
     static = "Node" in owners and metadata.get("labels", {}).get("tier") == "control-plane"
-    mounted = [volume["configMap"] for volume in pod["spec"].get("volumes", ()) if "configMap" in volume]
+    volumes = pod["spec"].get("volumes", ()) if _is_critical(pod) else ()
+    mounted = [volume["configMap"] for volume in volumes if "configMap" in volume]
     return Pod(
         name=f"{metadata['namespace']}/{metadata['name']}",
         node=pod["spec"].get("nodeName", ""),
         static=static,
         daemon=static or "DaemonSet" in owners,
         reason=reason,
-        log=log,
+        log=_decisive_line(api, pod) if reason and quote else "",
+        events=pod_evidence.quote_events(api, pod, events),
+        starting=bool(reason) and is_starting(pod, events),
         restarts=sum(one["restartCount"] for one in containers),
-        crashed_seconds=min(crashes, default=None),
+        crashed_seconds=min(_crashes(pod, "lastState"), default=None),
         config_maps=[f"{metadata['namespace']}/{one['name']}" for one in mounted if not one.get("optional")],
     )
 
@@ -121,7 +179,7 @@ def not_ready(critical: Iterable[Pod]) -> Iterator[Problem]:
         if pod.reason:
             namespace, _slash, name = pod.name.partition("/")
             action = f"See `kubectl --namespace {namespace} describe pod {name}`, and its log."
-            found = with_log(pod.reason, pod.log)
+            found = with_log(f"{pod.reason} (its events: {pod.events})" if pod.events else pod.reason, pod.log)
             yield Problem(pod.node or CLUSTER, f"pod {pod.name}", found, "Ready", action, "ComponentDown")
 
 

@@ -14,19 +14,28 @@ from .._host import pod_logs
 
 _LONGEST = 300
 _READ = 64 * 1024
-# Fatal errors, then other errors, in the forms of klog, cobra, zap, CoreDNS and Go's runtime.
+# Fatal errors, then other errors, in the forms of klog, cobra, zap, CoreDNS, Calico, Cilium and Go's runtime.
 _KINDS = (
     re.compile(r'^(F\d{4} |Error: |panic: |fatal error: |\[FATAL])|"level":"(fatal|panic)"|"command failed"'),
-    re.compile(r'^(E\d{4} |\[ERROR])|"level":"error"'),
+    re.compile(r"\[(FATAL|PANIC)]\[|\blevel=(fatal|panic)\b"),
+    re.compile(r'^(E\d{4} |\[ERROR])|"level":"error"|\[ERROR]\[|\blevel=error\b'),
 )
 _NOISE = re.compile(r'^[EFIW]\d{4} [\d:.]+ +\d+ \S+] |"(ts|caller|stacktrace)":"[^"]*",?')
 
 
 def decisive(log: str) -> str:
     """The last fatal error, or else the last error, or else the last line. A usage or a stack trace may follow it."""
-    lines = [line for line in log.splitlines() if line.strip()]
-    found = next((line for kind in _KINDS for line in reversed(lines) if kind.search(line)), "".join(lines[-1:]))
-    return _NOISE.sub("", found).strip()[:_LONGEST]
+    return last_error(log) or _shortened(log.strip().rpartition("\n")[2])
+
+
+def last_error(log: str) -> str:
+    """The last fatal error, or else the last error, or else nothing."""
+    lines = log.splitlines()
+    return _shortened(next((line for kind in _KINDS for line in reversed(lines) if kind.search(line)), ""))
+
+
+def _shortened(line: str) -> str:
+    return _NOISE.sub("", line).strip()[:_LONGEST]
 
 
 def of_static_pod(pod: str, folder: str = constants.POD_LOGS) -> str:

@@ -33,7 +33,7 @@ def check(
     # A new static pod works long before its first probe. Of the pods that users can add, none stops a run.
     crashed = [pod for pod in pods if pod.crashed_seconds is not None]
     needed = [*filter(components.is_kube_proxy, pods), *(pod for pod in crashed if pod.static)]
-    warnings = [*components.not_ready(pod for pod in pods if not pod.static and pod not in needed)]
+    warnings = [*components.not_ready(pod for pod in pods if not pod.static and not pod.starting and pod not in needed)]
     errors = [*leaders.missing(components.without_leader(api)), *components.not_ready(needed)]
     errors += cluster.without_dns_service(cluster.dns_service(api))
     sent, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")

@@ -42,6 +42,22 @@ def is_evicted_by_drain(pod: Document) -> bool:
     return controller(pod).get("kind") not in ("DaemonSet", "Node") and not is_temporary(pod)  # Node: a static pod
 
 
+def installs_network(spec: Document) -> bool:
+    """Whether a pod mounts the host's folder for the configurations or the plugins of CNI."""
+    paths = (volume["hostPath"]["path"].rstrip("/") for volume in spec.get("volumes", ()) if "hostPath" in volume)
+    return any(path.startswith("/etc/cni") or path.endswith("/cni/bin") for path in paths)
+
+
+def is_of_network(pod: Document) -> bool:
+    """Whether it is the pod network's agent on its node, such as calico-node."""
+    return controller(pod).get("kind") == "DaemonSet" and installs_network(pod["spec"])
+
+
+def is_cilium_operator(labels: Mapping[str, str]) -> bool:
+    """No two of its pods share a node, and one is enough, because they elect a leader."""
+    return labels.get("io.cilium/app") == "operator"
+
+
 def containers(pod: Document) -> list[Document]:
     """Their statuses, in the order in which they start."""
     status = pod.get("status") or {}
@@ -98,6 +114,9 @@ def unavailable(api: KubeApi, before: Mapping[str, int]) -> list[Problem]:
         kind, namespace, name = key.split("/")
         workload = api.find(WORKLOADS[kind].format(namespace, name))
         needed = min(int(count), workload["spec"].get("replicas", 1)) if workload else 0
+        if workload and is_cilium_operator(workload["metadata"].get("labels", {})):
+            schedulable = [node for node in api.nodes() if not node["spec"].get("unschedulable")]
+            needed = min(needed, max(len(schedulable), 1))
         if workload and _ready(workload) < needed:
             conditions = workload["status"].get("conditions") or ()
             why = "".join(f" ({one['message']})" for one in conditions if one["type"] == "ReplicaFailure")

@@ -18,6 +18,7 @@ from functools import cached_property
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, listed, some
 from .._kubernetes.client import describe_node
+from .._kubernetes.pods import is_cilium_operator
 from . import placement
 from .census import Answer, Census, Pod, Workload
 from .verdict import FAIL, WARN, Record, record
@@ -129,7 +130,10 @@ class Forecast:
                 waiting += fixed
                 lost = [pod for pod in fixed if self.removal or not self._may_go(pod, workload, batch)]
                 found = f"no other node for {some([pod.name for pod in stranded])}, because of {some(sorted(reasons))}"
-                if lost or self.removal:
+                if self.removal and not lost and siblings and is_cilium_operator(group[0].labels):
+                    action = "One pod is enough. Remove the host from the inventory afterwards, and run site.yml."
+                    yield record(WARN, Problem(place, workload.title, found, "one", action, _UNAVAILABLE))
+                elif lost or self.removal:
                     action = "The pods would not start again. Give them another node, or scale the workload down."
                     yield record(
                         FAIL if lost else WARN, Problem(place, workload.title, found, "one", action, _UNAVAILABLE)

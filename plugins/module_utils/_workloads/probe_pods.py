@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import time
 from collections.abc import Collection
@@ -14,7 +15,7 @@ from typing import Any
 from .._common import constants, repeated, versions
 from .._common.https_json import Document, RequestFailed, url
 from .._common.problems import Problem
-from .._inspection import stuck_pods
+from .._inspection import awaited_pods, stuck_pods
 from .._kubernetes import dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi, is_ready
@@ -96,7 +97,7 @@ def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds:
     events = stuck_pods.last_events(api.each(f"{temporary.NAMESPACE}/events"), waiting) if waiting else {}
     for uid, sign in waiting.items():
         cause = stuck_pods.judge(sign, events.get(uid, ("", "")))[1]
-        action = "See `journalctl --unit kubelet` on this node, and the findings of health.yml."
+        action = _advice(api, sign.node)
         problem = Problem(
             sign.node, "probe pod", f"no start in {seconds} s ({cause})", "a running pod", action, "PodsNotStarting"
         )
@@ -104,6 +105,13 @@ def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds:
             "findings": [not_possible(sign.node, cause) if cause.startswith("Pulling") else record(FAIL, problem)]
         }
     return {node: found.get(node) or {"findings": [not_possible(node, "a pod that was deleted")]} for node in specs}
+
+
+def _advice(api: KubeApi, node: str) -> str:
+    with contextlib.suppress(RequestFailed):
+        if causes := awaited_pods.report(api, awaited_pods.of_network(api, node)):
+            return f"First repair the {causes[0].subject}: {causes[0].found}."
+    return "See `journalctl --unit kubelet` on this node, and the findings of health.yml."
 
 
 def _top_level(api: KubeApi) -> list[str]:

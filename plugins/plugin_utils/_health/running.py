@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import lead
 
 from .._state import conflicts, unfinished
 from .._subjects.hosts import host_changes
-from .finding import FAIL, UNKNOWN, WARN, Finding, State, check, each
+from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, State, check, each
 
 _RESTARTS, _RESTART_SECONDS = 5, 600
 # A host and the API are not asked at the same moment.
@@ -125,7 +125,10 @@ def pods(state: State) -> Iterator[Finding]:
     # The host of a static pod knows it better, and ``cluster_dns`` judges its pods together.
     for pod in state.cluster.pods:
         host = state.host_of(pod.node) or CLUSTER
-        if not (pod.static and host in state.hosts):
+        if pod.starting and not pod.static:
+            action = "It has just started, and shows no fault."
+            yield Finding(PASS, Problem(host, f"pod {pod.name}", pod.reason, "Ready soon", action, "ComponentDown"))
+        elif not (pod.static and host in state.hosts):
             yield from each(FAIL if pod.daemon else WARN, components.not_ready([replace(pod, node=host)]))
         if pod.restarts >= _RESTARTS and _has_crashed(pod, state):
             found = f"{pod.restarts} restarts, the last one {pod.crashed_seconds:.0f} s ago"

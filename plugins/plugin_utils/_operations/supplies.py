@@ -23,6 +23,7 @@ from .._subjects import chart_steps as steps
 from .._subjects.bundle import artifacts, helm, needs, verification
 from .._subjects.bundle.store import Store
 from .._subjects.hosts import machine_checks
+from .._subjects.network import proxy_move
 from . import upgrade
 from .site import build
 
@@ -87,6 +88,8 @@ def of_site(
     made, source = Supplies(), _source(seen, build.choose_api_host(build.nodes_of(wanted, seen), wanted.control_plane))
     releases = steps.kept(wanted.charts, steps.installed(source))
     made.warnings += pod_network.outdated(inventory.cluster, source.network)
+    if plan.api_host and not source.api_answers and not repairs:
+        made.warnings += proxy_move.new_calico(wanted, inventory.cluster)
     changing = [host for host, step in plan.steps.items() if not step.prepared]
     try:
         store = Store.of(inventory.cluster) if releases or inventory.cluster["cluster_bundle"] else None

@@ -13,8 +13,11 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import calico
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.proxy_mode import mode_of
 
+from ..._input import pod_network
+from ..._input.wanted import Wanted
 from ..._state.observation import Observation
 from ..control_plane.settings import load
 
@@ -67,12 +70,14 @@ def decide(wanted: str, version: Version, cluster: Observation, nodes: Mapping[s
     ready = {name for name in names if cluster.nodes[name]["ready"]}
     hosts = sorted(host for host, look in nodes.items() if look.node_name in ready)
     networks = " ".join(name for look in nodes.values() for name in look.machine.get("cni", ()))
-    notes = _notes(old, new, load(wanted), version, networks) if old != new else ()
+    notes = [*_notes(old, new, load(wanted), version)] if old != new else []
+    if old != new and "calico" in networks:
+        notes += _calico_notes(old, new, cluster.network.get("release", ""))
     left = sorted(names - {nodes[host].node_name for host in hosts})
     return Move(new, configuration, tuple(hosts), tuple(left), tuple(notes))
 
 
-def _notes(old: str, new: str, configuration: Mapping[str, Any], version: Version, networks: str) -> Iterator[str]:
+def _notes(old: str, new: str, configuration: Mapping[str, Any], version: Version) -> Iterator[str]:
     yield f"On each node, the run removes the rules of {old}, and tries a Service. It stops at the first failure."
     yield "New connections to Services can fail for some seconds on that node."
     if old == IPVS:
@@ -93,10 +98,34 @@ def _notes(old: str, new: str, configuration: Mapping[str, Any], version: Versio
         yield "At each start, kube-proxy deletes all IPVS entries, also those of keepalived or kube-vip."
         if version.minor < 33:
             yield f"The mode is stable from Kubernetes 1.33 on, and this cluster has {version}."
-    if "calico" in networks and NFTABLES in (old, new):
-        yield f"Calico needs its data plane for {sections[1]}. This run does not change it."
-    if "calico" in networks and IPVS in (old, new):
+
+
+def _calico_notes(old: str, new: str, release: str) -> Iterator[str]:
+    if NFTABLES in (old, new):
+        yield _calico_data_plane(NFTABLES if new == NFTABLES else IPTABLES, release)
+    if IPVS in (old, new):
         yield "Calico has its own rules for ipvs. Restart the pods of calico-node afterwards."
+
+
+def _calico_data_plane(needed: str, release: str) -> str:
+    follows = calico.follows_kube_proxy(release)
+    if follows is None:
+        return f"Calico needs its data plane for {needed}. Before 3.32, change its nftablesMode yourself."
+    if follows:
+        return f"Calico restarts with its data plane for {needed}, unless its nftablesMode is set. The run waits."
+    return f"Calico needs its data plane for {needed}. This run does not change it, so change its nftablesMode."
+
+
+def new_calico(wanted: Wanted, variables: Mapping[str, Any]) -> Iterator[Problem]:
+    """The warning for a new cluster whose Calico may not use the data plane that fits kube-proxy's mode."""
+    mode = wanted.details.applied["cluster_kube_proxy_configuration"].get("mode")
+    if wanted.network != pod_network.CALICO or mode != NFTABLES or wanted.skips("addon/kube-proxy"):
+        return
+    manifests = pod_network.sources(wanted.network, variables["cluster_network_manifests"], str(wanted.version))
+    release = "" if pod_network.is_chart(variables) else " ".join(manifest.place for manifest in manifests)
+    if not calico.follows_kube_proxy(release):
+        found, action = "nftables with Calico", _calico_data_plane(NFTABLES, release)
+        yield Problem(CLUSTER, "mode of kube-proxy", found, "the same data plane in both", action, "ProxyMode")
 
 
 def unmet(configuration: Mapping[str, Any], version: Version, nodes: Mapping[str, Observation]) -> Iterator[Problem]:

@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import parse
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import proxy_mode
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import proxy_move
 
@@ -14,9 +15,11 @@ NAMES = ("a", "b", "c")
 SOME = st.sets(st.sampled_from(NAMES))
 
 
-def decide(present, wanted, *, waiting=(), ready=NAMES, in_run=NAMES, cni=()):
+def decide(present, wanted, *, waiting=(), ready=NAMES, in_run=NAMES, cni=(), release=""):
     nodes = {name: {"ready": name in ready} for name in NAMES}
-    cluster = Observation("", "", nodes=nodes, settings={"kube_proxy": present, "proxy_waiting": waiting})
+    cluster = Observation(
+        "", "", nodes=nodes, settings={"kube_proxy": present, "proxy_waiting": waiting}, network={"release": release}
+    )
     looks = {name.upper(): Observation(name, "", machine={"cni": cni}) for name in in_run}
     return proxy_move.decide(wanted, parse("1.34.0"), cluster, looks)
 
@@ -73,3 +76,23 @@ def test_failure_returns_to_the_last_configuration_that_has_worked():
     record = proxy_mode.begun({}, "first", ["a", "b"])
     assert proxy_mode.begun(record, "untried", ["a"]) == record
     assert proxy_mode.begun({**record, "passed": "true"}, "second", [])["former"] == "second"
+
+
+@pytest.mark.parametrize(("release", "note"), [("v3.31.7", "does not change"), ("v3.32.1", "restarts"), ("", "3.32")])
+def test_note_on_calico_depends_on_its_release(release, note):
+    assert note in decide("", "mode: nftables", cni=["10-calico.conflist"], release=release).notes[-1]
+
+
+@pytest.mark.parametrize(
+    ("version", "mode", "manifests", "warns"),
+    [
+        ("1.34.0", "nftables", [], True),
+        ("1.34.0", "iptables", [], False),
+        ("1.36.0", "nftables", [], False),
+        ("1.36.0", "nftables", ["own.yml"], True),
+    ],
+)
+def test_new_cluster_warns_of_a_calico_that_may_not_follow_kube_proxy(version, mode, manifests, warns):
+    details = Details(applied={"cluster_kube_proxy_configuration": {"mode": mode}})
+    wanted = Wanted(parse(version), "", frozenset(), network="calico", details=details)
+    assert any(proxy_move.new_calico(wanted, {"cluster_network_manifests": manifests})) == warns
