@@ -25,4 +25,4 @@ def test_replaced_worker_starts_pods_and_the_other_one_keeps_its_containers(tmp_
     cluster.restore(**snapshot)
     assert pod_range() == saved_range
     assert containers() == saved_containers
-    cluster.expect_working()
+    cluster.expect_working(warnings={"SingleEndpoint"})

@@ -105,7 +105,8 @@ def _server_lists(state: State, hosts: Collection[str]) -> Iterator[Problem]:
                 subject="API server",
                 found=f"no other server in the HAProxy of {some(proxies)}",
                 expected="all control planes",
-                action=f"Their clients would lose the API during this host's restart. Run site.yml{state.version_option}.",
+                action="Their clients would lose the API during this host's restart. "
+                f"Run site.yml{state.version_option}.",
                 code=_CODE,
             )
 
