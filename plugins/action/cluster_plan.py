@@ -16,7 +16,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, pod_network
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, hooks, pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, supplies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
@@ -93,6 +93,9 @@ class ActionModule(PlanAction):
             }
             # Its pods have only just started. The run verifies cluster DNS at its end.
             made.warnings = [one for one in made.warnings if one.subject != "cluster DNS"]
+        if alone:  # only the operations that run the hooks refuse them
+            nodes = wanted.scope & (wanted.control_plane | wanted.workers)
+            made.warnings += hooks.read(inventory, nodes, self._loader)[1]
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         if alone:

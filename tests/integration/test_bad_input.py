@@ -152,7 +152,10 @@ CASES = [
     ),
     Case(
         "an unknown variable",
-        ("cluster: variable cluster_zzz: found an unknown name,", "Remove it, or name it without cluster_."),
+        (
+            "cluster: variable cluster_zzz: found an unknown name,",
+            "If it is your own variable, name it without cluster_.",
+        ),
         {"cluster_zzz": True},
     ),
     Case(

@@ -27,12 +27,46 @@ _SYNONYMS = {
     "stacked": ("internal", "local", "kubeadm"),
     "systemd": ("cgroupv2", "cgroup2"),
 }
+_NEGATIONS = {"no", "not", "skip", "disable", "disabled", "without", "limit"}
+_TIME_UNITS = {"milliseconds", "ms", "seconds", "minutes", "hours", "days"}
+COUNTS_SNAPSHOTS = "It counts snapshots, not days: 30 days are 30 daily snapshots, or 720 hourly ones."
+# What the name of a variable or a key does not tell.
+_MEANINGS = {
+    "keep": COUNTS_SNAPSHOTS,
+    "snapshot_keep": COUNTS_SNAPSHOTS,
+    "schedule": 'It is a calendar event of systemd, such as "02:15".',
+    "cluster_hook_before_drain": "It runs before the node is cordoned. cluster_hook_after_node runs when it is back.",
+    "cluster_hook_after_node": "It runs when the node is back. No hook runs while the node is drained.",
+}
+UNKNOWN_KEY = "Use the expected key that has this meaning. If none has, this setting is not supported."
+
+
+def rename(given: str, right: str) -> str:
+    """Suggest another name, and say so if the same value would mean something else there."""
+    question = f"Did you mean {right}?"
+    if right in _MEANINGS:
+        return f"{question} {_MEANINGS[right]}"
+    given_words, right_words = set(words(given)), set(words(right))
+    removed, added = given_words - right_words, right_words - given_words
+    misspelt = {word for word in added if difflib.get_close_matches(word, removed, cutoff=0.75)}
+    if bool(removed & _NEGATIONS) != bool((added - misspelt) & _NEGATIONS):
+        return f"{question} Check the value, because this name can mean the opposite."
+    if units := (added - misspelt) & _TIME_UNITS:
+        return f"{question} Give the value in {min(units)}."
+    return question
+
+
+def words(name: str) -> list[str]:
+    """Split a name at underscores, hyphens and capitals."""
+    return re.split(r"[-_.]+", re.sub(r"(?<=[a-z])(?=[A-Z])", "_", name).lower())
 
 
 def choice(value: object, choices: Collection[str]) -> str | None:
     """The choice that a value probably means."""
     word = str(value).lower()
     same = [one for one in choices if word in _SYNONYMS.get(one, ())]
+    if not same and any(re.fullmatch(rf"(un|no[nt]?)[-_ ]?{re.escape(name)}", word) for name in choices):
+        return None  # the most similar choice is the opposite
     return next(iter(same or difflib.get_close_matches(word, choices, n=1)), None)
 
 

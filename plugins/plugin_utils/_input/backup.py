@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import datetime
 import json
 import posixpath
 import re
@@ -18,16 +19,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import Type, like, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import digest, is_below
 
-from . import advice
+from . import advice, schedules
 
-_DAY = r"(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*"
-# Hosts ask systemd, which knows the rest of its rules.
-_SCHEDULE = re.compile(
-    rf"(?:(?:minute|hour|dai|week|month|quarter|semiannual|year)ly |(?=[^ ]*(?:[-:~]|{_DAY}))"
-    rf"(?:{_DAY}(?:[,.-]+{_DAY})* )?(?:[\d*][\d*,./]*[-~][\d*,./~-]+ )?(?:[\d*,./]+:[\d*,./:]+ )?)"
-    r"(?P<zone>UTC |[a-z]+/[\w/+-]+ )?",
-    re.ASCII | re.IGNORECASE,
-)
 # A reset or a reboot empties them.
 _NOT_KEPT = (constants.KUBERNETES, constants.KUBELET, constants.ETCD_DATA_DIR, installed.FOLDER, "/run", "/dev")
 
@@ -60,19 +53,64 @@ def _is_ca(value: Any) -> bool:
     return isinstance(value, str) and "PRIVATE KEY" not in value
 
 
+def _schedule_advice(value: Any) -> str:
+    try:
+        schedules.validate(value, datetime.datetime.now(datetime.UTC).date())
+    except schedules.InvalidSchedule as error:
+        return str(error)
+    return ""
+
+
+def _public_keys_advice(value: Any) -> str:
+    for index, key in enumerate(value if isinstance(value, list) else [value]):
+        if _keys(key):
+            continue
+        item = f"public_keys[{index}]"
+        if re.search("AGE-SECRET-KEY|PRIVATE KEY", str(key)):
+            return f"{item} is a private key. Write the public one, which `age-keygen -y key.txt` prints."
+        if re.search(r"(?m)^\s*(ssh|ecdsa|sk)-\S+ AAAA", str(key)):
+            return f"{item} is an SSH key, which backups do not support. Let its owner create a key with `age-keygen`."
+        if str(key).startswith("age1"):
+            return f"{item} is damaged, or needs a plugin of age. Copy the output of `age-keygen -y key.txt`."
+        return f"{item} is no key. Write the key itself, which `age-keygen -y key.txt` prints."
+    return "Add a key. `age-keygen -y key.txt` prints one."
+
+
+def _endpoint_advice(value: Any) -> str:
+    text = str(value)
+    if "@" in text:
+        return "Move the login to s3.access_key and s3.secret_key."
+    if "://" not in text:
+        return "Start it with https://, or with http:// if the server has no TLS."
+    return "Write only https://HOST or https://HOST:PORT. The rest belongs in s3.bucket and s3.prefix."
+
+
+_ADVICE = {
+    "schedule": _schedule_advice,
+    "public_keys": _public_keys_advice,
+    "endpoint": _endpoint_advice,
+    "keep": lambda _value: f"Write only a number. {advice.COUNTS_SNAPSHOTS}",
+}
+# Words in the keys of other backup programs. The first match counts.
+_SYNONYMS = {
+    "keep": "keep retention retain ttl expire expiry days max count prune rotate",
+    "schedule": "cron interval frequency every time timezone calendar",
+    "public_keys": "recipient recipients",
+    "folder": "path dir directory dest destination",
+    "secret_key": "secret password",
+    "access_key": "access user username",
+    "endpoint": "url host server",
+    "ca": "ca cacert cert certificate",
+    "prefix": "folder dir directory",
+}
 _QUOTED = "Correct it. In YAML, put digits in quotes."
 _FIELDS = {
     "public_keys": Type(
         "a list of public keys age1…",
         lambda value: bool(_keys(value)),
         secret=True,  # it may be the private key
-        action="Write the keys themselves. `age-keygen -y key.txt` prints one.",
     ),
-    "schedule": Type(
-        "a calendar event of systemd",
-        lambda value: isinstance(value, str) and _SCHEDULE.fullmatch(f"{value} ") is not None,
-        action='Write hourly, daily, "02:15" or "00/6:00", in quotes. The form of cron does not work.',
-    ),
+    "schedule": Type("a calendar event of systemd that repeats", lambda value: not _schedule_advice(value)),
     "keep": Type("a whole number, or 0 to keep all", lambda value: re.fullmatch(r"[0-9]{1,9}", str(value)) is not None),
     "folder": Type("an absolute path that outlasts a reset, such as /mnt/backups/kubernetes", _is_folder),
     "s3": Type("a mapping", lambda value: isinstance(value, Mapping), secret=True),
@@ -97,13 +135,30 @@ def _set(given: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in given.items() if value not in (None, "")}
 
 
+def _unknown_key_advice(key: str, known: Collection[str]) -> str:
+    words = set(advice.words(key))
+    if key in ("enabled", "enable", "disabled", "suspend", "state"):
+        return "For no backups, write cluster_backup: {}. For backups, leave only this key out."
+    if words & {"insecure", "verify"}:
+        return "The server's certificate is always verified. Put its CA into s3.ca."
+    if words & {"private", "identity"}:
+        return "Keep the private key out of the inventory. Backups need only public_keys."
+    if key in _S3_FIELDS:
+        return "Move it into s3."
+    if key in _FIELDS and key != "folder":
+        return "Move it out of s3, directly below cluster_backup."
+    synonyms = (name for name, others in _SYNONYMS.items() if name in known and words & set(others.split()))
+    right = next(synonyms, None) or advice.choice(key, known)
+    return advice.rename(key, right) if right else advice.UNKNOWN_KEY
+
+
 def _fields(
     subject: str, given: Mapping[str, Any], types: Mapping[str, Type], required: Collection[str]
 ) -> Iterator[Problem]:
     for name in given.keys() - types.keys():
         # Without a space after the colon, YAML makes a password a part of the name.
         word = re.split(r"\W", str(name))[0]
-        action = f"Did you mean {near}?" if (near := advice.choice(word, types)) else "Remove it."
+        action = _unknown_key_advice(word, types)
         yield Problem(
             CLUSTER, subject, f"the unknown key {word}", f"only {', '.join(types)}", action, "InvalidVariable"
         )
@@ -113,7 +168,8 @@ def _fields(
             yield Problem(CLUSTER, f"{subject}.{name}", "none", kind.expected, "Set it.", "MissingVariable")
         elif value is not None and not kind.accepts(value):
             found = "another value" if kind.secret else show(value)
-            yield Problem(CLUSTER, f"{subject}.{name}", found, kind.expected, kind.action, "InvalidVariable")
+            action = _ADVICE[name](value) if name in _ADVICE else kind.action
+            yield Problem(CLUSTER, f"{subject}.{name}", found, kind.expected, action, "InvalidVariable")
 
 
 def check(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:
@@ -135,8 +191,7 @@ def complete(given: Mapping[str, Any]) -> dict[str, Any]:
     """A mapping without problems, with its defaults, and with a ``digest`` of it all."""
     found = {"schedule": "daily", "keep": 14, "folder": "", "s3": {}, **_set(given)}
     found |= {"public_keys": sorted(_keys(found["public_keys"])), "keep": int(found["keep"])}
-    schedule = _SCHEDULE.fullmatch(f"{found['schedule']} ")
-    if schedule and not schedule["zone"]:
+    if not schedules.zone(found["schedule"]):
         found["schedule"] += " UTC"  # hosts in different zones would have different periods
     if found["s3"]:
         s3 = {"prefix": "", "region": "us-east-1", "ca": "", **_set(found["s3"])}

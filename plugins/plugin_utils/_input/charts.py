@@ -64,11 +64,17 @@ _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
 }
 # Fields of helmfile, of Helm's command line, and of kubernetes.core.helm.
 _OF_OTHERS = {
-    **dict.fromkeys(("installed", "enabled", "condition"), "Remove it. To uninstall the release, write state: absent."),
+    **dict.fromkeys(
+        ("installed", "enabled", "condition"),
+        "Write state: present instead, or state: absent to uninstall the release.",
+    ),
     **dict.fromkeys(("username", "password"), "Move the login to cluster_registry_credentials."),
     **dict.fromkeys(("set", "set_values", "setString"), "Write these settings as nested mappings in values."),
     **dict.fromkeys(("createNamespace", "create_namespace"), "Remove it. The run creates the namespace."),
-    **dict.fromkeys(("needs", "dependsOn"), "Remove it. The releases change in the order of the list."),
+    **dict.fromkeys(
+        ("needs", "dependsOn"),
+        "Instead, put this entry after those that it needs. The releases change in the order of the list.",
+    ),
     **dict.fromkeys(("url", "repoURL", "repo_url", "chart_repo_url"), "Did you mean repository?"),
     "secrets": "Name the files in values_files. They can be encrypted with ansible-vault.",
 }
@@ -118,11 +124,24 @@ def address_range(text: Any) -> tuple[Address, Address]:
 
 
 def addresses(variable: str, listed: list[Any]) -> Iterator[Problem]:
+    ranges = []
     for text in listed:
         try:
-            address_range(text)
+            first, last = address_range(text)
         except ValueError:
             yield _wrong(variable, show(text), "a subnet, or a range such as 192.0.2.100-192.0.2.120")
+            continue
+        ranges.append(((first.version, int(first)), (last.version, int(last)), text))
+        if "." in text.partition("/")[2]:
+            action = f"Write {ipaddress.ip_network(text)}. MetalLB reads no netmask."
+            yield _wrong(variable, show(text), "a prefix length", action)
+    highest_end, highest_text = (0, 0), ""
+    for start, end, text in sorted(ranges):
+        if start <= highest_end:
+            action = "Merge them into one range. MetalLB refuses a pool whose entries overlap."
+            yield _wrong(variable, f"{text}, which overlaps {highest_text}", "each address once", action)
+        if end > highest_end:
+            highest_end, highest_text = end, text
 
 
 def images(variable: str, listed: list[Any]) -> Iterator[Problem]:

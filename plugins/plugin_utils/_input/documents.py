@@ -153,3 +153,22 @@ def measure(text: str, limits: Limits) -> None:
         elif kind is yaml.DocumentStartEvent:
             values += 2  # its beginning and its end take as long as values
         limits.check(size, values, deepest[-1])
+
+
+def repeated_key(text: str) -> tuple[int, int] | None:
+    """Return both lines of a key that a mapping has twice. The text has to be within the limits."""
+    nodes = list(yaml.compose_all(decoded(text), Loader=ManifestLoader))
+    while nodes:
+        node = nodes.pop()
+        if isinstance(node, yaml.SequenceNode):
+            nodes += node.value
+        if not isinstance(node, yaml.MappingNode):
+            continue
+        lines: dict[str, int] = {}
+        for key, value in node.value:
+            name, line = str(key.value), key.start_mark.line + 1
+            if name in lines and name != "<<":
+                return lines[name], line
+            lines[name] = line
+            nodes.append(value)
+    return None

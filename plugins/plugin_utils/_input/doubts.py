@@ -8,11 +8,13 @@ from __future__ import annotations
 import contextlib
 import linecache
 import re
+import zoneinfo
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
+from . import schedules
 from .release import ABSENT, Release
 
 _NETWORK = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
@@ -34,6 +36,13 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
     if cluster["cluster_helm_version"] == "v4.2.1":
         found = "v4.2.1, in which hooks of charts can hang"
         yield _doubt("cluster_helm_version", found, "another release", "Remove it to use the default.")
+    if cluster["cluster_oidc"].get("username_prefix") == "-":
+        action = 'For no prefix, write "". Only the flag --oidc-username-prefix reads - like that.'
+        yield _doubt("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
+    zone = schedules.zone(cluster["cluster_backup"].get("schedule") or "")
+    if "/" in zone and _is_time_zone("Europe/Berlin") and not _is_time_zone(zone):  # containers can lack all zones
+        found = f"the time zone {zone}, which the controller does not know"
+        yield _doubt("cluster_backup.schedule", found, "a known one", "See `timedatectl list-timezones` on a host.")
     for one in (one for one in releases if one.state != ABSENT):
         if _NETWORK.fullmatch(one.chart_name) and not one.is_network and cluster["cluster_network"] != "none":
             found = f"a second pod network beside cluster_network: {cluster['cluster_network']}"
@@ -42,6 +51,14 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
             if re.fullmatch(r"[\w-]+(\.[\w-]+|\[\d+])+", name) and not _is_file_name(name, one.values[name]):
                 action = "Write a.b as a: {b: ...}. Helm splits names only after --set."
                 yield _doubt(one.subject, f"the name {name} in its values", "nested mappings", action)
+
+
+def _is_time_zone(name: str) -> bool:
+    try:
+        zoneinfo.ZoneInfo(name)
+    except (zoneinfo.ZoneInfoNotFoundError, OSError, ValueError):
+        return False
+    return True
 
 
 def _is_file_name(name: str, value: Any) -> bool:

@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 
 from . import (
+    backup,
     cluster_input,
     codes,
     contents,
@@ -35,6 +36,7 @@ from . import (
     kubeadm_input,
     limits,
     local_proxy,
+    lost_values,
     old_plans,
     pod_network,
     presets,
@@ -79,6 +81,7 @@ class Inventory:
         """From the options of an action: ``scope``, and the hosts of each group. The templar is that of the action."""
         self._hostvars = task_vars["hostvars"]
         self._of_play = _of_play(task_vars)
+        self._task_vars = task_vars
         self._with_dead = task_vars.get("groups") or {}
         self.folder: str = task_vars.get("inventory_dir") or ""
         self._options = options
@@ -117,6 +120,35 @@ class Inventory:
         """Those of these variables that are set for a host, by name."""
         found = {name: self.value(host, name) for name in names}
         return {name: value for name, value in found.items() if value is not None}
+
+    def given(self, host: str) -> Mapping[str, Any]:
+        """All variables of a host and of the play, with their templates unresolved."""
+        found = self._of(host).available_variables
+        return {**self._nulls_of_play, **found} if self._nulls_of_play else found
+
+    @cached_property
+    def _nulls_of_play(self) -> dict[str, None]:
+        of_host = self._of(self._task_vars["inventory_hostname"]).available_variables
+        names = variables.all_names() - of_host.keys()
+        return {name: None for name, value in self._task_vars.items() if value is None and name in names}
+
+    @cached_property
+    def hosts(self) -> frozenset[str]:
+        """Also those outside this run."""
+        return frozenset(self.scope).union(*self.groups.values())
+
+    @cached_property
+    def given_names(self) -> set[str]:
+        """The names of the variables that any host has."""
+        return {name for host in self.hosts for name in self.given(host) if isinstance(name, str)}
+
+    @property
+    def extra_variables(self) -> Mapping[str, Any]:
+        return self._hostvars._variable_manager.extra_vars
+
+    def in_order(self, group: str) -> list[str]:
+        """The hosts of a group in the order of the inventory."""
+        return self._options[group]
 
     def _of(self, host: str) -> Templar:
         """What resolves the templates of a host, with its variables."""
@@ -212,7 +244,8 @@ class Inventory:
                 self._problems += [security.other_files(one, name, host) for one in others]
         for host in self.with_kubelet:
             self._problems += cluster_input.check_repositories(host, self.values(host))
-        self._problems += [*self._hidden(), *self._unused()]
+        never_empty = [name for name, variable in variables.VARIABLES.items() if not variable.can_be_empty]
+        self._problems += [*self.hidden(never_empty), *self._unused()]
         for host in self.places():
             of_plugins = (name for name in self._of(host).available_variables if name.startswith(_OF_PLUGINS))
             self.values(host, _CONNECTION.union(of_plugins))
@@ -283,11 +316,10 @@ class Inventory:
                 found.append(variables.no_network(host))
         return variables.merge(found, self.scope)
 
-    def _hidden(self) -> Iterator[Problem]:
+    def hidden(self, names: Collection[str]) -> Iterator[Problem]:
         """Values of the inventory that an empty extra variable hides. AWX passes empty answers of surveys like this."""
-        known = variables.VARIABLES
-        given = self._hostvars._variable_manager.extra_vars
-        empty = [name for name in given if name in known and given[name] in ("", None) and not known[name].can_be_empty]
+        given = self.extra_variables
+        empty = [name for name in given if name in names and given[name] in ("", None)]
         if not empty:
             return
         without = VariableManager(self._hostvars._loader, self._hostvars._inventory)
@@ -468,17 +500,25 @@ class Inventory:
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             confirmed_endpoint=cluster["cluster_endpoint_confirm"] or "",
             backup=bool(cluster["cluster_backup"]),
+            backup_digest=backup.complete(cluster["cluster_backup"])["digest"] if cluster["cluster_backup"] else "",
             dead=self.dead,
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),
                 *doubts.check(cluster, self.charts if cluster[_CHARTS] else ()),
+                *self._lost_values(),
                 *codes.misspelt_ignored(cluster["cluster_kubeadm_ignore_preflight_errors"] or ()),
                 *self.unused_groups(groups)[1],
                 *proxied_registries.check(cluster, self.host_names()),
                 *etcd_settings.unread(self.set_in_run(etcd_settings.VARIABLES), self.groups),
             ),
         )
+
+    def _lost_values(self) -> Iterator[Problem]:
+        yield from lost_values.in_patches(self._by_host("cluster_patches", self.with_kubelet))
+        if self.cluster[_CHARTS] and self.charts:
+            unchanged = self.charts_of({**self.cluster, _CHARTS: []})
+            yield from lost_values.in_charts(self.cluster[_CHARTS], self.charts, unchanged)
 
     def _balancer_ports(self) -> dict[str, int]:
         hosts = self.groups["load_balancers"] & frozenset(self.scope)

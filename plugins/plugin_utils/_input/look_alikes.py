@@ -10,6 +10,8 @@ import functools
 import re
 from collections.abc import Collection
 
+from .advice import words
+
 _GROUPS = {
     "control_plane": "controller controlplane cp master server",
     "workers": "agent compute minion node worker",
@@ -63,6 +65,22 @@ SET_BY_THE_PLAN = {
 }
 """Variables of roles that site.yml sets itself, and the variables for users."""
 _PRODUCT = re.compile(r"^(k8s|kubernetes|kubeadm_ha|kubeadm|kube)_")
+_NODE_LIMIT = r"(max|maximum|limit|canary)(_(node|host|worker)s?)?|(node|host|worker)s?_(max|limit)|canaries"
+_DRAIN = r"(drain|node|reboot|upgrade)"
+# Other names for the variables that restrict a run, with or without cluster_.
+_SAFEGUARDS = {
+    "cluster_approved_plan": r"approved?_plan(_\w+)?|plan_approv\w+|approv(ed|al)_digest"
+    r"|cluster_(plan_)?(digest|approv(e|ed|al))|cluster_plan_(id|hash)",
+    "cluster_hook_before_drain": r"hooks?_(before|pre)_drain"
+    rf"|cluster_(hooks?_(before|pre)\w*|(before|pre)_{_DRAIN}_hook)",
+    "cluster_hook_after_node": r"hooks?_(after|post)_(drain|node)"
+    rf"|cluster_(hooks?_(after|post)\w*|(after|post)_{_DRAIN}_hook)",
+    "upgrade_max_nodes": rf"upgrade_({_NODE_LIMIT})|max_upgrade_nodes",
+    "reboot_max_nodes": rf"reboot_({_NODE_LIMIT})|max_reboot_nodes",
+    "remove_node_least_voters": r"remove_node_(least|min|minimum)_(voter|member)s?",
+}
+_SAME_WORDS = {"dir": "directory", "folder": "directory", "retention": "keep", "serial": "batch", "pubkey": "publickey"}
+_UNITS = ("seconds", "secs", "sec", "minutes", "days", "size", "count")
 
 
 def _letters(name: str) -> str:
@@ -73,7 +91,7 @@ def group(name: str) -> str | None:
     """The group of the collection that another name means, such as ``workers`` for ``kube-node``."""
     word = re.sub(r"^(k8s|k3s|rke2|kubernetes|kube)|(?<=...)(node|host|server)?s?$", "", _letters(name))
     word = word or re.sub(r"^.*(node|server)s?$", r"\1", _letters(name))
-    same = [ours for ours, words in _GROUPS.items() if {word, word.removesuffix("s")} & {*words.split()}]
+    same = [ours for ours, others in _GROUPS.items() if {word, word.removesuffix("s")} & {*others.split()}]
     return next(iter(same), None) or misspelt_group(name)
 
 
@@ -101,3 +119,31 @@ def misspelt(name: str, known: frozenset[str]) -> str | None:
 @functools.cache
 def _by_letters(known: frozenset[str]) -> dict[str, str]:
     return {_letters(one): one for one in sorted(known)}
+
+
+@functools.cache
+def safeguard(name: str) -> str | None:
+    """Return the variable that restricts a run, and that this name probably means."""
+    usual = "_".join(words(name))
+    for right, pattern in _SAFEGUARDS.items():
+        if re.fullmatch(rf"(cluster_)?({pattern})", usual):
+            return right
+    return misspelt(name, frozenset(_SAFEGUARDS))
+
+
+@functools.cache
+def reworded(name: str, known: frozenset[str]) -> str | None:
+    """Return the variable whose name differs only by a synonym or by its unit."""
+    return _by_meaning(known).get(_meaning(name))
+
+
+def _meaning(name: str) -> str:
+    parts = words(name)
+    if len(parts) > 2 and parts[-1] in _UNITS:
+        parts.pop()
+    return "".join(_SAME_WORDS.get(part, part) for part in parts)
+
+
+@functools.cache
+def _by_meaning(known: frozenset[str]) -> dict[str, str]:
+    return {_meaning(name): name for name in sorted(known)}

@@ -21,9 +21,18 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import LARGEST, is_below
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER_PROGRAM, RECORD
 
+from . import advice
+
 _FILE_KEYS = ("path", "content", "src", "pods", "secret")
 _CLAIMS = ("username_claim", "groups_claim")
 _OIDC_KEYS = ("issuer", "client_id", "ca", "scopes", *_CLAIMS, "username_prefix", "groups_prefix")
+_OIDC_FLAGS = {
+    **dict.fromkeys(("ca_file", "ca_cert"), "Did you mean ca? It has the certificates themselves, and not a path."),
+    **dict.fromkeys(
+        ("required_claim", "required_claims"),
+        "To require claims, set the API server's flags in cluster_configuration instead of cluster_oidc.",
+    ),
+}
 _TAKEN = (
     *("/bin", "/dev", "/lib", "/proc", "/run", "/sbin", "/sys", "/tmp", "/usr", "/var/run", "/var/lib/etcd"),
     *("/boot", "/home", "/root", "/var/log", "/etc/systemd", "/etc/ssh", "/etc/sudoers.d", "/etc/cni", "/opt/cni"),
@@ -39,15 +48,15 @@ def _wrong(subject: str, found: str, expected: str, action: str = "Correct it.")
 
 
 def unknown_keys(
-    subject: str, given: Mapping[Any, Any], known: Collection[str], advice: Mapping[str, str] | None = None
+    subject: str, given: Mapping[Any, Any], known: Collection[str], actions: Mapping[str, str] | None = None
 ) -> Iterator[Problem]:
     for key in given.keys() - {*known}:
         near = difflib.get_close_matches(str(key), known, n=1)
-        action = f"Did you mean {near[0]}?" if near else "Remove it."
+        action = advice.rename(str(key), near[0]) if near else advice.UNKNOWN_KEY
         if key == "client_secret":
             action = "Remove it. API servers need none, and the kubeconfig is for all users. Use a public client."
         found = f"the key {show(key)}" if re.fullmatch(r"[a-zA-Z_-]{1,24}", str(key)) else "another key"
-        yield _wrong(subject, found, f"only {', '.join(known)}", (advice or {}).get(key, action))
+        yield _wrong(subject, found, f"only {', '.join(known)}", (actions or {}).get(key, action))
 
 
 def other_files(host: str, variable: str, first: str) -> Problem:
@@ -82,7 +91,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
         elif re.search("[\ud800-\udfff]", str(content)) or len(str(content).encode()) > LARGEST // 2:
             yield _wrong(f"{here}.content", "a large or binary file", f"UTF-8 text of at most {LARGEST >> 11} KiB")
         elif one.get("secret") is False and re.search("PRIVATE KEY|key-data|EncryptionConfiguration", str(content)):
-            yield _wrong(f"{here}.secret", "false for a file with a key", "true", "Remove it.")
+            yield _wrong(f"{here}.secret", "false for a file with a key", "true", "Set it to true.")
         if not isinstance(pods, list) or not all(pod in constants.CONTROL_PLANE_PODS for pod in pods):
             yield _wrong(f"{here}.pods", "another value", f"a list of {', '.join(constants.CONTROL_PLANE_PODS)}")
         if not isinstance(one.get("secret", True), bool):
@@ -92,7 +101,7 @@ def files(variable: str, entries: list[Any]) -> Iterator[Problem]:
 def oidc(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:
     if not given:
         return
-    yield from unknown_keys(variable, given, _OIDC_KEYS)
+    yield from unknown_keys(variable, given, _OIDC_KEYS, _OIDC_FLAGS)
     for key in ("issuer", "client_id", *(key for key in _OIDC_KEYS[4:] if key in given)):
         value = given.get(key)
         if not isinstance(value, str) or not value.isprintable() or value != value.strip():

@@ -86,7 +86,7 @@ _NAME = Type("a name without spaces and quotes", lambda value: value.isprintable
 _NAMES = Type("a list of names", lambda value: all(isinstance(one, str) for one in value))
 _MILLISECONDS = Type("a whole number of milliseconds above 0", lambda value: value > 0)
 _SECONDS = Type("a whole number of seconds from 0", lambda value: value >= 0)
-_DIGEST = Type("the digest of a plan, such as 0123456789-abcdef0123", like(re.compile(r"[0-9a-f]{10}-[0-9a-f]{10}")))
+DIGEST = Type("the digest of a plan, such as 0123456789-abcdef0123", like(re.compile(r"[0-9a-f]{10}-[0-9a-f]{10}")))
 _ROUTER_ID = Type("a number from 1 to 255", lambda value: 0 < value < 256)
 _ARCHITECTURES = ("amd64", "arm", "arm64", "ppc64le", "s390x")
 _EXPECTED = {bool: "true or false", int: "a whole number", str: "text", list: "a list", dict: "a mapping"}
@@ -119,7 +119,7 @@ class Variable:
 
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
 VARIABLES: dict[str, Variable] = {
-    "cluster_approved_plan": Variable(str, form=_DIGEST, shared=True),
+    "cluster_approved_plan": Variable(str, form=DIGEST, shared=True),
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_audit_log": Variable(bool, shared=True),
     "cluster_backup": Variable(dict, secret=True, groups=_CONTROL_PLANE),
@@ -259,17 +259,21 @@ _OF_ONE_RUN = (
 )
 # Variables with this prefix that users do not set: those of the roles cluster_plan and cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
+_REGISTERED = ("cluster_plan_check", "cluster_plan_made", "cluster_join_credentials", "cluster_join_failure")
 # Inventory plugins, such as that of NetBox, describe the cluster of a hypervisor with these.
 _OF_INVENTORIES = ("cluster_type", "cluster_group", "cluster_device", "cluster_id", "cluster_uuid")
-# Variables of the playbooks that have no role.
+# Variables of playbooks that no role declares.
 _OF_PLAYBOOKS = (
+    "reboot_drain_timeout_seconds",
     "remove_node_drain_timeout_seconds",
     "remove_node_least_voters",
     "remove_node_name",
+    "reset_confirm",
     "self_hosting_confirm",
     "self_hosting_state",
     "self_hosting_timeout_seconds",
     "take_over_confirm",
+    "upgrade_drain_timeout_seconds",
 )
 
 
@@ -319,13 +323,13 @@ def convert(host: str, name: str, value: Any) -> Any:
         raise Refusal([_wrong_type(host, name, value)])
     if isinstance(value, str) and has_space_around(value):
         found, expected = "a space or a line end around the value", "only the value"
-        raise Refusal([Problem(host, name, found, expected, "Remove it.", "InvalidVariable")])
+        raise Refusal([Problem(host, name, found, expected, "Remove this character.", "InvalidVariable")])
     form = variable.form
     if form and value != "" and not form.accepts(str(value) if variable.type is str else converted):
         raise Refusal([Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")])
     if isinstance(value, str) and form is not _KEY and any(unicodedata.category(one) in ("Cc", "Cf") for one in value):
         found = "a line end or an invisible character" + ("" if variable.secret else f" in {show(value)}")
-        raise Refusal([Problem(host, name, found, "one line of text", "Remove it.", "InvalidVariable")])
+        raise Refusal([Problem(host, name, found, "one line of text", "Remove this character.", "InvalidVariable")])
     if variable.choices and converted not in variable.choices:
         action = f"Did you mean {near}?" if near else "Choose one of them."
         expected = f"one of {', '.join(variable.choices)}"
@@ -421,10 +425,13 @@ def unknown(host: str, name: str) -> Problem:
     # The common prefix would make all names similar.
     own = _usual(name)[len("cluster_") :]
     near = difflib.get_close_matches(own, [known[len("cluster_") :] for known in VARIABLES], n=1)
-    same = look_alikes.other_name(own, VARIABLES)
-    action = (
-        f"Did you mean {same or 'cluster_' + near[0]}?" if same or near else "Remove it, or name it without cluster_."
-    )
+    same = look_alikes.safeguard(name) or look_alikes.other_name(own, all_names())
+    same = same or look_alikes.reworded(own, all_names())
+    action = "Look the setting up there. If it is your own variable, name it without cluster_."
+    if same or near:
+        action = advice.rename(name, same or f"cluster_{near[0]}")
+    if not same and own.startswith(("backup_", "oidc_")):
+        action = f"Write it as a key of the mapping cluster_{own.partition('_')[0]}."
     if name == "cluster_dead":
         action = "Put the dead hosts into an inventory group with this name."
     return Problem(
@@ -451,7 +458,7 @@ def _role_options() -> dict[str, Any]:
 
 
 @functools.cache
-def _all_names() -> frozenset[str]:
+def all_names() -> frozenset[str]:
     """The variables for users, and those of all roles."""
     return frozenset({*VARIABLES, *_OF_PLAYBOOKS, *_all_options()})
 
@@ -480,7 +487,7 @@ def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -
     if not option.get("no_log") and _LOGIN.search(str(value)):  # diffs and logs would show it
         found, expected = "a URL with a password", "one without"
         return [Problem(host, name, found, expected, _SERVER.action, "InvalidVariable")]
-    if not ArgumentSpecValidator({name: option}).validate({name: value}).error_messages:
+    if _is_accepted(name, value, option):
         form = forms.OF_ROLES.get(name)
         if form is None or not is_read or value == "" or form.accepts(value):
             return []
@@ -490,6 +497,13 @@ def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -
     role = next(prefix for prefix in ROLES + LATER_ROLES if name.startswith(prefix)).rstrip("_")
     action = f"Correct it. See roles/{role}/README.md."
     return [Problem(host, name, found, expected, action, "InvalidVariable")]
+
+
+def _is_accepted(name: str, value: Any, option: Mapping[str, Any]) -> bool:
+    try:
+        return not ArgumentSpecValidator({name: option}).validate({name: value}).error_messages
+    except TypeError:  # for a number in the place of a mapping with options
+        return False
 
 
 def as_role_reads(name: str, value: Any) -> Any:
@@ -506,14 +520,17 @@ def empty(host: str, name: str) -> list[Problem]:
 
 def hidden(host: str, name: str, value: Any) -> Problem:
     """An empty extra variable. Ansible uses it instead of this value of the inventory, also in templates."""
-    expected = "a value, as in the inventory" if VARIABLES[name].secret else f"{show(value)}, as in the inventory"
+    is_secret = name in VARIABLES and VARIABLES[name].secret
+    expected = "a value, as in the inventory" if is_secret else f"{show(value)}, as in the inventory"
     action = "Remove it from -e. In AWX, remove the question from the survey, or give it a default answer."
+    if name.endswith("_max_nodes"):
+        action += " To take all nodes in this run, give their number."
     return Problem(host, name, "an empty extra variable", expected, action, "ConflictingVariables")
 
 
-def unused(host: str, name: str) -> Problem:
+def unused(host: str, name: str, readers: Iterable[str] = ()) -> Problem:
     """A variable of a host whose value only has an effect in other groups."""
-    groups = " or ".join(VARIABLES[name].groups)
+    groups = " or ".join(readers or VARIABLES[name].groups)
     found, expected = "a value that has no effect there", f"a value for the group {groups}"
     return Problem(host, name, found, expected, "Set it for this group, or for the group all.", "UnusedVariable")
 
@@ -526,7 +543,7 @@ def misspelt(host: str, name: str) -> list[Problem]:
     if not near or near[0] == name[len(prefix) :]:
         return []
     expected = f"a variable of the role {prefix.rstrip('_')}"
-    action = f"Did you mean {prefix}{near[0]}?"
+    action = advice.rename(name, prefix + near[0])
     return [Problem(host, f"variable {name}", "an unknown name", expected, action, "UnknownVariable")]
 
 
@@ -538,7 +555,7 @@ def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem
         name: of any variable.
         given: the names of all variables of this host.
     """
-    known, found = _all_names(), "an unknown name"
+    known, found = all_names(), "an unknown name"
     ours = look_alikes.SET_BY_THE_PLAN.get(name)
     if not ours and (name in known or name.startswith(("ansible_", "_"))):
         return []
@@ -547,16 +564,18 @@ def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem
     if ours := ours or look_alikes.other_name(name, known):
         ours, found = None if ours in given else ours, "a name that has no effect"
     else:
-        ours = look_alikes.misspelt(name, known)
+        reworded = look_alikes.safeguard(name) or look_alikes.reworded(name, known)
+        ours = look_alikes.misspelt(name, known) or (None if reworded in given else reworded)
     if not ours:
-        return []
-    expected, action = "a variable of this collection", f"Did you mean {ours}?"
+        return [unknown(host, name)] if name.startswith(_OTHERS) and name not in _REGISTERED else []
+    expected = "a variable of this collection"
+    action = advice.rename(name, ours) if found == "an unknown name" else f"Did you mean {ours}?"
     return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]
 
 
 def shortened(host: str, name: str) -> list[Problem]:
     """An extra variable whose name is only the beginning or the end of a variable."""
-    known = _all_names()
+    known = all_names()
     near = sorted(one for one in known if one.endswith(f"_{name}") or ("_" in name and one.startswith(name)))
     if not near or name in known:
         return []
@@ -570,6 +589,31 @@ def unclear_switch(host: str, name: str, value: Any) -> list[Problem]:
     if not is_switch or not isinstance(value, str) or not value.isalnum() or value.lower() in _BOOLEANS:
         return []
     return [Problem(host, name, show(value), "true or false", "Correct it. It can count as false.", "DoubtfulValue")]
+
+
+def doubtful_types(host: str, given: Mapping[str, Any]) -> list[Problem]:
+    """Variables of roles and playbooks that a later run would refuse, or would turn into a text such as ``['a']``."""
+    problems = []
+    for name in given.keys() & all_names() - VARIABLES.keys():
+        is_number = name.endswith(("_seconds", "_voters"))
+        option = _all_options().get(name) or {"type": "int" if is_number else "str"}
+        if not _fits(name, given[name], option):
+            expected = f"one of {option['choices']}" if "choices" in option else f"the type {option['type']}"
+            problems.append(Problem(host, name, "another value", expected, "Correct it.", "DoubtfulValue"))
+    return problems
+
+
+def _fits(name: str, value: Any, option: Mapping[str, Any]) -> bool:
+    if isinstance(value, list):
+        return not value or option["type"] in ("list", "raw")
+    if isinstance(value, Mapping):
+        return not value or option["type"] in ("dict", "raw")
+    if isinstance(value, bool) and option["type"] in ("int", "float"):
+        return False
+    is_literal = isinstance(value, (str, int, float)) and value != "" and "{" not in str(value)
+    if not is_literal or name in _role_options():  # refused_by_role checks these
+        return True
+    return _is_accepted(name, value, option)
 
 
 def no_network(host: str) -> Problem:

@@ -62,6 +62,7 @@ class Details:
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the one to which a running cluster may move.
         backup: the inventory has ``cluster_backup``.
+        backup_digest: of its settings, as the hosts record it.
         dead: the node names of the hosts in the group ``cluster_dead``. The other groups lack these hosts.
         recovers: the plan is for recover.yml, which also works between two versions.
         only_repairs: it restores nothing, so that changed settings and labels wait for site.yml.
@@ -84,6 +85,7 @@ class Details:
     sealed: bool = False
     confirmed_endpoint: str = ""
     backup: bool = False
+    backup_digest: str = ""
     dead: frozenset[str] = frozenset()
     recovers: bool = False
     only_repairs: bool = False

@@ -1,0 +1,75 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Warnings on parts of charts and patches that a run would lose. No message shows a value of the user."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import yaml
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+
+from . import documents
+from .presets import PRESETS
+from .release import ABSENT, Release
+
+
+def in_charts(
+    entries: Sequence[Mapping[str, Any]], releases: Sequence[Release], presets: Sequence[Release]
+) -> Iterator[Problem]:
+    """Check valid entries of ``cluster_charts``. ``presets`` are the releases without these entries."""
+    presets_by_name = {preset.name: preset for preset in presets}
+    keys = {release.key for release in releases}
+    for index, entry in enumerate(entries):
+        subject = f"cluster_charts[{index}]"
+        for number, file in enumerate(entry.get("values_files") or ()):
+            yield from _repeated_keys(f"{subject}.values_files[{number}]", file["text"])
+        if f"default/{entry['name']}" in keys:
+            yield from _other_namespace(subject, entry)
+    for release in releases:
+        if release.name in presets_by_name and release.state != ABSENT:
+            yield from _replaced_lists(release, presets_by_name[release.name].values)
+
+
+def in_patches(patches_by_host: Mapping[str, Mapping[str, Any]]) -> Iterator[Problem]:
+    texts = {item for patches in patches_by_host.values() for item in patches.items() if isinstance(item[1], str)}
+    for name, text in texts:
+        yield from _repeated_keys(f"cluster_patches[{name}]", text)
+
+
+def _repeated_keys(subject: str, text: str) -> Iterator[Problem]:
+    with contextlib.suppress(yaml.YAMLError):  # some JSON is no YAML
+        if lines := documents.repeated_key(text):
+            found = f"the key of line {lines[0]} again in line {lines[1]}"
+            action = "Merge both into one. Only the last one has an effect."
+            yield Problem(CLUSTER, subject, found, "each key once", action, "DoubtfulValue")
+
+
+def _other_namespace(subject: str, entry: Mapping[str, Any]) -> Iterator[Problem]:
+    name = entry["name"]
+    if name not in PRESETS or entry.get("state") != ABSENT or entry.get("namespace") or entry.get("chart"):
+        return
+    found = f"no namespace, which means default/{name}"
+    action = f"To uninstall the preset, add namespace: {PRESETS[name].namespace}. Otherwise, add namespace: default."
+    yield Problem(CLUSTER, subject, found, "the namespace of the release", action, "DoubtfulValue")
+
+
+def _replaced_lists(release: Release, preset_values: Mapping[str, Any], prefix: str = "") -> Iterator[Problem]:
+    """Lists of texts have flags and addresses, which follow from other variables. The others only place pods."""
+    for name, value in preset_values.items():
+        path = prefix + name
+        if isinstance(value, Mapping):
+            yield from _replaced_lists(release, value, f"{path}.")
+        if not isinstance(value, list) or find(release.values, path) == value:
+            continue
+        remaining = json.dumps(release.values)  # a chart can have several lists for flags
+        if lost := [item for item in value if isinstance(item, str) and item not in remaining]:
+            found, expected = f"{path} without {', '.join(lost)}", "the items of the preset, too"
+            action = "Add them to your list. It replaces the list of the preset."
+            yield Problem(CLUSTER, release.subject, found, expected, action, "DoubtfulValue")
