@@ -23,7 +23,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.variables import DEFAULTS
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
@@ -40,6 +40,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame impor
     lease,
     records,
     rules,
+    safeguards,
     steps,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
@@ -89,14 +90,24 @@ class ActionModule(PlanAction):
     def _open(self) -> None:
         limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
         refuse([*records.check(self.record, self.vars["groups"], limit, self.vars["ansible_run_tags"])])
-        mistakes = approval.mistakes([*map(str, self.vars)], self._value(approval.VARIABLE) == "")
-        if mistakes and self._changes and not self._task.check_mode:
-            refuse(mistakes)
+        if self.record.groups:
+            self._check_safeguards(limit)
         if (dead := self.vars["groups"].get(records.DEAD)) and self.record.groups:
             Display().display(f"Hosts in the group {records.DEAD}, which this run does not contact: {some(dead)}")
         if self.record.names_misspelt:
             for line in report(self._inventory.misspelt(unknown=True)):
                 Display().display(line)
+
+    def _check_safeguards(self, limit: list[str] | None) -> None:
+        groups = self.vars["groups"]
+        hosts = {host for group in GROUPS for host in groups.get(group, ())} - {*groups.get(records.DEAD, ())}
+        if limit is not None:
+            hosts &= set(limit)
+        inventory = Inventory.of_run(sorted(hosts), self.vars, self._templar)
+        if self._changes and not self._task.check_mode:
+            refuse(safeguards.errors(self.name, inventory))
+        for line in report(safeguards.warnings(self.name, inventory)):
+            Display().display(line)
 
     def _lease(self) -> dict[str, Any]:
         if not self._changes or self._task.check_mode:
@@ -166,7 +177,7 @@ class ActionModule(PlanAction):
             f"Unfinished: {one.name}. Repeat its command, or run {advice.Command(one.playbook, one.variables)}"
             for one in others
         ]
-        Display().display("\n".join([*lines, f"Digest of this plan: {digest}"]))
+        Display().display("\n".join([*lines, *approval.lines(found), f"Digest of this plan: {digest}"]))
         applies = self._changes and not self._task.check_mode
         if applies and self._looks and not lease.is_held(self.noted["lease"]):
             action = f"Start no other run. Check that control planes have flock, and free space in {lease.FOLDER}."
@@ -175,7 +186,7 @@ class ActionModule(PlanAction):
             refuse(rules.before_takeover(str(self._value("take_over_confirm") or ""), cluster))
         if self._approved and self._changes:
             refuse(approval.check(self._approved, digest, found, self.noted.get("stored", {})))
-            if found and digest != self._approved:
+            if digest != self._approved and any(not step.is_routine for step in found):
                 Display().display(f"This is the rest of the approved plan {self._approved}.")
             stored = self.noted.get("stored") or approval.record(self._approved, found)
             lease.order(self.noted["lease"], approval=json.dumps(stored | {"operation": self.name}))

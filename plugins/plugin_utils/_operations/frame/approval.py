@@ -9,14 +9,13 @@ interruption, the goal is the same, but the steps differ. So the control planes 
 
 from __future__ import annotations
 
-import difflib
 import hashlib
 import json
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, some
 
 VARIABLE = "cluster_approved_plan"
 
@@ -29,11 +28,13 @@ class Step:
         subject: a host, an etcd member, or ``CLUSTER``.
         action: for people.
         rebuilds: it creates or destroys the subject. No other approved step of the subject covers it.
+        is_routine: each run has it, so it is no sign that the cluster has changed.
     """
 
     subject: str
     action: str
     rebuilds: bool = False
+    is_routine: bool = False
 
 
 def _short(value: object) -> str:
@@ -53,19 +54,19 @@ def record(approved: str, steps: Collection[Step]) -> dict[str, Any]:
     return {"digest": approved, "covers": sorted(map(_short, covered))}
 
 
-def mistakes(names: Collection[str], is_blank: bool) -> list[Problem]:
-    """Variables with which a run would apply any plan, although its user has meant to approve one."""
-    near = difflib.get_close_matches(VARIABLE, {*names} - {VARIABLE}, cutoff=0.92)
-    found = [(name, "an unknown name", VARIABLE, f"Did you mean {VARIABLE}?", "UnknownVariable") for name in near]
-    action = "Give the digest that --check prints. To apply any plan, leave the variable out."
-    found += [(VARIABLE, "an empty text", "a digest", action, "InvalidVariable")] * is_blank
-    return [Problem(CLUSTER, *one) for one in found]
+def lines(steps: Collection[Step]) -> list[str]:
+    """Return the steps as a plan prints them above their digest."""
+    subjects: dict[str, list[str]] = {}
+    for step in steps:
+        subjects.setdefault(step.action.strip(), []).append(step.subject)
+    return [f"Step for {listed(names)}: {action}" for action, names in subjects.items()]
 
 
 def check(approved: str, present: str, steps: Collection[Step], stored: Mapping[str, Any]) -> list[Problem]:
     """Why a run with the digest ``present`` may not begin."""
     covers = {*stored.get("covers", ())} if stored.get("digest") == approved else set()
-    others = [one for one in steps if not covers & {_short((one.subject, one.rebuilds)), _short((CLUSTER, True))}]
+    changes = [step for step in steps if not step.is_routine]
+    others = [one for one in changes if not covers & {_short((one.subject, one.rebuilds)), _short((CLUSTER, True))}]
     if approved.partition("-")[0] != present.partition("-")[0]:
         why = "The approval is for another playbook, another inventory or other options."
     elif approved != present and others:

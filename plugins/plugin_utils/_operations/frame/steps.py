@@ -39,7 +39,17 @@ _OF_HOSTS = {
     "plan_former_proxy": "remove the node's proxy",
     "plan_labels": "change labels or taints",
 }
-_OF_CLUSTER = {"plan_cluster_endpoint": "change the endpoint", "plan_dns": "spread cluster DNS"}
+_OF_CLUSTER = {
+    "plan_cluster_endpoint": "change the endpoint",
+    "plan_cluster_proxy_mode": "change the mode of kube-proxy",
+    "plan_dns": "spread cluster DNS",
+    "plan_encryption": "write all Secrets again",
+    "plan_etcd_client": "issue client certificates for etcd",
+    "plan_kubelet_names": "record the names in the certificates of the kubelets",
+    "plan_local_proxy_permissions": "give the proxies of the nodes their permissions",
+    "plan_old_images": "delete images that are no longer needed",
+    "plan_uncordon": "uncordon the nodes of an interrupted run",
+}
 
 
 def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
@@ -52,6 +62,11 @@ def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
         if (step := plan.steps[host]).action != phases.NOTHING and step.role != build.LOAD_BALANCER:
             yield Step(host, str(step), rebuilds=True)
         yield from (Step(CLUSTER, text) for name, text in _OF_CLUSTER.items() if name in groups)
+    yield from (Step(host, change) for host, change in sorted(plan.backup_changes.items()))
+    if plan.has_network_objects and any("plan_network" in groups for groups in plan.groups.values()):
+        # Only the API server can compare manifests, so each run applies them. The goal of the digest has their content.
+        is_routine = bool(plan.network) and "applied" not in plan.network
+        yield Step(CLUSTER, "apply the objects of the pod network where they differ", is_routine=is_routine)
     yield from (Step(CLUSTER, line) for line in plan.settings.lines())
     yield from (Step(CLUSTER, "{action} the chart {namespace}/{name} {version}".format(**one)) for one in plan.charts)
 
@@ -68,13 +83,20 @@ def _uncordons(made: Made) -> list[Step]:
     return [Step(CLUSTER, f"uncordon the node {name}") for name in made["cordoned"]]
 
 
+def _open_hooks(made: Made) -> Iterator[Step]:
+    for host, resumed in made["turns"]["resumed"].items():
+        yield from (Step(CLUSTER, f"repeat the hook {hook} on {host}") for hook in resumed["hooks"])
+
+
 def _reboot(made: Made) -> Iterator[Step]:
+    yield from _open_hooks(made)
     yield from _uncordons(made)
     for host, updates in made["updates"].items():
         yield Step(host, f"update {', '.join(sorted(updates))}, and reboot" if updates else "reboot")
 
 
 def _upgrade(made: Made) -> Iterator[Step]:
+    yield from _open_hooks(made)
     yield from (Step(host, f"restart etcd with {image}") for host, image in made["etcd_images"].items())
     yield from (Step(host, "upgrade etcd and the kubelet") for host in made["etcd_hosts"])
     yield from (Step(CLUSTER, f"upgrade the control planes to {version}") for version in made["path"])

@@ -122,6 +122,8 @@ class Plan:
         voters: see ``conflicts.expected_voters``.
         virtual_ip_hosts: the hosts that can have the virtual IP; see ``virtual_ip_placement.Placement``.
         applies_network: the run applies the objects of the pod network. Only the API server can compare manifests.
+        has_network_objects: the pod network has objects that no chart installs.
+        backup_changes: what the run does with the timer for backups, by host on which it changes.
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
@@ -156,6 +158,8 @@ class Plan:
     voters: int = 0
     virtual_ip_hosts: dict[str, dict[str, str]] = field(default_factory=dict)
     applies_network: bool = True
+    has_network_objects: bool = False
+    backup_changes: dict[str, str] = field(default_factory=dict)
     spreads_dns: bool = False
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)

@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from ..._input import variables, virtual_ip
+from ..._input import pod_network, variables, virtual_ip
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
@@ -80,6 +80,7 @@ def make(
         plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
     plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
     plan.network = run.source.network
+    plan.has_network_objects = bool(wanted.network_objects) or wanted.network == pod_network.BRIDGE
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
     plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
     # A repair does not continue a change of the mode.
@@ -102,7 +103,19 @@ def make(
         for host in plan.steps:
             more = (name for name, hosts in made.groups.items() if host in hosts)
             plan.groups[host] = [*groups(wanted, plan, host, seen[host]), *more]
+            if "plan_backup" in plan.groups[host] and (change := _backup_change(wanted, seen[host])):
+                plan.backup_changes[host] = change
     return plan
+
+
+def _backup_change(wanted: Wanted, observation: Observation | None) -> str:
+    if not wanted.details.backup:
+        return "remove the timer for backups"
+    if observation is None or not observation.backup.get("runs"):
+        return "install the timer for backups"
+    if observation.backup["status"].get("settings") != wanted.details.backup_digest:
+        return "change the settings of the backups"
+    return ""
 
 
 def _keeps_settings(wanted: Wanted, seen: Mapping[str, Observation | None]) -> bool:

@@ -1,0 +1,111 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Variables that restrict a run. If one of them would have no effect, the run does not begin."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+
+from ..._input import advice, look_alikes, readers, variables
+from ..._input.inventory import Inventory
+from . import options, records
+from .approval import VARIABLE as APPROVAL
+
+_HOOKS = ("cluster_hook_before_drain", "cluster_hook_after_node")
+# The operations that drain nodes. Confirmations are not listed, because a run without its confirmation is refused.
+LIMITS = {"upgrade": "upgrade_max_nodes", "reboot": "reboot_max_nodes", "remove_node": "remove_node_least_voters"}
+
+
+def errors(operation: str, inventory: Inventory) -> list[Problem]:
+    """Return why a run that changes the cluster must not begin."""
+    problems = [*_misspelt(APPROVAL, inventory), *_unread_approval(inventory)]
+    if operation in LIMITS:
+        for name in (LIMITS[operation], *_HOOKS):
+            problems += _misspelt(name, inventory)
+        problems += _unread_limits(operation, inventory)
+    return variables.merge(problems, inventory.scope)
+
+
+def warnings(operation: str, inventory: Inventory) -> list[Problem]:
+    """Return the values without an effect. site.yml and plan.yml check those of all operations."""
+    checks_all = operation in ("site", "plan")
+    problems: list[Problem] = []
+    has_all_hosts = inventory.hosts == set(inventory.scope)  # later runs can have another --limit
+    for checked in records.OPERATIONS if checks_all and has_all_hosts else [operation]:
+        problems += options.misplaced(checked, inventory)
+        problems += _null_limit(checked, inventory)
+    if checks_all or operation in LIMITS:
+        problems += readers.unread({host: inventory.given(host) for host in inventory.hosts}, inventory.groups)
+    if checks_all:
+        for host in inventory.scope:
+            problems += variables.doubtful_types(host, inventory.given(host))
+    return variables.merge(problems, inventory.scope)
+
+
+def _misspelt(safeguard: str, inventory: Inventory) -> Iterator[Problem]:
+    values = (inventory.given(host).get(safeguard) for host in inventory.scope)
+    if any(isinstance(value, str) and "{" in value for value in values):
+        return  # its template can read the other name
+    for name in inventory.given_names - variables.all_names():
+        if _meant_by(name, inventory) != safeguard:
+            continue
+        action = f"{advice.rename(name, safeguard)} If it is your own variable, give it another name."
+        for host in inventory.scope:
+            if name in inventory.given(host):
+                yield Problem(host, f"variable {name}", "an unknown name", safeguard, action, "UnknownVariable")
+
+
+def _meant_by(name: str, inventory: Inventory) -> str | None:
+    if name.startswith(("_", "ansible_")):
+        return None
+    if APPROVAL not in inventory.given_names and variables.DIGEST.accepts(inventory.extra_variables.get(name)):
+        return APPROVAL
+    return look_alikes.safeguard(name)
+
+
+def _unread_approval(inventory: Inventory) -> Iterator[Problem]:
+    """A run reads the approval from the control planes."""
+    reading_hosts = sorted(inventory.groups["control_plane"]) or inventory.scope
+    owners = [host for host in {*reading_hosts, *inventory.scope} if APPROVAL in inventory.given(host)]
+    blank = [host for host in owners if inventory.value(host, APPROVAL) is None]
+    if invalid := inventory.problems_of(APPROVAL):
+        yield from invalid
+        return
+    action = "Give the digest that --check prints. To apply any plan, leave the variable out."
+    for host in blank:
+        yield Problem(host, APPROVAL, "an empty value", "a digest", action, "InvalidVariable")
+    if owners and not blank:
+        reading_host = next((host for host in reading_hosts if host in owners), reading_hosts[0])
+        yield from options.ignored(APPROVAL, reading_host, inventory)
+
+
+def _unread_limits(operation: str, inventory: Inventory) -> Iterator[Problem]:
+    limit, batch = LIMITS[operation], f"{operation}_batch"
+    reading_host = options.reader(operation, inventory)
+    if reading_host is None:
+        return
+    yield from options.ignored(limit, reading_host, inventory)
+    yield from inventory.hidden([limit])
+    if str(inventory.value(reading_host, batch) or 1) != "1":  # no ignored batch can be smaller than 1
+        yield from options.ignored(batch, reading_host, inventory)
+    if limit in inventory.given_names:
+        return
+    # In an inventory, a name such as max_nodes can belong to anything.
+    for name, value in inventory.extra_variables.items():
+        if look_alikes.safeguard(f"{operation}_{name}") == limit and str(value).isdigit():
+            action = advice.rename(name, limit)
+            yield Problem(CLUSTER, f"variable {name}", "an unknown name", limit, action, "UnknownVariable")
+
+
+def _null_limit(operation: str, inventory: Inventory) -> Iterator[Problem]:
+    """An empty text is the default of these variables, and the blank answer to a survey."""
+    name = f"{operation}_max_nodes"
+    if name not in variables.all_names():
+        return
+    for host in inventory.scope:
+        if inventory.given(host).get(name, "") is None:
+            action = "Write the limit. For all nodes, leave the variable out."
+            yield Problem(host, name, "null, which means all nodes", "a number", action, "DoubtfulValue")

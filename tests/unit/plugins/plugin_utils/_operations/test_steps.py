@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of site.yml, from which the printed list, the result and the digest come."""
+
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import approval, steps
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
+
+TIMER = {"installed": True, "runs": True, "status": {"settings": "old"}}
+# The steps of these groups come from other parts of the plan.
+COVERED = {
+    "the action of a host": "initialise join join_control_plane receive copy_files kubespray_folder",
+    "its preparation": "kubelet_start virtual_ip kube_vip",
+    "settings and the profile": "cluster_settings files cryptography security kubelets_first",
+    "their own": "backup network charts",
+}
+
+
+def steps_for(observed, **wanted):
+    cluster = SimulatedCluster(1, 0).converge()
+    seen = {host: replace(observation, **observed) for host, observation in cluster.looks().items()}
+    plan = site.make(replace(cluster.wanted(), **wanted), seen)
+    assert not plan.refusals
+    return [step for step in steps.of_site(plan) if step.action != "prepare the host"]
+
+
+def test_each_play_of_site_has_a_step():
+    phases = "".join(path.read_text() for path in (Path(__file__).resolve().parents[5] / "playbooks/phases").iterdir())
+    covered = {f"plan_{name}" for names in COVERED.values() for name in names.split()}
+    assert set(re.findall(r"\bplan_\w+", phases)) - {*steps._OF_HOSTS, *steps._OF_CLUSTER} == covered
+
+
+@pytest.mark.parametrize(
+    ("timer", "settings", "verbs"),
+    [({}, "", []), ({}, "new", ["install"]), (TIMER, "old", []), (TIMER, "new", ["change"]), (TIMER, "", ["remove"])],
+)
+def test_timer_has_a_step_if_it_changes(timer, settings, verbs):
+    planned = steps_for({"backup": timer}, details=Details(backup=bool(settings), backup_digest=settings))
+    assert [step.action.split()[0] for step in planned] == verbs
+    assert approval.lines(planned) == [f"Step for cp1: {step.action}" for step in planned]
+
+
+@pytest.mark.parametrize(("applied", "count"), [(True, 0), (False, 1)])
+def test_bridge_has_a_step_if_its_objects_differ(applied, count):
+    record = {"network": "bridge", "objects": [], "applied": applied}
+    assert [step.is_routine for step in steps_for({"network": record}, network="bridge")] == [False] * count
+
+
+def test_manifests_have_a_step_and_a_finished_command_can_still_be_repeated():
+    record = {"network": "calico", "objects": ["a"]}
+    (step,) = steps_for({"network": record}, network="calico", network_objects=frozenset("a"))
+    approved = approval.digest("goal", "id", [step, approval.Step("w1", "join", rebuilds=True)])
+    assert not approval.check(approved, approval.digest("goal", "id", [step]), [step], {})
+    assert approval.check(approved, approval.digest("other manifests", "id", [step]), [step], {})
