@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -105,7 +105,7 @@ class ActionModule(action.PlanAction):
     def _bundle(
         self, inventory: Inventory, options: Mapping[str, Any], needed: needs.Needs, folder: store.Store
     ) -> dict[str, Any]:
-        access, listed, optional = tools.Access.of(inventory.cluster), needed.all(), needed.optional
+        access, listed, optional = tools.Access.of(inventory.cluster), needed.all(), _advice_by_image(needed)
         images: dict[str, list[str]] = {}
         for one in (one for one in listed if one.kind == IMAGE):
             images.setdefault(one.name, []).append(one.path)
@@ -125,7 +125,7 @@ class ActionModule(action.PlanAction):
             Display().display(making.text(lacking))
         else:
             downloads = _downloads(wanted, lacking, folder, Registries(access, folder), options["sources"])
-            failed = _each([*downloads], {str(one) for one in lacking if one.name in optional})
+            failed = _each([*downloads], {str(one): optional[one.name] for one in lacking if one.name in optional})
             for one in [one for one in lacking if str(one) in failed]:
                 lacking.remove(one)
                 images[one.name].remove(one.path)
@@ -139,7 +139,7 @@ class ActionModule(action.PlanAction):
                     pushed.append(name)
 
             pushes = [(f"push {name}", partial(push, name)) for name, paths in images.items() if paths]
-            _each(pushes, {f"push {name}" for name in optional})
+            _each(pushes, {f"push {name}": advice for name, advice in optional.items()})
         size = sum(entry["size"] for entry in folder.files.values()) // 1_000_000
         done = f"{len(folder.fetched)} of them new" + f", {len(pushed)} images pushed" * options["push"]
         Display().display(f"The bundle {folder.folder} has {len(folder.files)} files with {size} MB, {done}.")
@@ -207,7 +207,13 @@ def _downloads(
         yield f"packages {' '.join(platform)}", partial(debs.fetch, folder, platform, names, lines)
 
 
-def _each(steps: Sequence[tuple[str, Callable[[], object]]], optional: Collection[str]) -> set[str]:
+def _advice_by_image(needed: needs.Needs) -> dict[str, str]:
+    """For the warning if an optional image is not available."""
+    advice = dict.fromkeys(needed.optional, "If no pod uses this image, add it to cluster_bundle_skip_images.")
+    return advice | dict.fromkeys(needed.for_restores, "Without this image, etcd cannot be restored.")
+
+
+def _each(steps: Sequence[tuple[str, Callable[[], object]]], optional: Mapping[str, str]) -> set[str]:
     """Do all that is possible, and report the errors together. Return the optional steps that have failed."""
     problems, failed = [], set()
     for number, (name, step) in enumerate(steps, start=1):
@@ -218,7 +224,7 @@ def _each(steps: Sequence[tuple[str, Callable[[], object]]], optional: Collectio
             if name in optional:
                 failed.add(name)
                 for one in refusal.problems:
-                    advice = f"{one.action} If no pod uses this image, add it to cluster_bundle_skip_images."
+                    advice = f"{one.action} {optional[name]}"
                     Display().warning(str(replace(one, action=advice)))
             else:
                 problems += refusal.problems

@@ -157,6 +157,7 @@ def restore(module: AnsibleModule) -> dict[str, Any]:
     made = restore_steps.steps(restorer.next_step())
     status = {}
     if not module.check_mode:
+        restorer.pull(module)
         restorer.work()
         status = {"kept": restorer.kept, **restorer.status()}
     diff = {"before": "", "after": "".join(f"{step}\n" for step in made)}

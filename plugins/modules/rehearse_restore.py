@@ -107,7 +107,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption, rehearsal
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption, rehearsal, restore
 
 
 def rehearse(module: AnsibleModule) -> dict[str, Any]:
@@ -115,6 +115,7 @@ def rehearse(module: AnsibleModule) -> dict[str, Any]:
     options = module.params
     own = rehearsal.look()
     if not options["header"]:
+        restore.pull_tool_image(module, own.member.image)
         public_key = "" if module.check_mode else sealing.request(decryption.KEY)
         return {"cluster_id": own.cluster_id, "_public_key": public_key}
     process = rehearsal.Rehearsal(own, module.run_command, float(options["timeout_seconds"]))

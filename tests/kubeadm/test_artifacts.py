@@ -95,3 +95,13 @@ def test_upgrade_needs_each_minor_version_and_the_image_of_etcd():
     assert [[*map(str, one)] for one in (asked.versions, asked.between)] == [["1.32.3", "1.35.1"], ["1.33.9", "1.34.2"]]
     assert asked.etcd_images == {"cp1": ["quay.io/coreos/etcd:v3.5.26"]}
     assert len({one.version for one in asked.releases}) == 2
+
+
+def test_members_get_an_image_with_etcdutl_if_theirs_has_none(collect):
+    listed = collect(
+        cluster_configuration={"etcd": {"local": {"imageTag": "3.6.4-0"}}}, cluster_etcd_local={"imageTag": "3.6.4-0"}
+    )
+    tool = RELEASE.image("etcd").rpartition(":")[0] + ":3.6.5-0"
+    assert tool in names(listed, "cp1", "image")
+    assert tool not in names(listed, "w1", "image")
+    assert listed.for_restores == listed.optional == {tool}

@@ -79,6 +79,7 @@ class Preparation:
         }
         described = kubeadm_config.Description({**plan["images"], "certificatesDir": self._pki}, node)
         self._config = kubeadm_config.dump(kubeadm_config.render_init(described, kubeadm.version))
+        self._tool_image = ""
 
     def pull(self, *names: str) -> list[str]:
         """Get the images of these static pods, and return them."""
@@ -104,6 +105,7 @@ class Preparation:
         if release[:2] < static_pod.numbers(self._plan["etcd_version"])[:2]:
             expected, action = f"{self._plan['etcd_version']} or later", "Set the snapshot's version in the inventory."
             raise Refusal([Problem("", "image of etcd", image, expected, action, "EtcdVersion")])
+        self._tool_image = restore.pull_tool_image(self._module, image)
         source = restore_steps.SNAPSHOT if self._plan["snapshot"] else restore_steps.DATA
         for warning in restore_steps.warnings(source, release):
             self._module.warn(warning)
@@ -174,7 +176,15 @@ class Preparation:
         def call(method: str, body: dict[str, Any], seconds: float = 60.0) -> dict[str, Any]:
             return etcd.call(member.local_url, context, method, seconds, body)
 
-        pod = restore_steps.pod(member, uid=uid, target=self._next, restore=command, force=not command, read_only=reads)
+        pod = restore_steps.pod(
+            member,
+            uid=uid,
+            target=self._next,
+            restore=command,
+            force=not command,
+            read_only=reads,
+            tool_image=self._tool_image,
+        )
         write_atomic(restore.ONE_SHOT, json.dumps(pod, indent=1).encode(), 0o600)
         restore.watch("", uid, self._next, lambda: bool(call("/kv/range", {"key": "AA=="}, 5.0)), _SECONDS)
         yield call

@@ -33,7 +33,7 @@ from .._host import pod_logs, self_hosted, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import files as pki
 from .._security import encryption, keys
-from . import comparison, database, decryption, restore, restore_steps, stream
+from . import comparison, database, decryption, restore, restore_steps, restore_tool, stream
 
 # For root only. It has the decrypted data, a copy of it for etcd, and logs.
 FOLDER = "/var/backups/kubeadm.ha-rehearsal"
@@ -234,7 +234,18 @@ class Rehearsal:
             target=f"{FOLDER}/data",
             token=f"kubeadm.ha-{uuid.uuid4()}",
         )
-        self._call([f"{self._own.folders[ETCD]}/{tool}", *arguments], {"ETCDCTL_API": "3"})
+        with self._tool(tool) as program:
+            self._call([program, *arguments], {"ETCDCTL_API": "3"})
+
+    def _tool(self, name: str) -> contextlib.AbstractContextManager[str]:
+        """The path of the program that restores the data."""
+        etcd_image = self._own.member.image
+        in_container, tool_image = f"{self._own.folders[ETCD]}/{name}", restore_tool.image_for(etcd_image)
+        if tool_image == etcd_image or os.path.exists(in_container):
+            return contextlib.nullcontext(in_container)
+        if os.path.exists(restore_tool.PROGRAM) and not restore_tool.is_in_image(self._run, tool_image):
+            return contextlib.nullcontext(restore_tool.PROGRAM)
+        return restore_tool.mounted(self._run, tool_image)
 
     def _start_etcd(self) -> None:
         member, context = self._own.member, etcd.local_context()

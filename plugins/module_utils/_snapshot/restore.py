@@ -21,17 +21,19 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 
+from ansible.module_utils.basic import AnsibleModule
+
 from .._common import constants, wait
 from .._common.files import read_text, write_atomic
 from .._common.https_json import JsonClient, RequestFailed, url
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
-from .._host import pod_logs, static_pods, stopped_pods
+from .._host import images, pod_logs, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
 from .._pki import x509
 from .._security import encryption
-from . import database, restore_steps
+from . import database, restore_steps, restore_tool
 from .restore_steps import FINISH, PREPARE, SNAPSHOT, START, STOP, TAKE
 
 ONE_SHOT = stopped_pods.manifest(restore_steps.POD)
@@ -145,6 +147,25 @@ def keep(folder: str, data_dir: str) -> str:
     return beside
 
 
+def pull_tool_image(module: AnsibleModule, etcd_image: str) -> str:
+    """Return the image that restores data for this one. Pull it if it is another one.
+
+    Raises:
+        Refusal: the container runtime cannot pull it.
+    """
+    image = restore_tool.image_for(etcd_image)
+    if image == etcd_image:
+        return image
+    action = f"A restore needs it, because {etcd_image} has no etcdutl. Add it to your registry, or run bundle.yml."
+    try:
+        images.pull(module, image, action, required=False)
+    except Refusal:
+        if restore_tool.is_in_image(module.run_command, etcd_image):  # the user's own build
+            return etcd_image
+        raise
+    return image
+
+
 class Restorer:
     """A restore on this host. It continues an interrupted one."""
 
@@ -166,6 +187,7 @@ class Restorer:
         )
         self.warnings: list[str] = []
         self.kept = ""
+        self._tool_image = ""
 
     def next_step(self) -> str:
         aside, kept = bool(stopped_pods.found_aside([stopped_pods.ETCD])), os.path.isdir(self._former)
@@ -210,6 +232,12 @@ class Restorer:
         refuse(problems)
         if not begun:
             self.warnings = restore_steps.warnings(wanted.source, self._release)
+
+    def pull(self, module: AnsibleModule) -> None:
+        """Get the image that the remaining steps need, before they stop anything. See ``pull_tool_image``."""
+        uses_tool = restore_steps.method(self._wanted.source, self._release) != restore_steps.FORCE
+        if uses_tool and self.next_step() in (STOP, PREPARE):
+            self._tool_image = pull_tool_image(module, self._known_member().image)
 
     def work(self) -> list[str]:
         """Do the remaining steps, and return their descriptions.
@@ -360,6 +388,7 @@ class Restorer:
             restore=restore,
             force=how == restore_steps.FORCE,
             read_only=os.path.dirname(os.path.realpath(wanted.snapshot)) if how == SNAPSHOT else "",
+            tool_image=self._tool_image,
         )
         write_atomic(ONE_SHOT, json.dumps(pod, indent=1).encode(), 0o600)
         self._watch(uid)

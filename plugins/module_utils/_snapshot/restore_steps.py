@@ -215,7 +215,7 @@ def restore_command(
 
 
 def pod(
-    member: Member, *, uid: str, target: str, restore: list[str], force: bool, read_only: str = ""
+    member: Member, *, uid: str, target: str, restore: list[str], force: bool, read_only: str = "", tool_image: str = ""
 ) -> dict[str, Any]:
     """A static pod that prepares the new data and starts etcd with it, on loopback only.
 
@@ -226,6 +226,7 @@ def pod(
         restore: the command that creates it. Empty if it exists.
         force: whether etcd removes all other members.
         read_only: a folder of the host that the restore reads.
+        tool_image: the image that has the command, if that of the member lacks it.
     """
     flags = {**flags_alone(member, target), **({"force-new-cluster": "true"} if force else {})}
     folders = {os.path.dirname(value): True for value in flags.values() if value.startswith("/")}
@@ -236,6 +237,7 @@ def pod(
     container = {"image": member.image, "imagePullPolicy": "IfNotPresent", "volumeMounts": mounts}
     environment = [{"name": "ETCDCTL_API", "value": "3"}]
     first = {"name": RESTORE_CONTAINER, "command": restore, "env": environment, **container}
+    first["image"] = tool_image or member.image
     command = ["etcd", *(f"--{name}={value}" for name, value in flags.items())]
     return {
         "apiVersion": "v1",

@@ -95,6 +95,11 @@ def _source(endpoint: str, context: ssl.SSLContext, timeout: float, *, quorum: b
     )
 
 
+def with_reserve(size: int) -> int:
+    """The free bytes that a file of this size needs."""
+    return size + size // 10 + LEAST_FREE_BYTES
+
+
 def space_problems(path: str, size: int) -> list[Problem]:
     """Check if there is enough free space for a file.
 
@@ -106,7 +111,7 @@ def space_problems(path: str, size: int) -> list[Problem]:
     while not os.path.isdir(folder):
         folder = os.path.dirname(folder)
     state = os.statvfs(folder)
-    free, needed = state.f_bavail * state.f_frsize, size + size // 10 + LEAST_FREE_BYTES
+    free, needed = state.f_bavail * state.f_frsize, with_reserve(size)
     with contextlib.suppress(OSError):
         free += os.path.getsize(partial(path))  # an interrupted run left it, and this one overwrites it
     if free >= needed:

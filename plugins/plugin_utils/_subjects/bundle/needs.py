@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_tool
 
 from ..._input import documents, limits, pod_network, variables, virtual_ip
 from ..._input.inventory import Inventory
@@ -58,7 +59,9 @@ class Needs:
         always_pulled: images that the kubelet would ask a registry for, although it has them.
         problems: why it is incomplete.
         optional: images that only settings and templates name. No pod may ever use them, so none stops a run.
+            It also has those ``for_restores``, which earlier bundles lack.
         pulled_later: like ``always_pulled``, for templates.
+        for_restores: images that only a restore needs.
     """
 
     hosts: dict[str, set[Artifact]] = field(default_factory=lambda: {CLUSTER: set()})
@@ -67,6 +70,7 @@ class Needs:
     problems: list[Problem] = field(default_factory=list)
     optional: set[str] = field(default_factory=set)
     pulled_later: set[str] = field(default_factory=set)
+    for_restores: set[str] = field(default_factory=set)
 
     def all(self) -> list[Artifact]:
         everything = set[Artifact]().union(*self.hosts.values())
@@ -79,7 +83,7 @@ def collect(inventory: Inventory, ask: Ask, store: Store) -> Needs:
     """Make the list. kubeadm and Helm name the images, so this runs them. They and the charts come from the store."""
     needs, cluster = Needs(), inventory.cluster
     of_pods = _of_pods(cluster, _objects(inventory, ask, store, needs), needs)
-    later = {*needs.optional}
+    later, required = {*needs.optional}, set[str]()
 
     @functools.cache
     def listed(version: Version, configuration: str) -> list[str]:
@@ -94,16 +98,20 @@ def collect(inventory: Inventory, ask: Ask, store: Store) -> Needs:
         found = needs.hosts[host] = set()
         is_plane = host in inventory.groups["control_plane"]
         images, passing = set[str](), {*ask.etcd_images.get(host, ())}
+        for_restores = set[str]()
         if host in inventory.with_kubelet:
             images |= _of_host(inventory, host) | (set() if host in inventory.groups["etcd"] else of_pods)
             for version in (*ask.versions, *ask.between):
                 everything = listed(version, _configuration(inventory, host, version))
                 is_passed = version in ask.between
-                (passing if is_passed else images).update(
-                    _of_kubeadm(inventory, host, version, everything, is_passed=is_passed)
-                )
+                of_kubeadm = _of_kubeadm(inventory, host, version, everything, is_passed=is_passed)
+                (passing if is_passed else images).update(of_kubeadm)
+                if not is_passed:
+                    for_restores |= {str(Reference.parse(restore_tool.image_for(name))) for name in of_kubeadm}
         images, passing = ({str(Reference.parse(name)) for name in names} for names in (images, passing))
-        needs.optional -= images | passing
+        required |= images | passing
+        needs.for_restores |= for_restores
+        images |= for_restores
         if host in inventory.with_kubelet and host not in inventory.groups["etcd"]:
             images |= later
         needs.passing[host] = passing - images
@@ -125,6 +133,8 @@ def collect(inventory: Inventory, ask: Ask, store: Store) -> Needs:
                         cluster, cpu, sha256=(inventory.value(host, "cluster_checksums") or {}).get("helm", "")
                     )
                 )
+    needs.for_restores -= required
+    needs.optional = (needs.optional - required) | needs.for_restores
     return needs
 
 

@@ -96,6 +96,13 @@ def check(
     for path, fault in store.faults(store.files).items():
         supply.findings.append(Finding(FAIL if path in used else WARN, fault, ignorable=False))
     supply.findings += [Finding(FAIL, problem, ignorable=False) for problem in dict.fromkeys(errors)]
+    for name in sorted(absent & needs.for_restores):
+        found, expected = f"none in {store.folder}", "this image, because a restore needs its etcdutl"
+        action = "Run bundle.yml with this inventory, and then site.yml."
+        supply.findings.append(
+            Finding(WARN, Problem(CLUSTER, f"image {name}", found, expected, action, "RestoreImage"))
+        )
+    absent -= needs.for_restores
     if absent:
         found, expected = f"no {some(sorted(absent))} in {store.folder}", "the images that operators can start"
         action = "Run bundle.yml with this inventory. Add those that no pod uses to cluster_bundle_skip_images."

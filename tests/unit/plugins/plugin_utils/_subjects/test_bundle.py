@@ -203,3 +203,11 @@ def test_manifests_name_images_too(tmp_path):
     found = inventory(cluster_network="manifest", cluster_network_manifests=[str(tmp_path / "a.yml")])
     made = collect(found, Ask({}, [Version(34, 3)], networks=["1.34.3"]), Store(str(tmp_path / "b"), online=True))
     assert (made.problems, made.always_pulled, made.optional) == ([], {"web"}, {"example.com/tool:1"})
+
+
+def test_earlier_bundle_without_the_image_for_restores_only_causes_a_warning(folder):
+    tool = replace(PAUSE, name="registry.k8s.io/etcd:3.6.5-0")
+    needs = Needs({"cp1": {PAUSE, tool}}, {"cp1": set()}, optional={tool.name}, for_restores={tool.name})
+    looks = {"cp1": Observation("cp1", "")}
+    supply = verification.check(inventory(), Store(str(folder), online=False), needs, looks, ())
+    assert codes(supply) == [("RestoreImage", False)]
