@@ -14,8 +14,9 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
     attempts,
@@ -24,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
     formats,
     outcomes,
     report,
+    restorable,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import (
     FAIL,
@@ -84,6 +86,9 @@ class ActionModule(action.PlanAction):
         backup = settings.of(inventory).get("digest", "")
         timers = {host: look.backup for host, look in state.looks.items() if host in state.wanted.control_plane}
         findings += backups.findings(backup, timers, time.time())
+        findings += restorable.of_hosts({host: observed.backup for host, observed in state.looks.items()})
+        findings += restorable.of_disks(state)
+        findings += _bucket(settings.of(inventory), backups.newest_status(timers))
         findings += [] if backup else _snapshots(options["snapshot_directory"], state)
         now = datetime.datetime.now(datetime.timezone.utc)
         made = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
@@ -102,6 +107,17 @@ class ActionModule(action.PlanAction):
             paths = _write(options["directory"], formats.files(made, warnings_fail=options["fail_on"] == "warn"))
             Display().display(f"The report is in {os.path.dirname(paths[0])}.")
         return {"report": made, "paths": paths, "fails": made["status"] in report.FAILS_ON[options["fail_on"]]}
+
+
+def _bucket(backup: Mapping[str, Any], status: Mapping[str, Any]) -> list[Finding]:
+    """List the bucket as a restore does. With new settings, the last backup can be in another one."""
+    if not backup.get("s3") or not status.get("last") or status.get("settings") != backup["digest"]:
+        return []
+    bucket = stores.Bucket(backup["s3"], os.environ)
+    try:
+        return [*restorable.of_listing(bucket.name, bucket.paths(), status["last"]["path"])]
+    except Refusal as refusal:
+        return [restorable.of_unreadable_bucket(problem) for problem in refusal.problems]
 
 
 def _snapshots(folder: str | None, state: State) -> list[Finding]:

@@ -7,6 +7,7 @@ import itertools
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,9 @@ from test_cluster_snapshot import CANARY, running, unpacked
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed, job, stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import taking
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import backup
 
 control_plane, key = test_cluster_snapshot.control_plane, test_cluster_snapshot.key
@@ -62,6 +65,7 @@ def test_hosts_take_one_snapshot_for_each_period_and_keep_the_newest(new_job, se
 
 
 def test_failures_cost_no_snapshot_and_leave_the_former_settings_working(new_job, server, monkeypatch):
+    monkeypatch.setattr(stores, "_PAUSES_SECONDS", (0,))
     site(new_job(keep=1))
     before = server.snapshots
     server.stop()
@@ -143,3 +147,15 @@ def test_program_runs_without_ansible(tmp_path):
     code = f"from {job.__package__} import timer\nopen(options['path'], 'wb').write(timer.program())"
     assert running(code, {"path": str(tmp_path / "program")}).wait() == 0
     assert b"--if-due" in subprocess.check_output(["python3", "-IS", tmp_path / "program", "--help"])
+
+
+def test_health_reports_a_backup_with_a_damaged_key(new_job, monkeypatch):
+    look = taking.look
+    damage = Problem("cp1", "ca.key", "another key", "that of ca.crt", "Restore it.", "KeyMismatch")
+    monkeypatch.setattr(taking, "look", lambda *arguments: replace(look(*arguments), warnings=[damage]))
+    timer = new_job()
+    site(timer)
+    timer.report(None)
+    status = installed.status()
+    findings = backups.findings(status["settings"], {"cp1": {"runs": True, "status": status}}, time.time())
+    assert [finding.problem.code for finding in findings if finding.status == "warn"] == ["KeyMismatch"]

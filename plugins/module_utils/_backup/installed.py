@@ -11,12 +11,14 @@ import json
 import os
 import shutil
 from collections.abc import Iterator
+from dataclasses import asdict
 from functools import partial
 from typing import Any
 
 from .._common.changes import Change
 from .._common.files import find_program, read_text
 from .._host import systemd
+from .._snapshot import restore_tool
 
 NAME = "kubeadm-ha-backup"
 TIMER, SERVICE = f"{NAME}.timer", f"{NAME}.service"
@@ -39,6 +41,8 @@ def look(run: systemd.Runner) -> dict[str, Any]:
     """For ``node_info``."""
     has = {"curl": find_program("curl"), "python3-cryptography": importlib.util.find_spec("cryptography")}
     found: dict[str, Any] = {"lacks": [name for name, one in has.items() if not one]}
+    if problems := restore_tool.missing(""):
+        found["restore_problems"] = [asdict(problem) for problem in problems]
     if not os.path.isdir(FOLDER):
         return found
     timer = systemd.show(run, TIMER)

@@ -31,7 +31,7 @@ from .._common.problems import Failure, Problem, Refusal, message
 from .._etcd import client as etcd
 from .._etcd.lock import Lock
 from .._host import commands
-from .._snapshot import archive, contents, stream, taking
+from .._snapshot import archive, contents, restore_tool, stream, taking
 from . import catalog, installed, stores
 from .record import Record, adopted
 
@@ -140,6 +140,11 @@ class Job:
             with open(installed.STATUS, "r+b") as file:
                 file.truncate(file.write(content))
 
+    def warnings(self) -> list[Problem]:
+        """Those of the last snapshot, and what this host lacks to restore it."""
+        recorded = [Problem(**problem) for problem in self.record.last.get("warnings", ())]
+        return [*recorded, *restore_tool.missing(self._host)]
+
     def _periods(self) -> list[int]:
         return periods(self._settings["schedule"], self.record.last.get("at", self.record.since))
 
@@ -153,18 +158,26 @@ class Job:
         }
         Path(installed.SPOOL).unlink(missing_ok=True)  # of a killed run
         try:
-            taken, _warnings = taking.take(options, check_mode=False)
+            taken, damaged = taking.take(options, check_mode=False)
             path = f"{self.record.folder}/{taken['name']}"
             stores.put_verified(self.store, path, installed.SPOOL)
         finally:
             Path(installed.SPOOL).unlink(missing_ok=True)
         last = {"path": path, "at": began, "cluster_id": taken["cluster_id"], "missing": taken["missing"]}
+        warnings = [
+            replace(problem, action=f"{problem.action} Then replace the last backup: run {installed.NAME}.")
+            for problem in damaged
+        ]
         try:
             # The oldest first, because a bucket can lock objects for some time.
             for one in reversed(catalog.expired(paths, path, self._settings["keep"])):
                 self.store.delete(one)
         except Refusal as refusal:
             last["undeleted"] = refusal.problems[0].found
+        if isinstance(self.store, stores.Bucket):
+            warnings += self.store.kept_versions()
+        if warnings:
+            last["warnings"] = [asdict(problem) for problem in warnings]
         self.record = replace(self.record, last=last)
         self._write(self.record)
 
@@ -218,4 +231,6 @@ def main() -> int:
     sys.stdout.write(f"{'Stored and verified' if is_new else 'This period has'} {job.store.name}/{last['path']}\n")
     if is_new and "undeleted" in last:
         sys.stdout.write(f"Old snapshots stay, because of {last['undeleted']}.\n")
+    if is_new:
+        sys.stderr.writelines(f"Warning: {problem}\n" for problem in job.warnings())
     return 0

@@ -32,7 +32,7 @@ class Record:
         settings: a digest of those that site.yml has applied last.
         etcd_ca_keys: see ``taking.look``,
         sealed_for: and their recipients.
-        last: the last good snapshot: ``path``, ``at``, ``cluster_id``, ``missing`` and ``undeleted``.
+        last: the last good snapshot: ``path``, ``at``, ``cluster_id``, ``missing``, ``undeleted`` and ``warnings``.
     """
 
     cluster: str = ""

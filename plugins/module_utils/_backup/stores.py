@@ -15,6 +15,7 @@ import os
 import re
 import shutil
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
@@ -22,7 +23,7 @@ from urllib.parse import quote, urlencode, urlsplit
 from xml.etree import ElementTree
 
 from .._common.files import replacing, secret_file
-from .._common.problems import Problem, Refusal, refuse
+from .._common.problems import CLUSTER, Problem, Refusal, refuse
 from .._snapshot import stream
 
 Sink = Callable[[bytes], object]
@@ -40,6 +41,28 @@ _ADVICE = {
     "60": "Put the server's CA into cluster_backup.s3.ca, and use a name that its certificate has.",
 }
 _OTHERWISE = "Check the server and its free space, cluster_backup.s3.endpoint, and the proxy."
+# Some services, such as Backblaze B2, give these answers in normal operation, and expect another attempt.
+_TEMPORARY_STATUSES = ("429", "500", "502", "503", "504")
+_PAUSES_SECONDS = (1, 2, 4)
+
+
+class _TemporaryRefusal(Refusal):
+    """The request can be repeated, and its sink has got nothing."""
+
+
+@contextlib.contextmanager
+def _file_for_curl(content: str) -> Iterator[tuple[str, int]]:
+    """Like ``secret_file``. A controller with macOS or conda's Python has no files in memory.
+
+    The secret key is never in these files.
+    """
+    if hasattr(os, "memfd_create") and os.path.isdir("/proc/self/fd"):
+        with secret_file(content) as in_memory:
+            yield in_memory
+        return
+    with tempfile.NamedTemporaryFile(buffering=0) as file:
+        file.write(content.encode())
+        yield file.name, file.fileno()
 
 
 def _pieces(path: str) -> Iterator[bytes]:
@@ -106,6 +129,7 @@ class Bucket:
         self._s3, self._environment = s3, environment
         self._prefix = f"{s3['prefix']}/" if s3["prefix"] else ""
         self.name = f"{s3['endpoint']}/{s3['bucket']}/{s3['prefix']}".rstrip("/")
+        self._hides_deleted = False
 
     def paths(self) -> list[str]:
         found: list[str] = []
@@ -129,11 +153,39 @@ class Bucket:
         self._request("GET", path, sink)
 
     def delete(self, path: str) -> None:
-        self._request("DELETE", path, len)
+        headers = io.BytesIO()
+        self._request("DELETE", path, headers.write)
+        if re.search(rb"(?im)^x-amz-delete-marker: *true", headers.getvalue()):
+            self._hides_deleted = True
+
+    def kept_versions(self) -> list[Problem]:
+        """A warning if ``delete`` has freed no space, and no known rule of the bucket will."""
+        if not self._hides_deleted or self._expires_versions():
+            return []
+        found, expected = "versioning, which only hides deleted snapshots", "a rule that removes them"
+        action = "Add a lifecycle rule that expires noncurrent versions, and allow the credentials to read the rules."
+        return [Problem(CLUSTER, self.name, found, expected, action, "BackupVersions")]
+
+    def _expires_versions(self) -> bool:
+        answer = io.BytesIO()
+        try:
+            self._request("GET", "", answer.write, query={"lifecycle": ""})
+            rules = ElementTree.fromstring(answer.getvalue()).findall("{*}Rule")
+        except (Refusal, ElementTree.ParseError):
+            return False
+        return any(_expires_snapshots(rule, self._prefix) for rule in rules)
 
     def _request(
         self, method: str, path: str, sink: Sink, *, query: Mapping[str, str] | None = None, source: str = ""
     ) -> None:
+        for pause in _PAUSES_SECONDS:
+            try:
+                return self._attempt(method, path, sink, query, source)
+            except _TemporaryRefusal:
+                time.sleep(pause)
+        return self._attempt(method, path, sink, query, source)
+
+    def _attempt(self, method: str, path: str, sink: Sink, query: Mapping[str, str] | None, source: str) -> None:
         if not shutil.which("curl"):
             raise Refusal([Problem("", "curl", "none", "this program, for S3", "Install it.", "MissingPackage")])
         url = f"{self._s3['endpoint']}/{self._s3['bucket']}" + quote(f"/{self._prefix}{path}" if path else "")
@@ -143,33 +195,52 @@ class Bucket:
             headers["content-md5"] = base64.b64encode(_digest(source, "md5")).decode()
         headers = signed(method, url, headers, self._s3, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
         lines = "".join(f"{name}: {value}\n" for name, value in headers.items())
-        with secret_file(lines) as (header_file, first), secret_file(self._s3["ca"]) as (ca_file, second):
+        with _file_for_curl(lines) as (header_file, first), _file_for_curl(self._s3["ca"]) as (ca_file, second):
             command = [
                 *("curl", "--disable", "--silent", "--show-error", "--globoff", "--write-out", "%{stderr}%{http_code}"),
                 *("--connect-timeout", "10", "--speed-limit", "1", "--speed-time", "120" if path else "20"),
                 *("--request", method, "--header", f"@{header_file}", "--url", url),
                 *(("--cacert", ca_file) if self._s3["ca"] else ()),
                 *(("--upload-file", source) if source else ()),
+                *(("--include",) if method == "DELETE" else ()),
             ]
             # pylint: disable-next=ansible-bad-function  # it runs without Ansible, and streams
             with subprocess.Popen(
                 command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=self._environment, pass_fds=(first, second)
             ) as curl:
-                beginning = b""
+                # The status comes last. An error fits into one piece, so the sink gets each piece one step late.
+                held_back, is_streaming = b"", False
                 while curl.stdout and (piece := curl.stdout.read(_PIECE_BYTES)):
-                    beginning = beginning or piece
-                    sink(piece)
+                    if held_back:
+                        sink(held_back)
+                        is_streaming = True
+                    held_back = piece
                 errors = curl.communicate()[1].decode(errors="replace")
+        status = errors[-3:]
+        if not curl.returncode and status.startswith("2"):
+            sink(held_back)
+            return
+        # The rest of an error can repeat the access key.
+        code = b"".join(re.findall(rb"<Code>(\w+)</Code>", held_back)[:1]).decode() or "no code"
+        refusal = self._refusal(f"the status {status} ({code}) for {method}", _ADVICE.get(code, _OTHERWISE))
+        if status in _TEMPORARY_STATUSES and not is_streaming:
+            raise _TemporaryRefusal(refusal.problems)
         if curl.returncode:
             reason = errors.partition("\n")[0]
             raise self._refusal(f"no answer to {method} ({reason})", _ADVICE.get(str(curl.returncode), _OTHERWISE))
-        if not errors[-3:].startswith("2"):
-            # The rest of an error can repeat the access key.
-            code = b"".join(re.findall(rb"<Code>(\w+)</Code>", beginning)[:1]).decode() or "no code"
-            raise self._refusal(f"the status {errors[-3:]} ({code}) for {method}", _ADVICE.get(code, _OTHERWISE))
+        raise refusal
 
     def _refusal(self, found: str, action: str) -> Refusal:
         return Refusal([Problem("", self.name, found, "a bucket that accepts the request", action, "BackupStore")])
+
+
+def _expires_snapshots(rule: ElementTree.Element, prefix: str) -> bool:
+    if rule.findtext("{*}Status") != "Enabled" or rule.find("{*}NoncurrentVersionExpiration") is None:
+        return False
+    # A snapshot has no tags, and only one version.
+    if rule.find(".//{*}Tag") is not None or rule.findtext(".//{*}NewerNoncurrentVersions", "0") != "0":
+        return False
+    return prefix.startswith(rule.findtext(".//{*}Prefix", ""))
 
 
 def signed(method: str, url: str, headers: Mapping[str, str], s3: Mapping[str, str], now: str) -> dict[str, str]:

@@ -97,6 +97,8 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
     last = first.record.last
     for path in last["missing"] if is_new else ():
         module.warn(f"{path}: found none, expected it in the snapshot [MissingFiles]. Keep a copy of it elsewhere.")
+    for problem in first.warnings() if is_new else ():
+        module.warn(str(problem))
     snapshot = f"{first.store.name}/{last['path']}" if last else ""
     return {"changed": is_new or bool(service.actions), "diff": service.diffs, "snapshot": snapshot}
 

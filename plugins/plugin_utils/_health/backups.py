@@ -36,7 +36,7 @@ def findings(digest: str, hosts: Mapping[str, Mapping[str, Any]], now: float) ->
             yield Finding(WARN, Problem(host, TIMER, found, expected, "Run site.yml.", "BackupTimer"))
     if not digest or not hosts:
         return
-    known = max(statuses.values(), key=lambda one: (one.get("since", 0), one.get("last", {}).get("at", 0)))
+    known = newest_status(hosts)
     last = known.get("last", {})
     for host, status in statuses.items():
         if (error := status.get("error")) and status["at"] > last.get("at", 0):
@@ -46,12 +46,19 @@ def findings(digest: str, hosts: Mapping[str, Mapping[str, Any]], now: float) ->
     for path in last.get("missing", ()):
         action = "Start the host that has it, and run site.yml. Or keep a copy of it elsewhere."
         yield Finding(WARN, Problem(CLUSTER, path, "none", "it in the backups", action, "MissingFiles"))
+    yield from (Finding(WARN, Problem(**problem)) for problem in last.get("warnings", ()))
     missed = sum(now > begin + _GRACE_SECONDS for begin in known.get("periods", ()))
     found = f"one that is {_span(now - last['at'])} old" if last else "none"
     found += f" (old ones stay, because of {last['undeleted']})" if "undeleted" in last else ""
     action = f"Run {NAME} on a control plane. It takes one, or prints the reason."
     problem = Problem(CLUSTER, "last good backup", found, "one of this period", action, "BackupAge")
     yield Finding((PASS if last else WARN, WARN, FAIL)[missed], problem)
+
+
+def newest_status(hosts: Mapping[str, Mapping[str, Any]]) -> Mapping[str, Any]:
+    """That of the host which knows the latest backup."""
+    statuses = [observed.get("status", {}) for observed in hosts.values()]
+    return max(statuses, key=lambda status: (status.get("since", 0), status.get("last", {}).get("at", 0)), default={})
 
 
 def _span(seconds: float) -> str:

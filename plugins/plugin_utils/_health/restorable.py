@@ -1,0 +1,52 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The findings of health.yml on what a restore will need. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import catalog
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps, stream
+
+from .finding import WARN, Finding, State
+
+
+def of_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
+    """``hosts`` has the result of ``installed.look`` for each one."""
+    for host, observed in hosts.items():
+        for problem in observed.get("restore_problems", ()):
+            yield Finding(WARN, replace(Problem(**problem), host=host))
+
+
+def of_disks(state: State) -> Iterator[Finding]:
+    """A restore keeps the old data, and needs up to two more copies of the database beside it."""
+    for member in state.members:
+        host = state.host_of(member.name)
+        if host not in state.looks:
+            continue
+        folder = state.looks[host].etcd.folder
+        disk = state.looks[host].machine.get("disks", {}).get(folder)
+        needed_mb = stream.with_reserve(2 * (member.file_bytes + restore_steps.LOG_BYTES)) // 1_000_000
+        if disk and disk["free_mb"] < needed_mb:
+            found, expected = f"{disk['free_mb']} MB free", f"{needed_mb} MB for a restore"
+            action = "Free some space, or make the database smaller with etcd_maintenance.yml."
+            yield Finding(WARN, Problem(host, folder, found, expected, action, "DiskSpace"))
+
+
+def of_listing(bucket: str, paths: Iterable[str], last_path: str) -> Iterator[Finding]:
+    """Whether the bucket still has the last good backup, or a later one that has replaced it meanwhile."""
+    for last in catalog.parse([last_path]):
+        if not any(stored >= last for stored in catalog.of_line(paths, last.cluster, last.line)):
+            action = "Run kubeadm-ha-backup on a control plane. Check who deletes objects, such as a lifecycle rule."
+            subject = f"{bucket}/{last_path}"
+            yield Finding(WARN, Problem(CLUSTER, subject, "none", "the last good backup", action, "SnapshotMissing"))
+
+
+def of_unreadable_bucket(problem: Problem) -> Finding:
+    action = f"A restore of `latest` reads the bucket from the controller. {problem.action}"
+    return Finding(WARN, replace(problem, host="controller", action=action, code="BackupStore"))
