@@ -111,7 +111,8 @@ def take(
 def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
     """Renew the lease of one host in a process that outlives this task, or take it as soon as that is possible."""
     name = f"lease-{own['id']}-{uuid.uuid4().hex}"
-    notes.write(name, order={}, holds=had, lost=False)
+    renewed = time.time() if had else None  # the monotonic clock stops while a laptop sleeps
+    notes.write(name, order={}, holds=had, lost=False, renewed=renewed)
     if os.fork():
         return
     try:
@@ -132,8 +133,10 @@ def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
                 state, done, due = _swap(shell, own, **asked)[0], asked, time.monotonic() + RENEWAL_SECONDS
                 # Without the file, another run has taken the lease, and has ended.
                 lost, had = lost or (had and state in (NEW, OTHER)), had or state in (HELD, NEW)
+                if state in (HELD, NEW):
+                    renewed = time.time()
                 with contextlib.suppress(OSError):  # Ansible has deleted the folder
-                    notes.write(name, order=done, holds=state in (HELD, NEW), lost=lost)
+                    notes.write(name, order=done, holds=state in (HELD, NEW), lost=lost, renewed=renewed)
     finally:
         os._exit(0)
 
@@ -155,6 +158,21 @@ def is_held(own: Mapping[str, Any]) -> bool:
 def is_lost(own: Mapping[str, Any]) -> bool:
     """Whether another run has taken the lease, for example while the controller had no network."""
     return any(one["lost"] for one in _keepers(own))
+
+
+def _seconds_since_renewal(own: Mapping[str, Any]) -> float:
+    """On any host. 0 for a run that has never had the lease."""
+    times = [keeper["renewed"] for keeper in _keepers(own) if keeper["renewed"]]
+    return time.time() - max(times) if times else 0.0
+
+
+def check_renewal(own: Mapping[str, Any]) -> Problem | None:
+    """A warning if the lease has expired. A control plane that has just rebooted gets the time for a renewal."""
+    if wait.until(lambda: _seconds_since_renewal(own) < LIFETIME_SECONDS, 2 * RENEWAL_SECONDS):
+        return None
+    found, expected = f"no renewal for {_seconds_since_renewal(own):.0f} s", f"one every {RENEWAL_SECONDS} s"
+    action = f"Another run would not wait for this one. Check SSH to the control planes, and their space in {FOLDER}."
+    return Problem(CLUSTER, "lease", found, expected, action, "LeaseExpired")
 
 
 def problem(other: Mapping[str, Any], action: str) -> Problem:

@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import lease
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import lease, strategy
 
 
 def shell(command):
@@ -125,3 +125,20 @@ def test_approval_outlives_the_run_and_a_lost_lease_is_noticed(file):
     assert wait.until(lambda: file.write_text(json.dumps(second)) and lease.is_lost(first), 30)
     lease.order(first, ends=True)
     assert lease.take(shell, second, never) == (lease.HELD, {"digest": "a"})
+
+
+@pytest.mark.parametrize("broken", [lambda _command: None, lambda _command: os._exit(1)], ids=["no answer", "crash"])
+def test_lease_that_no_host_renews_is_reported(monkeypatch, broken):
+    monkeypatch.setattr(lease, "LIFETIME_SECONDS", 0.5)
+    own = run()
+    lease.take(shell, own, never)
+    lease.keep(broken, own)
+    assert wait.result(lambda: lease.check_renewal(own), 30).code == "LeaseExpired"
+    lease.keep(shell, own, had=False)
+    assert wait.until(lambda: not lease.check_renewal(own), 30)
+    lease.order(own, ends=True)
+
+
+def test_mitogen_is_refused():
+    assert [problem.code for problem in strategy.check("mitogen_linear")] == ["UnsupportedStrategy"]
+    assert strategy.check("ansible.builtin.free") == []
