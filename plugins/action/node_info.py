@@ -10,13 +10,14 @@ again. That takes longer than the module's call. It loads this file only once, b
 from __future__ import annotations
 
 import gc
+import importlib
 import json
 from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action.normal import ActionModule as Normal
-from ansible.utils.unsafe_proxy import wrap_var
+from ansible.release import __version__ as ansible_version
 
 from ansible_collections.kubeadm.ha.plugins.lookup import host_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
@@ -59,7 +60,7 @@ class ActionModule(Normal):
             **self._task.args,
         }
         # For package repositories. Ansible would take braces in a password for a template.
-        environment = wrap_var(proxy.environment(value("cluster_proxy") or {}))
+        environment = _literal(proxy.environment(value("cluster_proxy") or {}))
         self._task.environment = [*(self._task.environment or ()), environment]
         try:
             result = dict(super().run(tmp, task_vars))
@@ -70,6 +71,13 @@ class ActionModule(Normal):
         if result.get("preparation") and host not in check["look"]["with_plan"]:
             result["preparation"] = preparation.shortened(result["preparation"])
         return result
+
+
+def _literal(environment: Mapping[str, str]) -> Any:
+    """From 2.19 on, Ansible takes only marked texts for templates, and plans to remove unsafe_proxy."""
+    if not ansible_version.startswith("2.18."):
+        return {name: value.encode().decode() for name, value in environment.items()}  # a copy has no mark
+    return importlib.import_module("ansible.utils.unsafe_proxy").wrap_var(environment)
 
 
 def options(check: Mapping[str, Any], host: str) -> dict[str, Any]:

@@ -291,6 +291,18 @@ def beside_others(
     return files
 
 
+def warn_of_ignored_logins(module: AnsibleModule, content: str) -> None:
+    """containerd ignores settings that it no longer knows, and has announced the end of this one."""
+    effective = in_effect(module, runtime_files.CONTAINERD_CONFIG)
+    ignored = containerd_imports.ignored_logins(toml.load(content)["plugins"], effective)
+    if effective and ignored:
+        module.warn(
+            f"containerd config dump: found no login for {', '.join(ignored)}, expected those of "
+            "cluster_registry_credentials [IgnoredLogin]. Remove the drop-in that replaces them, or set "
+            "cluster_container_runtime_version to a release that reads registry.configs, such as 2.4.3."
+        )
+
+
 def keep_original(service: Service) -> None:
     """Copy the original configuration before the first change."""
     found = read_text(runtime_files.CONTAINERD_CONFIG) or runtime_files.HEADER
@@ -376,6 +388,8 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
     except ServiceFailed as error:
         restored = not module.check_mode and service.roll_back()
         raise ServiceFailed(f"{error}" + ("\nIts old files were restored." if restored else "")) from error
+    if name == CONTAINERD and credentials and not module.check_mode:
+        warn_of_ignored_logins(module, files[0].content)
     if folder:
         service.actions += [f"link {link}" for link in runtime_releases.link(folder, check_mode=module.check_mode)]
     result: dict[str, Any] = {"changed": bool(service.actions), "actions": service.actions, "diff": service.diffs}

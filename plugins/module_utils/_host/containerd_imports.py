@@ -56,6 +56,12 @@ def overridden(written: Table, alone: Table, together: Table) -> list[str]:
     ]
 
 
+def ignored_logins(written: Table, effective: Table) -> list[str]:
+    """The registries whose login is in the file, but not in what containerd makes of it."""
+    passwords = (path for path in _leaves(written) if path[1:3] == ("registry", "configs") and path[-1] == "password")
+    return [path[3] for path in passwords if _at(written, path) and not _at(effective, path)]
+
+
 def _runtime_settings(plugins: Table) -> Table:
     return plugins.get(CRI_RUNTIME) or plugins.get(CRI_V1) or {}
 

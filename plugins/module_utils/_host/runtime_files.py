@@ -209,7 +209,7 @@ def _containerd_config(version: RuntimeVersion, wanted: Wanted) -> Settings:
         **({} if _has_old_mirrors(wanted) else {"registry": {"config_path": CONTAINERD_HOSTS}}),
     }
     for registry, login in wanted.credentials.items():
-        # Deprecated, but containerd 2 keeps it: nothing else has passwords for mirrors (containerd#12366).
+        # Nothing else has passwords for mirrors. containerd 2.4.3 announces its removal for 2.7 (RELEASES.md).
         ours = merged(ours, {"registry": {"configs": _login(registry, *login)}})
     cri = merged(merged(wanted.cri_of_others, ours), wanted.cri)
     config_version = _config_version(version)

@@ -13,6 +13,7 @@ from ansible.template import Templar
 from ansible_collections.kubeadm.ha.plugins.action import cluster_plan, node_info
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 VARIABLES = {
@@ -61,6 +62,11 @@ def test_options_follow_the_groups_and_the_variables_of_a_host(ask):
 def test_repositories_are_asked_through_the_proxy(ask):
     task, _result = ask(of_role("w1", check(["w1"]), cluster_proxy={"https": "http://proxy.example:3128"}))
     assert task.environment[-1]["https_proxy"] == "http://proxy.example:3128"
+
+
+def test_braces_in_the_password_of_a_proxy_are_no_template():
+    environment = {"https_proxy": trust_as_template("http://ann:{{1}}@proxy.example")}
+    assert Templar(DataLoader()).template(node_info._literal(environment)) == environment
 
 
 def test_other_tasks_get_only_their_own_options(ask):
