@@ -11,6 +11,7 @@ import time
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.apt import LOCKED
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import PACKAGE, Artifact
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
@@ -27,8 +28,14 @@ class ActionModule(Delivering):
 
     def deliver(self) -> dict[str, Any]:
         _validated, options = self.validate_argument_spec(
-            {"name": {"type": "list", "elements": "str", "required": True}, "use": {"type": "str", "default": "auto"}}
+            {
+                "name": {"type": "list", "elements": "str", "required": True},
+                "use": {"type": "str", "default": "auto"},
+                "failure": {"type": "dict"},
+            }
         )
+        if options["failure"]:
+            return self._explained(options["name"], options["failure"])
         manager = options["use"]
         if manager in ("apt", "auto") and self.bundle:
             found = self.call("bundle_packages", {"name": options["name"]})
@@ -41,9 +48,19 @@ class ActionModule(Delivering):
             if found.get("failed"):
                 return found
             manager = found["ansible_facts"]["ansible_pkg_mgr"]
-        if manager == "apt":
-            return {**self._with_apt(options["name"]), "package_manager": manager}
-        return {**self._call(manager, name=options["name"]), "package_manager": manager}
+        result = self._with_apt(options["name"]) if manager == "apt" else self._call(manager, name=options["name"])
+        if result.get("failed"):
+            result.pop("exception", None)  # Ansible would print it as the error
+            result |= self._explained(options["name"], result)
+        return {**result, "package_manager": manager}
+
+    def _explained(self, names: list[str], failure: dict[str, Any]) -> dict[str, Any]:
+        """The host explains the error, because the files of its sources can have passwords."""
+        parts = [failure.get(key) for key in ("stdout", "module_stderr", "msg", "stderr")]
+        output = without_secrets("\n".join(str(part) for part in [*parts, *failure.get("failures", ())] if part))
+        result = self.call("host_packages", {"name": names, "failure": {"msg": output}})
+        has_crashed = "module_stderr" in result
+        return {"failed": True, "msg": output if has_crashed else result["msg"]}
 
     def _from_bundle(self, found: dict[str, Any]) -> dict[str, Any]:
         """apt on the host chooses the files from the index. Then the host gets these."""

@@ -79,6 +79,7 @@ import glob
 import os
 import re
 import tempfile
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -92,6 +93,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, openpgp
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import errors, sources
 
 KEY_SIZE_LIMIT = 1 << 20
 
@@ -254,7 +256,8 @@ class Packages:
             self._elsewhere = [f"--option={setting}" for setting in only]
         failing = ["APT::Update::Error-Mode=any", "Acquire::Retries=3"]
         try:
-            self._run(["apt-get", "update", *flags, *(f"--option={setting}" for setting in [*only, *failing])])
+            options = [f"--option={setting}" for setting in [*only, *failing]]
+            apt.run(self._module, ["apt-get", "update", *flags, *options], self._patience)
         except ChangeFailed as error:
             raise ChangeFailed(
                 f"{self._url}: found no index with a valid signature, expected one [PackageRepository]. Check the URL "
@@ -339,7 +342,11 @@ class Packages:
         self.actions.append(f"hold {' '.join(loose)}")
 
     def _run(self, argv: list[str]) -> None:
-        apt.run(self._module, argv, self._patience)
+        try:
+            apt.run(self._module, argv, self._patience)
+        except ChangeFailed as error:
+            problem = errors.explain(" ".join(argv[:2]), str(error), sources.read())
+            raise ChangeFailed(str(replace(problem, host="this host"))) from error
 
 
 def main() -> None:

@@ -54,23 +54,31 @@ updates:
   sample: [openssl]
 """
 
+from dataclasses import replace
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, facts, reboot
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import errors, sources
 
 
 def updates(module: AnsibleModule) -> list[str]:
     """The packages of this host that have updates.
 
     Raises:
-        ChangeFailed: the lists of packages cannot be fetched or read.
+        ChangeFailed: the host has neither apt nor dnf.
+        Refusal: the lists of packages cannot be fetched or read.
     """
     manager = facts.package_manager()
     if manager == "apt":
         if not module.check_mode:
-            apt.run(module, ["apt-get", "update"], module.params["timeout_seconds"])
+            try:
+                apt.run(module, ["apt-get", "update"], module.params["timeout_seconds"])
+            except ChangeFailed as failure:
+                raise Refusal([errors.explain("apt-get update", str(failure), sources.read())]) from failure
         command, expected, parse = ["apt-get", "--simulate", "--with-new-pkgs", "upgrade"], (0,), reboot.updates_of_apt
     elif manager == "dnf":
         command, expected, parse = ["dnf", "--quiet", "check-update"], (0, 100), reboot.updates_of_dnf
@@ -80,7 +88,8 @@ def updates(module: AnsibleModule) -> list[str]:
         )
     code, output, error = module.run_command(command, environ_update=apt.ENVIRONMENT)
     if code not in expected:
-        raise ChangeFailed(f"{' '.join(command)}: found exit code {code}, expected 0 [CommandFailed].\n{error.strip()}")
+        problem = errors.explain(" ".join(command), error or f"exit code {code}", sources.read())
+        raise Refusal([replace(problem, code="CommandFailed")])  # the released code of this error
     return parse(output)
 
 

@@ -26,6 +26,7 @@ LAYERS = (
     "_security",
     "_helm",
     "_offline",
+    "_packages",
     "_host",
     "_firewall",
     "_etcd",

@@ -58,7 +58,9 @@ def downloads(task: Task, folder: Path, callers: tuple[Task, ...] = ()) -> Itera
         "__drain_work" in one.get("vars", {}) for one in chain
     ):
         return
-    installs = any(task[name].get("state") != "absent" for name in DOWNLOADERS & task.keys())
+    installs = any(
+        task[name].get("state") != "absent" and "failure" not in task[name] for name in DOWNLOADERS & task.keys()
+    )
     if installs or "packages" in (task.get("kubeadm.ha.node_info") or {}):
         yield chain
     for child, its_folder in called(task, folder):

@@ -19,3 +19,11 @@
     allow_downgrade: "{{ __container_runtime_crio is truthy }}" # the plan allows only an older patch release
     install_weak_deps: false
   when: not (ansible_check_mode and __container_runtime_added is changed) # dnf does not know the repository yet
+  register: __container_runtime_installation
+  ignore_errors: true # the next task fails
+
+- name: Explain the error of the package manager
+  kubeadm.ha.host_packages:
+    name: "{{ container_runtime_packages }}"
+    failure: "{{ __container_runtime_installation }}"
+  when: __container_runtime_installation is failed

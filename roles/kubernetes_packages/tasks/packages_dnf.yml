@@ -16,3 +16,11 @@
     allow_downgrade: "{{ __kubernetes_packages_restores | default(kubernetes_packages_downgrade | bool) }}" # a restore can be a rollback
     install_weak_deps: false
   when: not (ansible_check_mode and __kubernetes_packages_added is changed) # dnf does not know the repository yet
+  register: __kubernetes_packages_installation
+  ignore_errors: true # the next task fails
+
+- name: Explain the error of the package manager
+  kubeadm.ha.host_packages:
+    name: "{{ __kubernetes_packages_dnf }}"
+    failure: "{{ __kubernetes_packages_installation }}"
+  when: __kubernetes_packages_installation is failed

@@ -20,6 +20,14 @@
       module_defaults:
         ansible.builtin.apt:
           lock_timeout: 600
+      register: __reboot_installation
+      ignore_errors: true # the next task fails
+
+    - name: host | Explain the error of the package manager
+      kubeadm.ha.host_packages:
+        name: "{{ reboot_made.updates[inventory_hostname] }}"
+        failure: "{{ __reboot_installation }}"
+      when: __reboot_installation is failed
 
 - name: host | Wait until the cluster can spare this host
   kubeadm.ha.before_shutdown:

@@ -24,6 +24,14 @@
     ansible.builtin.apt:
       allow_change_held_packages: true # this collection puts them on hold
       lock_timeout: 600
+  register: __reset_removal
+  ignore_errors: true # the next task fails
+
+- name: packages | Explain the error of the package manager
+  kubeadm.ha.host_packages:
+    name: "{{ __reset_packages[reset_install_method] + reset_container_runtime | kubeadm.ha.runtime_packages }}"
+    failure: "{{ __reset_removal }}"
+  when: __reset_removal is failed
 
 - name: packages | Look for releases of containerd
   ansible.builtin.stat:
