@@ -13,7 +13,8 @@ REPORT = """
 plugin_utils/_health/*.py module_utils/_inspection/*.py plugin_utils/_state/*.py plugin_utils/_operations/site/*.py
 plugin_utils/_operations/action.py plugin_utils/_subjects/hosts/*.py plugin_utils/_subjects/network/*.py
 plugin_utils/_subjects/control_plane/etcd_hosts.py plugin_utils/_subjects/control_plane/settings.py
-plugin_utils/_subjects/control_plane/certificates.py module_utils/_etcd/external.py module_utils/_snapshot/restore_tool.py
+plugin_utils/_subjects/control_plane/certificates.py module_utils/_etcd/external.py
+module_utils/_snapshot/restore_tool.py
 """
 PLANS = "plugin_utils/_[os]*/**/*.py action/*_plan.py module_utils/_workloads/forecast.py"
 NO_FAULTS = {
