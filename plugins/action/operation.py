@@ -42,6 +42,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame impor
     rules,
     safeguards,
     steps,
+    strategy,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import Unfinished, unfinished
@@ -70,6 +71,8 @@ class ActionModule(PlanAction):
         if options["step"] == "open" or self.noted.get("operation") != self.name:
             self._begin(is_first=options["step"] == "open")
         self.record = self.record.widened(self.noted.get("widened", False))
+        if options["step"] != "report":
+            refuse(strategy.check(str(self._task.get_play().strategy)))
         return getattr(self, f"_{options['step']}")() or {}
 
     def _begin(self, *, is_first: bool) -> None:
@@ -219,6 +222,8 @@ class ActionModule(PlanAction):
         if lost := sorted({*self.vars["ansible_play_hosts_all"]} - {*self.vars["ansible_play_hosts"]}):
             found, action = f"an unfinished step on {listed(lost)}", f"See the error above, and {again}"
             refuse([Problem(CLUSTER, f"{self.name}.yml", found, "none", action, "UnfinishedRun")], heading)
+        if expired := lease.check_renewal(self.noted["lease"]):
+            Display().warning(str(expired))
         if not self.record.repairs and lease.is_lost(self.noted["lease"]):
             refuse([lease.problem({}, f"This run has lost the lease. When the other one has ended, {again}")], heading)
 
