@@ -130,7 +130,7 @@ def test_upgrade(run):
 
 
 def test_removal_of_the_holder(run):
-    first, version = holder(), api().get("/version")["gitVersion"]
+    first, version = holder(), api().get("/version")["gitVersion"].removeprefix("v")
     with without_outage("removal"):
         succeed(
             run("playbooks/remove_node.yml", "-e", f"remove_node_name={first} cluster_kubernetes_version={version}")
