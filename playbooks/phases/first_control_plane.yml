@@ -68,7 +68,7 @@
 
 # If a later step fails, the user needs the kubeconfig to find the cause.
 - name: Give the administrator access
-  hosts: plan_initialise:plan_join:plan_charts:plan_dns
+  hosts: plan_initialise:plan_join:plan_charts:plan_dns:&control_plane # workers may lack cluster_kubeconfig_path
   gather_facts: false
   tasks:
     - name: Write the kubeconfig of a new cluster, or a missing one
