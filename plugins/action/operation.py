@@ -107,9 +107,12 @@ class ActionModule(PlanAction):
         if limit is not None:
             hosts &= set(limit)
         inventory = Inventory.of_run(sorted(hosts), self.vars, self._templar)
-        if self._changes and not self._task.check_mode:
-            refuse(safeguards.errors(self.name, inventory))
-        for line in report(safeguards.warnings(self.name, inventory)):
+        errors = safeguards.errors(self.name, inventory) if self._changes else []
+        if not self._task.check_mode:
+            refuse(errors)
+        # The job that shows a plan has no digest yet.
+        later_errors = [problem for problem in errors if problem.subject != approval.VARIABLE]
+        for line in report([*later_errors, *safeguards.warnings(self.name, inventory)]):
             Display().display(line)
 
     def _lease(self) -> dict[str, Any]:

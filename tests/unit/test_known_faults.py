@@ -18,7 +18,7 @@ module_utils/_snapshot/restore_tool.py
 """
 PLANS = "plugin_utils/_[os]*/**/*.py action/*_plan.py module_utils/_workloads/forecast.py"
 NO_FAULTS = {
-    "the command line": "AmbiguousName MissingHosts MissingVariable TasksLeftOut UnknownVariable",
+    "the command line": "AmbiguousName DoubtfulValue MissingHosts MissingVariable TasksLeftOut UnknownVariable",
     "the run": "LeaseExpired OperationRunning PlanNotApproved UnsupportedStrategy",
     "files on the controller": """
         Checksum DamagedArtifact FileExists ImagePull ImagePullPolicy ImagePush InvalidChart InvalidManifest

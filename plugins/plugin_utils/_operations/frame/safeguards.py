@@ -54,8 +54,17 @@ def _misspelt(safeguard: str, inventory: Inventory) -> Iterator[Problem]:
             continue
         action = f"{advice.rename(name, safeguard)} If it is your own variable, give it another name."
         for host in inventory.scope:
-            if name in inventory.given(host):
+            if name in inventory.given(host) and _can_replace(safeguard, name, inventory.value(host, name)):
                 yield Problem(host, f"variable {name}", "an unknown name", safeguard, action, "UnknownVariable")
+
+
+def _can_replace(safeguard: str, name: str, value: object) -> bool:
+    """A similar name with another kind of value is the user's own variable, such as ``plan_approver: alice``."""
+    if look_alikes.misspelt(name, frozenset({safeguard})) or name.startswith("cluster_") or safeguard in _HOOKS:
+        return True
+    if safeguard == APPROVAL:
+        return name == "approved_plan" or variables.DIGEST.accepts(str(value).strip())
+    return str(value).removesuffix("%").isdigit()
 
 
 def _meant_by(name: str, inventory: Inventory) -> str | None:

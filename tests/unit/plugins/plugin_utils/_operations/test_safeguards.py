@@ -140,6 +140,7 @@ def test_other_ways_to_lose_a_safeguard_stop_the_run(given):
     [
         {"everyone": {"max_nodes": 9, "reboot_canary": 1, "upgrade_max_nodes": ""}},
         {"everyone": {"approved_plan": DIGEST, "cluster_approved_plan": trust_as_template("{{ approved_plan }}")}},
+        {"extra": {"plan_approver": "alice", "plan_approval_ticket": 4711, "upgrade_canary_hosts": ["w1"]}},
         {"cp1": {"cluster_approved_plan": DIGEST}, "scope": ["w1"]},
         {"w1": {"upgrade_max_nodes": 1}, "scope": ["w1"]},
         {"w1": {"upgrade_drain_timeout_seconds": 900, "cluster_hook_after_node": None}},
