@@ -102,7 +102,8 @@ def test_holder_without_a_standby_is_not_taken_down_until_site_has_repaired_one(
         refusals = [
             run(*reboot),
             run("playbooks/upgrade.yml", "--check", *upgrade_arguments()),
-            run("playbooks/remove_node.yml", "-e", f"remove_node_name={only}"),
+            run("playbooks/remove_node.yml", "--check", "-e", f"remove_node_name={only}"),
+            run(HANDOVER, "--limit", only),
         ]
     for refused in refusals:
         assert "[NoStandby]" in str(refused.failures), refused.output

@@ -9,6 +9,7 @@ import contextlib
 import os
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 from .._common import wait
@@ -24,6 +25,8 @@ POD = "kube-vip"
 _LEASE = f"{leaders.LEASES}/plndr-cp-lock"
 # With our manifest, a standby reads the Lease at least every 2.2 s, and a holder gives up after 7 s without a renewal.
 _OFFER_SECONDS = 4.0
+# The holder reads the Lease each second. If it ends before it has seen its successor, it empties the Lease.
+_NOTICE_SECONDS = 1.5
 _SEARCH_SECONDS = 30.0
 _START_SECONDS = 15.0
 
@@ -58,6 +61,8 @@ def hand_over() -> Problem | None:
     except RequestFailed as error:
         return _no_standby(address, f"a failed request ({error})")
     _restart()
+    if held_address():
+        return _no_standby(address, "the address on this host again")
     return None
 
 
@@ -66,7 +71,9 @@ def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:
     for node, node_address in sorted(standbys.items()):
         if not api_servers.ready(node_address):
             continue
+        noticed_at = time.monotonic() + _NOTICE_SECONDS
         if lease_transfer.transfer(api, _LEASE, api_servers.own_name(), node, _OFFER_SECONDS):
+            time.sleep(max(0.0, noticed_at - time.monotonic()))
             return True
     return False
 
@@ -105,6 +112,6 @@ def _no_standby(address: str, found: str) -> Problem:
         subject=f"virtual IP {address}",
         found=found,
         expected="another control plane that takes it",
-        action="The API is unavailable while this host's API server is down. health.yml shows what the others lack.",
+        action="Without this host, the API is unavailable. Run site.yml, and see the findings of health.yml.",
         code="NoStandby",
     )

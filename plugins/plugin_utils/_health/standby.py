@@ -11,38 +11,41 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components
 
 from .._state import unfinished
-from .finding import FAIL, WARN, Finding, NotObserved, State
+from .finding import FAIL, WARN, Finding, NotObserved, State, each
 
 _CODE = "NoStandby"
 
 
 def before_api_server_restarts(state: State, hosts: Collection[str]) -> list[Finding]:
     """Return why clients would lose the API while the API server of one of these hosts is down."""
-    return _findings(state, [*_kube_vip(state, hosts), *_server_lists(state, hosts)])
+    return [*_holders_without_standby(state, hosts, _kube_vip_faults(state)), *each(FAIL, _server_lists(state, hosts))]
 
 
 def before_reboots(state: State, hosts: Collection[str]) -> list[Finding]:
     """Return why clients would lose the API while one of these hosts is down."""
-    return before_api_server_restarts(state, hosts) + _findings(state, [*_keepalived(state, hosts)])
+    of_keepalived = _holders_without_standby(state, hosts, _keepalived_faults(state))
+    return [*before_api_server_restarts(state, hosts), *of_keepalived]
 
 
-def _findings(state: State, problems: list[Problem]) -> list[Finding]:
-    # The standby may be the host that an interrupted run has taken down. This run first waits for it.
-    resumes = state.control_planes and unfinished.cordoned(state.api)
-    return [Finding(WARN if resumes else FAIL, problem) for problem in problems]
+def before_removal(state: State, node: str) -> list[Problem]:
+    """Return a problem if this node has the last kube-vip that works."""
+    host, faults = state.host_of(node), _kube_vip_faults(state)
+    if host not in faults or faults[host]:
+        return []
+    return _without_standby(state, host, faults)
 
 
-def _kube_vip(state: State, hosts: Collection[str]) -> Iterator[Problem]:
+def _kube_vip_faults(state: State) -> dict[str, str]:
+    """Return why each control plane cannot have the virtual IP. The text is empty if it can."""
     if not state.wanted.virtual_ip or not state.wanted.virtual_ip.in_pods:
-        return
+        return {}
     try:
         # The API also shows the pods of hosts outside of --limit.
         pods = {pod.name: pod for pod in state.cluster.pods}
     except NotObserved:
-        return
+        return {}
     nodes = [name for name, node in state.api.nodes.items() if node["control_plane"]]
-    faults = {state.host_of(node): _fault_of_pod(pods.get(f"kube-system/kube-vip-{node}")) for node in nodes}
-    yield from _holders_without_standby(state, hosts, faults)
+    return {state.host_of(node): _fault_of_pod(pods.get(f"kube-system/kube-vip-{node}")) for node in nodes}
 
 
 def _fault_of_pod(pod: components.Pod | None) -> str:
@@ -53,11 +56,10 @@ def _fault_of_pod(pod: components.Pod | None) -> str:
     return ""
 
 
-def _keepalived(state: State, hosts: Collection[str]) -> Iterator[Problem]:
+def _keepalived_faults(state: State) -> dict[str, str]:
     if not state.wanted.virtual_ip or state.wanted.virtual_ip.in_pods:
-        return
-    faults = {host: _fault_of_load_balancer(state, host) for host in state.wanted.virtual_ip_hosts}
-    yield from _holders_without_standby(state, hosts, faults)
+        return {}
+    return {host: _fault_of_load_balancer(state, host) for host in state.wanted.virtual_ip_hosts}
 
 
 def _fault_of_load_balancer(state: State, host: str) -> str:
@@ -70,23 +72,23 @@ def _fault_of_load_balancer(state: State, host: str) -> str:
     return ""
 
 
-def _holders_without_standby(state: State, hosts: Collection[str], faults: dict[str, str]) -> Iterator[Problem]:
+def _holders_without_standby(state: State, hosts: Collection[str], faults: dict[str, str]) -> Iterator[Finding]:
+    # This run first waits for a standby that an interrupted run has taken down.
+    cordoned = unfinished.cordoned(state.api) if state.control_planes else []
+    is_returning = any(faults.get(state.host_of(node)) for node in cordoned)
     for host in sorted(state.looks.keys() & set(hosts)):
-        if not state.looks[host].virtual_ip.get("has_address"):
-            continue
-        others = {other: fault for other, fault in sorted(faults.items()) if other != host}
-        if not others or not all(others.values()):
-            continue
-        details = "; ".join(f"on {other}, {fault}" for other, fault in others.items())
-        yield Problem(
-            host=host,
-            subject="virtual IP",
-            found=f"no other host that can take it ({details})",
-            expected="at least one",
-            action="The API would be unavailable during this host's restart. "
-            f"Run site.yml{state.version_option}, or repair these programs.",
-            code=_CODE,
-        )
+        if state.looks[host].virtual_ip.get("has_address"):
+            yield from each(WARN if is_returning else FAIL, _without_standby(state, host, faults))
+
+
+def _without_standby(state: State, host: str, faults: dict[str, str]) -> list[Problem]:
+    others = {other: fault for other, fault in sorted(faults.items()) if other != host}
+    if not others or not all(others.values()):
+        return []
+    details = "; ".join(f"on {other}, {fault}" for other, fault in others.items())
+    found = f"no other host that can take it ({details})"
+    action = f"Without this host, the API is unavailable. Run site.yml{state.version_option}, or repair these programs."
+    return [Problem(host, "virtual IP", found, "at least one", action, _CODE)]
 
 
 def _server_lists(state: State, hosts: Collection[str]) -> Iterator[Problem]:

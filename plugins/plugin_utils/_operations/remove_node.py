@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import standby
 from .._health.finding import State
 from .._input import advice
 from .._input.wanted import VirtualIp, Wanted
@@ -403,8 +404,9 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     if removal.drains and request.wanted:
         drains = rolling.Rolling()
         rolling.check_budgets(drains, source, [target.node], request.wanted.needs)
-        rolling.look_first(drains, State(request.wanted, {api_host: source}), [], [target.node])
-        removal.refusals += drains.refusals
+        state = State(request.wanted, {api_host: source})
+        rolling.look_first(drains, state, [], [target.node])
+        removal.refusals += drains.refusals + standby.before_removal(state, target.node)
         removal.warnings += drains.warnings
         hooks = open_hooks(source)
         is_past_hook = hooks.pop(target.node, None) == ("remove_node", "after_node")

@@ -35,6 +35,15 @@ def test_reboot_of_the_holder_needs_another_kube_vip():
     assert refusals(with_kube_vip({"cp1": "", "cp3": ""}), "cp1") == []
 
 
+def test_cordoned_worker_does_not_excuse_a_missing_standby():
+    assert refusals(with_kube_vip({"cp1": ""}, NODES | {"w1": NODES["w1"] | {"drained": True}}), "cp1")
+
+
+def test_only_the_last_working_kube_vip_cannot_be_removed():
+    assert [node for node in NODES if standby.before_removal(with_kube_vip({"cp1": ""}), node)] == ["cp1"]
+    assert standby.before_removal(with_kube_vip({"cp1": "", "cp3": ""}), "cp1") == []
+
+
 def test_only_control_plane_may_reboot():
     assert refusals(with_kube_vip({"cp1": ""}, {"cp1": NODES["cp1"]}), "cp1") == []
 
