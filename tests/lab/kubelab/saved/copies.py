@@ -44,6 +44,7 @@ def save(lab: Lab, name: str) -> None:
             if target.exists():
                 target.rename(scratch / "old")
             copy.rename(target)
+        _flush(target)
 
 
 def load(lab: Lab, source: Path, record: Record, build: Build) -> None:
@@ -54,6 +55,7 @@ def load(lab: Lab, source: Path, record: Record, build: Build) -> None:
         _copy_files(lab, source, lab.state)
         for machine in lab.installed:
             machine.update_mirrors()
+        _flush(lab.state)
     lab.up(record.running, build)
 
 
@@ -133,6 +135,11 @@ def _copy_files(lab: Lab, source: Path, target: Path) -> None:
     for name in (*names, f"hosts/{RECIPE}"):
         if (source / name).exists():
             _copy(source / name, target / name)
+
+
+def _flush(folder: Path) -> None:
+    """Write the copy to the disk now. The kernel would do it during the next test, and make etcd wait for seconds."""
+    shell.output(["sync", "--file-system", folder])
 
 
 def _copy(source: Path, target: Path) -> None:
