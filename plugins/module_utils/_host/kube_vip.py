@@ -37,7 +37,7 @@ def held_address() -> str:
     settings = leftovers.kube_vip(manifest)
     if settings is None or not manifest.startswith(WRITTEN):
         return ""
-    if not _pids():  # a killed kube-vip leaves its address behind, and renews no Lease
+    if not processes():  # a killed kube-vip leaves its address behind, and renews no Lease
         return ""
     address = settings[0].partition("/")[0]
     return address if virtual_ip_probe.has(virtual_ip_probe.interfaces(), address) else ""
@@ -80,13 +80,13 @@ def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:
 
 def _restart() -> None:
     """End kube-vip, which would announce the address for some more seconds, and wait until it is a standby again."""
-    former = _pids()
+    former = processes()
     for pid in former:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGTERM)
 
     def has_started() -> bool:
-        return bool(_pids() - former)
+        return bool(processes() - former)
 
     if wait.until(has_started, _START_SECONDS):
         return
@@ -96,7 +96,7 @@ def _restart() -> None:
     wait.until(has_started, _START_SECONDS)
 
 
-def _pids() -> set[int]:
+def processes() -> set[int]:
     """Return the processes of the static pod. Another kube-vip on this host may announce Services."""
     pids = set()
     for pid, _flags in static_pods.processes(POD):

@@ -16,7 +16,8 @@ from collections.abc import Collection, Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, settings, static_pods
+from .._host import commands, kube_vip, settings, static_pods, virtual_ip_probe
+from . import kubelet_start
 
 _FILES = {
     "kubelet": (constants.KUBELET_CONFIGURATION,),
@@ -24,13 +25,16 @@ _FILES = {
     "crio": ("/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*"),
 }
 _READ_ONCE = ("audit-policy-file", "admission-control-config-file", "token-auth-file", "config")
+# The programs follow changes of their other certificates.
+_CREDENTIALS_READ_ONCE = ("kubeconfig", "service-account-signing-key-file", "etcd-cafile", "trusted-ca-file")
 _SYSCTLS = ("net.ipv4.ip_forward", "net.bridge.bridge-nf-call-iptables")
 _CODE = "RestartChanges"
+FORMER_CREDENTIALS = "CertificateNotRenewed"
 
 
 def changes(programs: Collection[str], containerd: str) -> list[Problem]:
     """The problems, without a host. See ``startup.obstacles`` for the arguments."""
-    found = [*_at_boot(), *_static_pods()] if "kubelet" in programs else []
+    found = [*_at_boot(), *_static_pods(), *_kube_vip()] if "kubelet" in programs else []
     for service in sorted(_FILES.keys() & {*programs}):
         with contextlib.suppress(OSError, subprocess.SubprocessError):
             found += _service(service)
@@ -45,11 +49,25 @@ def _unread(program: str, subject: str) -> Problem:
     return Problem("", subject, f"a change since {program} started", "what it runs with", action, _CODE)
 
 
+def _unread_credentials(pod: str, path: str) -> Problem:
+    action = "It still uses the former ones, which can expire earlier."
+    action += " Run certificates.yml -e certificates_renew=true, which restarts it."
+    return Problem("", path, f"new credentials since {pod} started", "what it runs with", action, FORMER_CREDENTIALS)
+
+
 def _service(name: str) -> Iterator[Problem]:
-    shown = commands.output("systemctl", "show", "--property=MainPID,ExecStart,EnvironmentFiles,DropInPaths", name)
+    properties = "MainPID,ExecStart,Environment,EnvironmentFiles,DropInPaths"
+    shown = commands.output("systemctl", "show", f"--property={properties}", name)
+    unread = list(_changes_of_service(name, shown))
+    yield from unread
+    if unread and name == "kubelet" and (obstacle := kubelet_start.obstacle(shown)):
+        yield obstacle
+
+
+def _changes_of_service(name: str, shown: str) -> Iterator[Problem]:
     unit = dict(line.partition("=")[::2] for line in shown.splitlines())
-    process = f"/proc/{unit.get('MainPID')}"
-    running = os.readlink(f"{process}/exe")
+    pid = int(unit.get("MainPID", 0))
+    running = os.readlink(f"/proc/{pid}/exe")
     for path in re.findall(r"\bpath=(/\S+)", unit.get("ExecStart", "")):
         if not os.path.exists(path):
             yield Problem(
@@ -57,22 +75,43 @@ def _service(name: str) -> Iterator[Problem]:
             )
         elif running.endswith(" (deleted)"):
             yield _unread(name, path)
-    ticks = int((read_text(f"{process}/stat") or "").rpartition(")")[2].split()[19])
-    began = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
     files = [*_FILES[name], *re.findall(r"(?m)^EnvironmentFiles=(\S+)", shown)]
     # site.yml writes its own drop-in of the kubelet without a restart, with the same meaning as before.
     files += [path for path in unit.get("DropInPaths", "").split() if not path.endswith("/10-kubeadm.conf")]
     for path in (path for pattern in files for path in sorted(glob.glob(pattern))):
-        if os.stat(path).st_mtime > began + 2:
+        if _changed_since_start(path, pid):
             yield _unread(name, path)
 
 
+def _changed_since_start(path: str, pid: int) -> bool:
+    try:
+        ticks = int((read_text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()[19])
+        changed = os.stat(path).st_mtime
+    except (OSError, IndexError):  # the process has ended, or the file is missing
+        return False
+    began = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
+    return changed > began + 2
+
+
 def _static_pods() -> Iterator[Problem]:
-    for pod, manifest in zip(constants.CONTROL_PLANE_PODS, map(read_text, constants.POD_MANIFESTS)):
-        flags = static_pods.flags_of(manifest or "")
-        for path in (static_pods.host_path_of(manifest or "", flags[name]) for name in _READ_ONCE if name in flags):
-            if os.path.exists(path) and static_pods.started_before(pod, os.stat(path).st_mtime - 2):
-                yield _unread(pod, path)
+    for pod in static_pods.NAMES:
+        manifest = read_text(f"{constants.MANIFESTS}/{pod}.yaml") or ""
+        if not manifest:
+            continue
+        pids = [pid for pid, _flags in static_pods.processes(pod) if static_pods.is_trusted(pid, pod)]
+        for flag, value in static_pods.flags_of(manifest).items():
+            if flag not in (*_READ_ONCE, *_CREDENTIALS_READ_ONCE):
+                continue
+            path = static_pods.host_path_of(manifest, value)
+            if any(_changed_since_start(path, pid) for pid in pids):
+                yield _unread(pod, path) if flag in _READ_ONCE else _unread_credentials(pod, path)
+
+
+def _kube_vip() -> Iterator[Problem]:
+    if manifest := read_text(virtual_ip_probe.KUBE_VIP_MANIFEST):
+        path = static_pods.host_path_of(manifest, constants.ADMIN_CONF)
+        if any(_changed_since_start(path, pid) for pid in kube_vip.processes()):
+            yield _unread_credentials(kube_vip.POD, path)
 
 
 def _at_boot() -> Iterator[Problem]:

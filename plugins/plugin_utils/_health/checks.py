@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from .._state import unfinished
 from . import add_ons, charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, standby, working
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
+from .restart_advice import without_harm
 
 ALL: Sequence[Check] = (
     running.hosts,
@@ -80,7 +81,8 @@ def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
         checks = [*ALL, *(one for one, name in add_ons.PRESETS.items() if state.wanted.preset(name))]
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
-    return sorted({finding for one in apply for finding in one(state)}, key=lambda finding: finding.order)
+    found = without_harm({finding for one in apply for finding in one(state)})
+    return sorted(found, key=lambda finding: finding.order)
 
 
 def problems(state: State, checks: Iterable[Check], hosts: Collection[str]) -> list[Problem]:
@@ -115,6 +117,8 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
     ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]
     # A renewal is also the repair of a kube-vip whose certificate has expired.
     ours += [Finding(WARN, finding.problem) for finding in standby.before_api_server_restarts(state, hosts)]
+    # The kubelet is restarted, too, if it is slow to start a pod.
+    ours += [finding for finding in restarts.unsupported_kubelets(state) if finding.problem.host in hosts]
     if system_pods:
         needed = [working.new_pods, drift.mounted_config_maps, restarts.permissions]
         ours += [one for one in run(state, needed) if one.status == FAIL]

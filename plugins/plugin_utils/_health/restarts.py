@@ -10,13 +10,16 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import permissions as subjects
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.next_start import FORMER_CREDENTIALS
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._state.unfinished import CA_ROTATION
 from .._subjects.control_plane import settings
 from .finding import FAIL, WARN, Finding, State, check, each
+from .restart_advice import INSTALLED_KUBELET
 
 _BALANCERS = (constants.HAPROXY, "haproxy.service", "keepalived.service")
 
@@ -65,13 +68,34 @@ def services(state: State) -> Iterator[Finding]:
 
 @check("RestartChanges", "programs, their files, and settings at boot", "the same after a restart")
 def next_start(state: State) -> Iterator[Finding]:
+    yield from unsupported_kubelets(state)
     for host, found in state.hosts.items():
         for problem in (Problem(host, *one) for one in found.next_start):
+            if problem.code == FORMER_CREDENTIALS and CA_ROTATION in state.unfinished:
+                continue  # the rotation restarts the pod when it continues
             names = _unread_fields(state, host) if problem.subject == constants.KUBELET_CONFIGURATION else None
             if names is None:
                 yield Finding(FAIL if problem.code in ("MissingFiles", "DamagedFile") else WARN, problem)
             elif names:
                 yield Finding(WARN, replace(problem, found=f"other values of {some(names)}"))
+
+
+def unsupported_kubelets(state: State) -> Iterator[Finding]:
+    """Find kubelets that wait on the disk, as after a system update, and that the API servers do not support."""
+    if not state.control_planes:
+        return
+    oldest_server = min(
+        filter(None, map(versions.find, state.api.versions.get("control_planes", {}).values())), default=None
+    )
+    for host, look in state.looks.items():
+        installed = versions.find(look.programs.get("kubelet", {}).get("version"))
+        running = versions.find(state.api.nodes.get(look.node_name, {}).get("kubelet"))
+        if not oldest_server or not installed or not running or installed == running:
+            continue
+        if rule := versions.kubelet_rule(installed, oldest_server):
+            found = f"{installed}, which replaces the running {running} at the next restart"
+            action = f"Install {running} again before a restart or a reboot, and exclude it from system updates."
+            yield Finding(WARN, Problem(host, INSTALLED_KUBELET, found, rule, action, "VersionSkew"))
 
 
 def _unread_fields(state: State, host: str) -> list[str] | None:

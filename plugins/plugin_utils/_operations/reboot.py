@@ -15,6 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._health import checks as health
 from .._health import drift, reserves, restarts, running, standby
 from .._health.finding import State
+from .._health.restart_advice import without_harm
 from .._input.wanted import Wanted
 from .._state import conflicts
 from .._state.findings import FAIL, each
@@ -100,7 +101,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
     found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
     surprises = (one for one in restarts.next_start.function(state) if one.problem.host in made.hosts)
-    rolling.look_first(made, state, [*found, *surprises], drained & cluster.nodes.keys())
+    rolling.look_first(made, state, without_harm([*found, *surprises]), drained & cluster.nodes.keys())
     made.add(standby.before_reboots(state, made.hosts), wanted.needs)
     if made.hosts.keys() & (wanted.control_plane | wanted.etcd) - wanted.workers:
         made.refusals += rolling.unhealthy_members(state, starting)

@@ -388,3 +388,20 @@ def test_presets_are_judged_only_if_the_inventory_has_them(preset, objects, clus
     given = state(cluster, {"releases": releases})
     assert found(given) == set()
     assert " ".join(map(" ".join, found(replace(given, wanted=replace(WANTED, charts=(release,)))))) == expected
+
+
+@pytest.mark.parametrize(("installed", "is_harmful"), [("1.34.9", False), ("1.35.0", True), ("1.30.0", True)])
+def test_no_restart_is_advised_into_an_unsupported_kubelet(installed, is_harmful):
+    replaced = replace(HOST, next_start=[["/usr/bin/kubelet", "a", "b", "Restart it.", "RestartChanges"]])
+    given = state(w1={"health": replaced, "programs": {"kubelet": {"version": installed}}}, cp1={"health": replaced})
+    advised = {finding.problem.host for finding in checks.run(given) if finding.problem.action == "Restart it."}
+    assert advised == ({"cp1"} if is_harmful else {"cp1", "w1"})
+    assert (("warn", "w1", "VersionSkew") in found(given)) == is_harmful
+
+
+def test_swap_at_boot_takes_back_the_advice_to_reboot_but_not_to_restart():
+    changes = [["/etc/fstab", *"abc", "Swap"], ["/usr/bin/kubelet", "a", "b", "Restart it.", "RestartChanges"]]
+    given = state(w1={"health": replace(HOST, next_start=changes, reboot=["a new kernel"])})
+    advice = {finding.problem.code: finding.problem.action for finding in checks.run(given)}
+    assert "/etc/fstab" in advice["RebootDue"]
+    assert advice["RestartChanges"] == "Restart it."
