@@ -140,6 +140,7 @@
     - role: kubeadm.ha.reset
       reset_cluster_id: "{{ remove_node_made.cluster_id }}"
       reset_load_balancer: "{{ remove_node_made.balances }}"
+      reset_keep_snapshots: true # the cluster goes on, and may need one for a rollback
 
 # The Node object still records the hook, so that the next run repeats it.
 - name: Run the user's tasks after the host has left

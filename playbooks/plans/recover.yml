@@ -22,6 +22,13 @@
     __snapshot_latest_of: "{{ (recover_confirm | default('', true) | string).partition('-')[0] }}"
   when: recover_snapshot | default('') == 'latest' and recover_private_key | default('') is truthy
 
+- name: Get the encrypted snapshot that an upgrade has left on a host
+  ansible.builtin.include_tasks: ../tasks/fetch_upgrade_snapshot.yml
+  when:
+    - recover_private_key | default('') is truthy
+    - recover_snapshot | default('', true) | string is match('/var/backups/kubeadm.ha/.*[.]age$')
+    - recover_snapshot is not file
+
 - name: Read the data that a host could restore
   kubeadm.ha.cluster_restore:
     step: look

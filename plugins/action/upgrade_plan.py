@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, snapshot_keys, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
@@ -78,13 +78,19 @@ class ActionModule(PlanAction):
         can_wait = not made.runtimes and not wanted.needs.ignores(rules.WAITING) and not unfinished(looks)
         waiting = variables.merge(rules.before_upgrade(seen, {*made.kubelets, *made.etcd}, str(made.current)), seen)
         (made.refusals if can_wait else made.warnings).extend(waiting)
-        back = rollback.of(wanted, looks, made, stamp, task_vars.get("ansible_inventory_sources", ()))
+        public_key, warnings = _public_key(inventory, made.api_host) if made.api_host else ("", [])
+        made.warnings += warnings
+        inventories = task_vars.get("ansible_inventory_sources", ())
+        back = rollback.of(wanted, looks, made, stamp, inventories, encrypted=bool(public_key))
         lines = [upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]
+        if made.affects_etcd(wanted) and not made.refusals:
+            lines += rollback.lines(back)
         # In check mode, no snapshot is taken.
         Display().display("\n".join([*lines, *filter(None, [not self._task.check_mode and back.advice])]))
         refuse(made.refusals)
         result = answer(wanted, seen, made, options["batch"], apply=not self._task.check_mode)
         result |= {"snapshot": back.snapshot, "snapshot_hosts": back.hosts, "rollback": back.advice}
+        result |= {"snapshot_public_key": public_key, "obsolete_snapshots": back.obsolete}
         result |= {"hooks": {host: files[host] for host in files if host in made.names}}
         result |= {"questions": new_version.questions(looks, made.api_host, made.path, made.rounds)}
         pulls = new_version.pulls(looks[made.api_host], made.path, made.rounds, made.kubelets)
@@ -95,6 +101,10 @@ class ActionModule(PlanAction):
                 f"upgrade_{name}" for name in names if name != "old_images" or host not in made.order.later
             ]
         return {**result, "images": supplied.images, "lasting_images": supplied.lasting}
+
+
+def _public_key(inventory: Inventory, host: str) -> tuple[str, list[Problem]]:
+    return snapshot_keys.of(inventory.value(host, "cluster_backup"), inventory.value(host, "snapshot_public_key"))
 
 
 def releases_of(texts: list[str]) -> tuple[dict[int, versions.Version], list[Problem]]:

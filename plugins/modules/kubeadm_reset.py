@@ -47,6 +47,11 @@ options:
         collection wrote the files.
     type: bool
     default: false
+  keep_snapshots:
+    description: Whether to keep the snapshots that upgrades have left on this host. Other snapshots always stay.
+    type: bool
+    default: true
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -87,7 +92,7 @@ from collections.abc import Callable, Iterator
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, upgrade_snapshots, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     WRITTEN,
@@ -183,6 +188,7 @@ class Reset:
             self._cni,
             self._kubeconfigs,
             self._decrypted,
+            self._upgrade_snapshots,
             self._folders,
             self._own_files,
             self._firewall,
@@ -436,6 +442,13 @@ class Reset:
         yield from _file(partial(restored))
         yield from _tree(f"{constants.SNAPSHOTS}-rehearsal")
 
+    def _upgrade_snapshots(self) -> Iterator[Change]:
+        for path in upgrade_snapshots.stored():
+            if self._module.params["keep_snapshots"]:
+                self.left.append(f"{path}: the snapshot of an upgrade, with all Secrets")
+            else:
+                yield from _file(path)
+
     def _folders(self) -> Iterator[Change]:
         flags = static_pods.flags_of(_manifest(constants.ETCD_MANIFEST))
         data = sorted({*filter(None, [self._module.params["etcd_data_dir"], flags.get("data-dir")])})
@@ -607,6 +620,7 @@ def main() -> None:
             "cri_socket": {"type": "str", "required": True},
             "etcd_data_dir": {"type": "path", "default": constants.ETCD_DATA_DIR},
             "load_balancer": {"type": "bool", "default": False},
+            "keep_snapshots": {"type": "bool", "default": True},
         },
         supports_check_mode=True,
     )

@@ -196,6 +196,16 @@ snapshot_hosts:
   type: list
   elements: str
   version_added: 1.1.0
+snapshot_public_key:
+  description: The keys with which RV(snapshot) is encrypted, with a line each. It is empty if the inventory has none.
+  returned: with O(decide)
+  type: str
+  version_added: 1.2.0
+obsolete_snapshots:
+  description: By host, the snapshots of earlier upgrades that are deleted when RV(snapshot) is stored.
+  returned: with O(decide)
+  type: dict
+  version_added: 1.2.0
 rollback:
   description: A sentence with the command for a rollback. It is empty without a snapshot of an earlier version.
   returned: with O(decide)

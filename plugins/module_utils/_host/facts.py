@@ -20,7 +20,7 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from .._common import constants, https_json, repeated, restore_record, versions
+from .._common import constants, https_json, repeated, restore_record, upgrade_snapshots, versions
 from .._common.files import read_each, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import data_dir as etcd_data
@@ -409,5 +409,5 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
         "restore": restore_record.read(),
-        "snapshots": sorted(glob.glob(f"{constants.SNAPSHOTS}/*-v*.db")),
+        "snapshots": upgrade_snapshots.stored(),
     }

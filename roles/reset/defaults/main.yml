@@ -6,6 +6,7 @@ reset_cri_socket: >-
 # An etcd outside of the inventory may have its data in the same folder.
 reset_etcd_data_dir: "{{ '' if cluster_etcd_endpoints | default([], true) else cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
 reset_load_balancer: false
+reset_keep_snapshots: false
 reset_packages: false
 reset_node: true
 reset_install_method: "{{ cluster_install_method | default('binaries', true) }}"

@@ -32,6 +32,11 @@ argument_specs:
         description: Whether to stop HAProxy and keepalived, if this collection configured them.
         type: bool
         default: false
+      reset_keep_snapshots:
+        description: Whether to keep the snapshots that upgrades have left on the host.
+        type: bool
+        default: false
+        version_added: 1.2.0
       reset_packages:
         description: Whether to remove the Kubernetes programs, the container runtime and its images.
         type: bool

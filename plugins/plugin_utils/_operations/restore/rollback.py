@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-import re
+import posixpath
 import shlex
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import upgrade_snapshots, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._input.wanted import Wanted
@@ -19,6 +19,9 @@ from ..._subjects.control_plane import etcd_hosts
 from .. import recover, upgrade
 from .source import loaded
 
+KEPT = 3
+"""How many snapshots of upgrades a host keeps."""
+
 
 @dataclass(frozen=True)
 class Rollback:
@@ -26,54 +29,94 @@ class Rollback:
 
     Attributes:
         snapshot: the path of this run's snapshot. Its name has the version, so that a later run finds it.
-        hosts: those that store it. A restore reads it on a host with a member of etcd.
+        hosts: those that store it. A restore reads an unencrypted one on a host with a member of etcd.
         advice: with the command; empty if there is no snapshot of an earlier version.
+        obsolete: by host, the snapshots to delete when the new one is stored.
     """
 
     snapshot: str = ""
     hosts: Sequence[str] = ()
     advice: str = ""
+    obsolete: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
 
-def of(wanted: Wanted, looks: sides.Looks, made: upgrade.Upgrade, stamp: str, inventories: Sequence[str]) -> Rollback:
+def of(
+    wanted: Wanted,
+    looks: sides.Looks,
+    made: upgrade.Upgrade,
+    stamp: str,
+    inventories: Sequence[str],
+    *,
+    encrypted: bool = False,
+) -> Rollback:
     """For an upgrade that begins at this time, or that continues."""
     members = {host: looks[host] for host in recover.member_hosts(wanted) & looks.keys()}
-    healthy, cluster_id = (
-        etcd_hosts.with_quorum(members),
-        pki.cluster_id(made.ca or next((one.ca for one in looks.values() if one.ca), None)),
-    )
-    text = looks[made.api_host].settings.get("cluster", "") if made.api_host else ""
-    present = versions.find(loaded(text).get("kubernetesVersion"))
-    path = f"{constants.SNAPSHOTS}/{cluster_id}-{stamp}-v{present or made.current}.db"
-    hosts = [*filter(None, [made.api_host]), *(healthy[:1] if wanted.etcd else ())]
+    healthy = etcd_hosts.with_quorum(members)
+    cluster_id = pki.cluster_id(made.ca or next((one.ca for one in looks.values() if one.ca), None))
+    configuration = looks[made.api_host].settings.get("cluster", "") if made.api_host else ""
+    present = versions.find(loaded(configuration).get("kubernetesVersion"))
+    hosts = [made.api_host] if made.api_host else []
+    if wanted.etcd and not encrypted:
+        hosts += healthy[:1]
 
-    def of_earlier_versions(paths: Sequence[str]) -> list[tuple[str, versions.Version]]:
-        names = (re.fullmatch(rf".*/{cluster_id}-\w+-v([\d.]+)\.db", one) for one in sorted(paths))
-        return [
-            (name[0], version)
-            for name in names
-            if name and (version := versions.find(name[1])) and version < wanted.version
-        ]
+    def newest_of_an_earlier_version(paths: Iterable[str]) -> str:
+        found = {path: upgrade_snapshots.version_of(path, cluster_id) for path in paths}
+        return max((path for path, version in found.items() if version and version < wanted.version), default="")
 
     kubeadms = {look.programs.get("kubeadm", {}).get("version") for look in members.values()}
     has_begun = present == wanted.version or kubeadms != {str(present)}
-    earlier = of_earlier_versions(
-        [one for look in members.values() for one in look.etcd.snapshots] if has_begun else []
-    )
-    found = earlier or of_earlier_versions([path] if made.affects_etcd(wanted) and not made.refusals else [])
-    if not found or not members:
-        return Rollback(path, hosts)
-    file, version = found[-1]
-    given = {
-        "cluster_kubernetes_version": version,
-        "recover_snapshot": file,
-        "recover_apply": "true",
-        "recover_confirm": sides.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id,
-    }
+    restored = newest_of_an_earlier_version(_restorable(looks, members)) if has_begun else ""
+    # A snapshot from the middle of the upgrade gets no version, so that no later run takes it for the one from before.
+    version = None if restored else present or made.current
+    path = upgrade_snapshots.path_of(cluster_id, stamp, version, encrypted=encrypted)
+    if not restored and made.affects_etcd(wanted) and not made.refusals:
+        restored = newest_of_an_earlier_version([path])
+    # Without members, the user restores etcd. The snapshot from before the upgrade has to stay then, too.
+    needed = restored if members else newest_of_an_earlier_version(_restorable(looks, looks))
+    obsolete = {host: _obsolete(looks[host].etcd.snapshots, needed) for host in hosts}
+    if not restored or not members:
+        return Rollback(path, hosts, obsolete=obsolete)
+    confirmation = sides.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id
+    return Rollback(path, hosts, _advice(restored, cluster_id, confirmation, inventories), obsolete)
+
+
+def _restorable(looks: sides.Looks, members: sides.Looks) -> Iterable[str]:
+    for host, look in looks.items():
+        for path in look.etcd.snapshots:
+            if host in members or path.endswith(upgrade_snapshots.ENCRYPTED):
+                yield path
+
+
+def _obsolete(stored: Sequence[str], needed: str) -> list[str]:
+    """Return those that make room for a new snapshot. The one for the rollback stays, however old it is."""
+    by_value = sorted(stored, key=lambda path: (path == needed, upgrade_snapshots.time_of(path)), reverse=True)
+    return sorted(by_value[KEPT - 1 :])
+
+
+def _advice(path: str, cluster_id: str, confirmation: str, inventories: Sequence[str]) -> str:
+    version = upgrade_snapshots.version_of(path, cluster_id)
+    given = {"cluster_kubernetes_version": version, "recover_snapshot": path}
+    if path.endswith(upgrade_snapshots.ENCRYPTED):
+        given["recover_private_key"] = "KEY_FILE"
+    given |= {"recover_apply": "true", "recover_confirm": confirmation}
     words = [*(f"-i {shlex.quote(one)}" for one in inventories), *(f"-e {name}={one}" for name, one in given.items())]
     advice = (
         f"To roll back to {version}, and to lose all changes since that snapshot, set this version in the inventory"
     )
-    # A snapshot from the middle of the upgrade gets no version, so that no later run takes it for the one from before.
-    path = path.replace(f"-v{present}", "") if earlier else path
-    return Rollback(path, hosts, f"{advice} and run: ansible-playbook kubeadm.ha.recover {' '.join(words)}")
+    return f"{advice} and run: ansible-playbook kubeadm.ha.recover {' '.join(words)}"
+
+
+def lines(rollback: Rollback) -> list[str]:
+    """Return what the plan says about the snapshot."""
+    place = f"{posixpath.dirname(rollback.snapshot)} on {' and '.join(rollback.hosts)}"
+    if rollback.snapshot.endswith(upgrade_snapshots.ENCRYPTED):
+        printed = [f"The run stores an encrypted snapshot in {place}. A rollback needs your private key."]
+    else:
+        printed = [
+            f"The run stores a snapshot in {place}. It has all Secrets, and is not encrypted. "
+            "To encrypt it, set snapshot_public_key."
+        ]
+    for host, paths in rollback.obsolete.items():
+        if paths:
+            printed.append(f"{host} keeps {KEPT} snapshots of upgrades, so the run deletes {', '.join(paths)}.")
+    return printed

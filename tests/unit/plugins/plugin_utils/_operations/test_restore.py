@@ -341,3 +341,19 @@ def test_continued_upgrade_names_the_snapshot_from_before_it(world):
     world.change("cp1", programs=programs("1.34.3"))
     world.etcd("cp1", snapshots=(first.snapshot,))
     assert rollback.of(wanted, world.seen, plan, "20260102T000000Z", ["my hosts"]).advice == first.advice
+
+
+@pytest.mark.parametrize("encrypted", [False, True])
+def test_snapshot_for_the_rollback_outlives_those_of_continued_runs(world, encrypted):
+    wanted = replace(world.wanted, version=versions.parse("1.34.3"))
+    plan = upgrade.Upgrade(api_host="cp1", ca=CA, path=[wanted.version])
+    first = rollback.of(wanted, world.seen, plan, "20260101T000000Z", [], encrypted=encrypted)
+    assert ("recover_private_key" in first.advice) == encrypted
+    world.change("cp1", programs=programs("1.34.3"))
+    stored = {first.snapshot}
+    for day in range(2, 8):
+        world.etcd("cp1", snapshots=tuple(stored))
+        continued = rollback.of(wanted, world.seen, plan, f"2026010{day}T000000Z", [], encrypted=True)
+        assert continued.advice == first.advice
+        stored = {continued.snapshot, *stored} - {*continued.obsolete["cp1"]}
+    assert sorted(path.split("-")[1][:8] for path in stored) == ["20260101", "20260106", "20260107"]

@@ -1,0 +1,29 @@
+---
+- name: Bring the snapshot to the controller, which has the private key
+  run_once: true
+  vars:
+    __stored: >-
+      {{ cluster_plan_control_plane | map('extract', hostvars, '__cluster_plan_observation')
+      | map(attribute='etcd_files.snapshots', default=[]) }}
+    __holders: "{{ cluster_plan_control_plane | zip(__stored) | selectattr('1', 'contains', recover_snapshot) | map('first') }}"
+    __folder: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) | expanduser | realpath }}"
+    __copy: "{{ __folder }}/.latest/upgrade-{{ recover_snapshot | basename | split('-') | first }}/{{ recover_snapshot | basename }}"
+  block:
+    - name: Refuse a snapshot that no host has
+      ansible.builtin.fail:
+        msg: >-
+          cluster: recover_snapshot: found no such file on the control planes that answer, expected {{ recover_snapshot }}
+          [SnapshotMissing]. Start the host that has it, or name another snapshot.
+      when: __holders is falsy and __copy is not file
+
+    - name: Fetch the snapshot
+      kubeadm.ha.latest_snapshot:
+        step: fetch
+        src: "{{ recover_snapshot }}"
+        dest: "{{ __copy }}"
+      loop: "{{ __holders[:1] }}"
+      delegate_to: "{{ item }}"
+
+    - name: Keep the path of the copy
+      ansible.builtin.set_fact:
+        __snapshot_latest: "{{ __copy }}"

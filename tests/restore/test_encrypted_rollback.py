@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""With a public key in the inventory, an upgrade leaves no readable copy of etcd, and its rollback works."""
+
+import re
+import shlex
+
+import pytest
+from release import older_release, upgrade_target
+from restores import Cluster
+from support import host, playbook, succeed
+
+pytestmark = pytest.mark.state("empty", older=True)
+
+FOLDER = "/var/backups/kubeadm.ha"
+EARLIER = [f"0123456789ab-202{year}0101T000000Z-v1.2{year}.0.db" for year in (1, 2, 3)]
+USERS_OWN = "before-v2.db"
+
+
+def stored(name):
+    return set(host(name).run(f"ls -A {FOLDER}").stdout.split())
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    cluster = Cluster(tmp_path_factory.mktemp("cluster"), {"etcd": ["etcd1"], "control_plane": ["cp1"]}).empty()
+    cluster.variables["snapshot_public_key"] = cluster.owner.public
+    succeed(cluster.run("site"))
+    cluster.write("before")
+    host("cp1").check_output(f"mkdir -m 700 {FOLDER} && cd {FOLDER} && touch {' '.join(EARLIER)} {USERS_OWN}")
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def command(cluster):
+    """The arguments of the rollback that the upgrade has printed."""
+    run = succeed(cluster.run("upgrade", cluster_kubernetes_version=upgrade_target()))
+    assert f"deletes {FOLDER}/{EARLIER[0]}." in run.output
+    return re.search(r"ansible-playbook kubeadm.ha.recover (.*)", run.output.partition("SUMMARY")[2])[1]
+
+
+def roll_back(cluster, command):
+    _option, inventory, *argv = shlex.split(command.replace("KEY_FILE", str(cluster.owner.private)))
+    return playbook(*argv, inventory=inventory, book="kubeadm.ha.recover")
+
+
+def test_encrypted_snapshot_replaces_the_oldest_one(command):
+    name = re.search(rf"{FOLDER}/(\S+)", command)[1]
+    assert stored("cp1") == {name, *EARLIER[1:], USERS_OWN}
+    assert host("cp1").check_output(f"head -n 1 {FOLDER}/{name}") == "age-encryption.org/v1"
+    assert stored("etcd1") == set()
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "named"),
+    [("Z-v1.", "Z-v2.", "[SnapshotMissing]"), ("-e recover_private_key=KEY_FILE", "", "recover_private_key")],
+)
+def test_wrong_command_changes_nothing(cluster, command, right, wrong, named):
+    run = roll_back(cluster, command.replace(right, wrong))
+    assert run.code != 0
+    assert named in run.output
+    assert run.changes == set()
+
+
+def test_printed_command_rolls_back(cluster, command):
+    cluster.write("later")
+    succeed(roll_back(cluster, command))
+    assert (cluster.has("before"), cluster.has("later")) == (True, False)
+    assert cluster.api.get("/version")["gitVersion"] == older_release().tag
+    cluster.expect_new_pods()
+
+
+def test_reset_deletes_the_snapshots_of_upgrades_unless_asked_not_to(cluster, command):
+    before, cluster_id = stored("cp1"), re.search(r"recover_confirm=(\w+)", command)[1]
+    succeed(cluster.run("reset", reset_confirm=cluster_id, reset_keep_snapshots=True))
+    assert stored("cp1") == before
+    succeed(cluster.run("reset", reset_confirm=cluster_id))
+    assert stored("cp1") == {USERS_OWN}
