@@ -79,6 +79,7 @@ action_groups:
     - operation
     - pki_export
     - pki_import
+    - pod_bridge
     - pod_probe
     - reboot_info
     - reboot_plan

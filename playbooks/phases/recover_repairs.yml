@@ -168,6 +168,17 @@
         __kubelet_days: 0
         __kubelet_other_ca: false
 
+- name: Give pods addresses from the present range of their node
+  hosts: recover_pod_range
+  gather_facts: false
+  serial: 1
+  max_fail_percentage: 0
+  tasks:
+    - name: Restart the pods with a new bridge
+      kubeadm.ha.pod_bridge:
+        pod_range: "{{ recover_made.pod_ranges[inventory_hostname] }}"
+        cri_socket: "{{ __cluster_plan_observation.cri_socket | default(omit, true) }}"
+
 - name: Create missing ConfigMaps of kubeadm
   hosts: recover_config_maps
   gather_facts: false

@@ -51,6 +51,7 @@ _GROUPS = {
     recover.CLEAR: "recover_returned",
     recover.START: "recover_start_api_server",
     recover.RENEW: "recover_kubelet_certificate",
+    recover.RENUMBER: "recover_pod_range",
     recover.UPLOAD: "recover_config_maps",
 }
 
@@ -191,6 +192,7 @@ def answer(
         "nodes": made.subjects(recover.DELETE_NODE),
         "config_maps": _config_maps(wanted, seen, made),
         "snapshot": f"{constants.SNAPSHOTS}/{made.cluster_id}-{stamp}.db" if made.subjects(recover.SNAPSHOT) else "",
+        "pod_ranges": made.small.pod_ranges,
         "endpoints": made.endpoints,
         "source": recover.FROM_SNAPSHOT if ask.snapshot else recover.FROM_DATA,
         "survivors": [dataclasses.asdict(survivor) for survivor in made.survivors],

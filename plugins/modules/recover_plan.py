@@ -132,6 +132,11 @@ nodes:
   returned: success
   type: list
   elements: str
+pod_ranges:
+  description: By host whose bridge has a former pod range, the range of its Node object.
+  returned: success
+  type: dict
+  version_added: 1.2.0
 config_maps:
   description:
     - The C(phases) of kubeadm that create missing ConfigMaps on C(api_host), with its C(node_name), C(address) and

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import limits, stuck_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
 
-from .._state import conflicts
+from .._state import conflicts, pod_ranges
 from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, State, check, each
 
 _BY_BLAME = {
@@ -26,6 +26,7 @@ _BY_BLAME = {
 
 @check("PodsNotStarting", "pods of all namespaces", "none that its node keeps from starting or ending")
 def pods(state: State) -> Iterator[Finding]:
+    yield from each(FAIL, pod_ranges.stale(state.wanted.network, state.looks, state.api.nodes))
     for group in state.cluster.stuck:
         (status, action), more = _BY_BLAME[group["blame"]], group["count"] - len(group["pods"])
         subject = f"pods {', '.join(group['pods'])}{f' and {more} more' if more else ''}"

@@ -54,6 +54,7 @@ EARLIER_STATE = "earlier state"
 LOST_CERTIFICATE = "lost certificate"
 LOST_CONFIG_MAP = "lost ConfigMap"
 LOST_LABEL = "lost label"
+STALE_POD_RANGE = "stale pod range"
 STOPS_ROTATION = "stops the CA rotation"
 CHANGED = "changed settings"
 
@@ -68,6 +69,7 @@ CLEAR = "move aside and join again"
 START = "start API server"
 STOP = "stop API server"
 RENEW = "renew kubelet certificate"
+RENUMBER = "renumber pods"
 UPLOAD = "create ConfigMap"
 BUILD = "run site.yml"
 
@@ -151,6 +153,7 @@ class Action:
             CLEAR: f"move kubeadm's files and etcd's data aside on {self.on}, so that it joins again",
             STOP: f"stop the API server on {self.on}, because {self.title}",
             RENEW: f"give the kubelet of {self.on} a new certificate",
+            RENUMBER: f"restart the pods of {self.on} with addresses from its present range",
             UPLOAD: f"create the ConfigMap {self.title} from the inventory",
             START: f"start the API server on {self.on}",
             BUILD: "run site.yml",
@@ -673,6 +676,9 @@ def _report_small_repairs(diagnosis: _Diagnosis) -> None:
     for host in small.kubelets:
         evidence = f"{KUBELET_CERTIFICATE} is missing or has expired"
         diagnosis.report(LOST_CERTIFICATE, host, evidence, "The run gives the kubelet a new one.")
+    for host, pod_range in small.pod_ranges.items():
+        evidence = f"its Node object has {pod_range}, and its bridge has another range"
+        diagnosis.report(STALE_POD_RANGE, host, evidence, "The run restarts its pods with new addresses.")
     for name in small.config_maps.values():
         diagnosis.report(LOST_CONFIG_MAP, CLUSTER, f"{name} is missing", "The run creates it from the inventory.")
     for one in small.obstacles:
@@ -717,6 +723,7 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
     made.actions += [Action(WIPE, host, host, host) for host in sorted(diagnosis.wiped)]
     made.actions += [Action(DELETE_NODE, name, name, api_host) for name in sorted(diagnosis.nodes_out)]
     made.actions += [Action(RENEW, host, host, host) for host in made.small.kubelets]
+    made.actions += [Action(RENUMBER, host, host, host) for host in made.small.pod_ranges]
     made.actions += [Action(UPLOAD, phase, name, api_host) for phase, name in made.small.config_maps.items()]
     made.endpoints = sorted({url for member in left if member.healthy for url in member.client_urls})
     made.actions.append(Action(BUILD, "", "", ""))

@@ -20,6 +20,7 @@ from .._health.finding import State
 from .._input import subnets
 from .._input.variables import DEFAULTS
 from .._input.wanted import Wanted
+from .._state import pod_ranges
 from .._state.observation import Observation
 from .._subjects.control_plane import settings
 from .._subjects.hosts import host_changes
@@ -38,6 +39,7 @@ class Repairs:
         config_maps: by phase of kubeadm init, the ConfigMap that it creates again.
         hosts: by host, the kernel settings and services that site.yml sets again.
         labels: control planes that site.yml marks again.
+        pod_ranges: by host with a stale bridge, the range of its Node object.
         obstacles: why the run does not create missing ConfigMaps again.
     """
 
@@ -45,13 +47,14 @@ class Repairs:
     config_maps: dict[str, str] = field(default_factory=dict)
     hosts: dict[str, list[str]] = field(default_factory=dict)
     labels: list[str] = field(default_factory=list)
+    pod_ranges: dict[str, str] = field(default_factory=dict)
     obstacles: list[Problem] = field(default_factory=list)
 
     def covers(self, problem: Problem) -> bool:
         """Whether the run repairs this finding."""
         if problem.code == "MissingConfigMap":
             return problem.subject.removeprefix("ConfigMap ") in self.config_maps.values()
-        repaired = {"CertificateExpired": self.kubelets, "RoleLabel": self.labels}
+        repaired = {"CertificateExpired": self.kubelets, "RoleLabel": self.labels, pod_ranges.CODE: [*self.pod_ranges]}
         return problem.host in repaired.get(problem.code, self.hosts if problem.code in ("Swap", "ChangedHost") else ())
 
     def applied(self, host: str, look: Observation) -> Observation:
@@ -79,8 +82,16 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], api_host: str
         config_maps={} if obstacles else missing,
         hosts={host: names for host, look in state.looks.items() if (names := host_changes.since_preparation(look))},
         labels=[one.problem.host for one in drift.role_labels.function(state)],
+        pod_ranges=_new_pod_ranges(state),
         obstacles=obstacles,
     )
+
+
+def _new_pod_ranges(state: State) -> dict[str, str]:
+    if state.wanted.network != "bridge":
+        return {}
+    hosts = [problem.host for problem in pod_ranges.stale("bridge", state.looks, state.api.nodes)]
+    return {host: state.api.nodes[state.looks[host].node_name]["pod_cidr"] for host in hosts}
 
 
 def _only_the_kubelet_has_expired(look: Observation) -> bool:
