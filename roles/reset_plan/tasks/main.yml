@@ -22,7 +22,7 @@
     cri_socket: "{{ reset_plan_cri_socket }}"
     etcd_data_dir: "{{ reset_plan_etcd_data_dir }}"
     load_balancer: "{{ inventory_hostname in reset_plan_load_balancers }}"
-    keep_snapshots: "{{ reset_keep_snapshots | default(false) }}"
+    keep_snapshots: "{{ __reset_plan_keep_snapshots | default(false) }}"
   check_mode: true
   changed_when: false
   register: __reset_plan_preview
