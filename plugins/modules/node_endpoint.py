@@ -73,7 +73,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kube
 
 def write(path: str, server: str) -> None:
     text = kubeconfig.with_server(read_text(path) or "", server)
-    write_atomic(path, text.encode(), stat.S_IMODE(os.stat(path).st_mode))
+    before = os.stat(path)
+    write_atomic(path, text.encode(), stat.S_IMODE(before.st_mode))
+    if path == constants.ADMIN_CONF:
+        # kube-vip takes only its credentials from this file. A newer file would mean that it needs a restart.
+        os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
 
 
 def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) -> None:
