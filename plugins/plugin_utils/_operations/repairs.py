@@ -90,7 +90,9 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], api_host: str
 def _new_pod_ranges(state: State) -> dict[str, str]:
     if state.wanted.network != "bridge":
         return {}
-    hosts = [problem.host for problem in pod_ranges.stale("bridge", state.looks, state.api.nodes)]
+    # The repair needs the container runtime, which site.yml would start only afterwards.
+    ready = {name: node for name, node in state.api.nodes.items() if node["ready"]}
+    hosts = [problem.host for problem in pod_ranges.stale("bridge", state.looks, ready)]
     return {host: state.api.nodes[state.looks[host].node_name]["pod_cidr"] for host in hosts}
 
 
