@@ -104,7 +104,9 @@ class ActionModule(PlanAction):
 
 
 def _public_key(inventory: Inventory, host: str) -> tuple[str, list[Problem]]:
-    return snapshot_keys.of(inventory.value(host, "cluster_backup"), inventory.value(host, "snapshot_public_key"))
+    given = inventory.value(host, "snapshot_public_key")
+    keys, warnings = snapshot_keys.of(inventory.value(host, "cluster_backup"), given)
+    return keys, warnings + inventory.problems_of("snapshot_public_key")
 
 
 def releases_of(texts: list[str]) -> tuple[dict[int, versions.Version], list[Problem]]:

@@ -48,7 +48,7 @@ options:
     type: bool
     default: false
   keep_snapshots:
-    description: Whether to keep the snapshots that upgrades have left on this host. Other snapshots always stay.
+    description: Whether to keep the snapshots that upgrades of this cluster have left. Other snapshots always stay.
     type: bool
     default: true
     version_added: 1.2.0
@@ -443,11 +443,11 @@ class Reset:
         yield from _tree(f"{constants.SNAPSHOTS}-rehearsal")
 
     def _upgrade_snapshots(self) -> Iterator[Change]:
-        for path in upgrade_snapshots.stored():
-            if self._module.params["keep_snapshots"]:
-                self.left.append(f"{path}: the snapshot of an upgrade, with all Secrets")
-            else:
+        for path in sorted(glob.glob(f"{constants.SNAPSHOTS}/*")):
+            if upgrade_snapshots.cluster_id_of(path) in self._ids and not self._module.params["keep_snapshots"]:
                 yield from _file(path)
+            elif path.endswith(".db") and not path.endswith("/recover.db"):
+                self.left.append(f"{path}: an unencrypted copy of etcd, with all Secrets")
 
     def _folders(self) -> Iterator[Change]:
         flags = static_pods.flags_of(_manifest(constants.ETCD_MANIFEST))

@@ -9,11 +9,13 @@ from release import older_release, upgrade_target
 from restores import Cluster
 from support import host, playbook, succeed
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
+
 pytestmark = pytest.mark.state("empty", older=True)
 
 FOLDER = "/var/backups/kubeadm.ha"
-EARLIER = [f"0123456789ab-202{year}0101T000000Z-v1.2{year}.0.db" for year in (1, 2, 3)]
-USERS_OWN = "before-v2.db"
+NOT_OURS = {"before-v2.db", "0123456789ab-20200101T000000Z-v1.20.0.db"}
 
 
 def stored(name):
@@ -26,15 +28,24 @@ def cluster(tmp_path_factory):
     cluster.variables["snapshot_public_key"] = cluster.owner.public
     succeed(cluster.run("site"))
     cluster.write("before")
-    host("cp1").check_output(f"mkdir -m 700 {FOLDER} && cd {FOLDER} && touch {' '.join(EARLIER)} {USERS_OWN}")
     return cluster
 
 
 @pytest.fixture(scope="module")
-def command(cluster):
+def earlier(cluster):
+    """The snapshots of three earlier upgrades, the oldest first."""
+    authority = x509.parse_all(host("cp1").check_output(f"cat {pki.CLUSTER_CA.public}"))[0]
+    cluster_id = pki.cluster_id(authority.public_key_hash)
+    names = [f"{cluster_id}-202{year}0101T000000Z-v1.2{year}.0.db" for year in (1, 2, 3)]
+    host("cp1").check_output(f"mkdir -m 700 {FOLDER} && cd {FOLDER} && touch {' '.join([*names, *NOT_OURS])}")
+    return names
+
+
+@pytest.fixture(scope="module")
+def command(cluster, earlier):
     """The arguments of the rollback that the upgrade has printed."""
     run = succeed(cluster.run("upgrade", cluster_kubernetes_version=upgrade_target()))
-    assert f"deletes {FOLDER}/{EARLIER[0]}." in run.output
+    assert f"deletes {FOLDER}/{earlier[0]}." in run.output
     return re.search(r"ansible-playbook kubeadm.ha.recover (.*)", run.output.partition("SUMMARY")[2])[1]
 
 
@@ -43,9 +54,9 @@ def roll_back(cluster, command):
     return playbook(*argv, inventory=inventory, book="kubeadm.ha.recover")
 
 
-def test_encrypted_snapshot_replaces_the_oldest_one(command):
+def test_encrypted_snapshot_replaces_the_oldest_one(command, earlier):
     name = re.search(rf"{FOLDER}/(\S+)", command)[1]
-    assert stored("cp1") == {name, *EARLIER[1:], USERS_OWN}
+    assert stored("cp1") == {name, *earlier[1:], *NOT_OURS}
     assert host("cp1").check_output(f"head -n 1 {FOLDER}/{name}") == "age-encryption.org/v1"
     assert stored("etcd1") == set()
 
@@ -74,4 +85,4 @@ def test_reset_deletes_the_snapshots_of_upgrades_unless_asked_not_to(cluster, co
     succeed(cluster.run("reset", reset_confirm=cluster_id, reset_keep_snapshots=True))
     assert stored("cp1") == before
     succeed(cluster.run("reset", reset_confirm=cluster_id))
-    assert stored("cp1") == {USERS_OWN}
+    assert stored("cp1") == NOT_OURS

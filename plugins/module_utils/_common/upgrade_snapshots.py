@@ -33,6 +33,12 @@ def time_of(path: str) -> str:
     return name["time"] if name else ""
 
 
+def cluster_id_of(path: str) -> str:
+    """Return the ID that its cluster had, or an empty text for another file."""
+    name = _NAME.fullmatch(os.path.basename(path))
+    return name["id"] if name else ""
+
+
 def version_of(path: str, cluster_id: str) -> versions.Version | None:
     """Return the version to which it brings this cluster back."""
     name = _NAME.fullmatch(os.path.basename(path))

@@ -17,21 +17,23 @@ from . import backup
 
 
 def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem]]:
-    """Return the keys of both variables, with a line each, and a warning if the second one cannot be used."""
-    keys = backup.complete(cluster_backup)["public_keys"] if cluster_backup else []
-    if not snapshot_public_key:
-        return "\n".join(keys), []
-    items = snapshot_public_key if isinstance(snapshot_public_key, list) else [snapshot_public_key]
-    try:
-        text = "\n".join(_read(str(item)) for item in items)
-        if pem_keys.is_public(text):  # it cannot be combined with other keys
-            return "\n".join(keys) or text, []
-        return "\n".join(sorted({*keys, *age.recipients(text)})), []
-    except (age.AgeError, OSError, ValueError):
-        # The value is not shown, because it may be a private key.
-        found, expected = "no public key", "a key from age-keygen, or its file"
-        action = "This run does not use it. Correct it."
-        return "\n".join(keys), [Problem(CLUSTER, "snapshot_public_key", found, expected, action, "EncryptionKey")]
+    """Return the keys of both variables, with a line each, and warnings of those that cannot be used."""
+    keys = set(backup.complete(cluster_backup)["public_keys"]) if cluster_backup else set()
+    given = snapshot_public_key or []
+    items = given if isinstance(given, list) else [given]
+    warnings = []
+    for number, item in enumerate(items, start=1):
+        try:
+            text = _read(str(item))
+            if pem_keys.is_public(text) and not keys and len(items) == 1:  # it cannot be combined with other keys
+                return text, []
+            keys.update(age.recipients(text))
+        except (age.AgeError, OSError, ValueError):
+            # The value is not shown, because it may be a private key.
+            found, expected = f"no usable key in entry {number}", "a public key from age-keygen, or its file"
+            action = "The snapshot of this run is not encrypted for it. Correct it."
+            warnings.append(Problem(CLUSTER, "snapshot_public_key", found, expected, action, "EncryptionKey"))
+    return "\n".join(sorted(keys)), warnings
 
 
 def _read(key_or_path: str) -> str:

@@ -117,7 +117,11 @@ OPERATIONS = {
         PLANES, changes=ALWAYS, result="__self_hosting_look", limit=ALL_HOSTS, needs_answers=True, options=("state",)
     ),
     "reset": Operation(
-        changes=ALWAYS, result="reset_plan_made", needs_control_plane=False, blocked_by=(), options=("packages",)
+        changes=ALWAYS,
+        result="reset_plan_made",
+        needs_control_plane=False,
+        blocked_by=(),
+        options=("packages", "keep_snapshots"),
     ),
     "health": Operation(),
     "snapshot": Operation(PLANES),

@@ -97,6 +97,8 @@ def _reboot(made: Made) -> Iterator[Step]:
 
 def _upgrade(made: Made) -> Iterator[Step]:
     yield from _open_hooks(made)
+    for host, paths in made.get("obsolete_snapshots", {}).items():
+        yield from (Step(CLUSTER, f"delete the snapshot {path} on {host}") for path in paths)
     yield from (Step(host, f"restart etcd with {image}") for host, image in made["etcd_images"].items())
     yield from (Step(host, "upgrade etcd and the kubelet") for host in made["etcd_hosts"])
     yield from (Step(CLUSTER, f"upgrade the control planes to {version}") for version in made["path"])

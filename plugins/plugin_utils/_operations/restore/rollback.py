@@ -63,21 +63,30 @@ def of(
         found = {path: upgrade_snapshots.version_of(path, cluster_id) for path in paths}
         return max((path for path, version in found.items() if version and version < wanted.version), default="")
 
-    kubeadms = {look.programs.get("kubeadm", {}).get("version") for look in members.values()}
+    # With an etcd outside of the inventory, the user restores it. The snapshot for that has to stay, too.
+    holders = members or {host: looks[host] for host in wanted.control_plane & looks.keys()}
+    kubeadms = {look.programs.get("kubeadm", {}).get("version") for look in holders.values()}
     has_begun = present == wanted.version or kubeadms != {str(present)}
-    restored = newest_of_an_earlier_version(_restorable(looks, members)) if has_begun else ""
+    restored = newest_of_an_earlier_version(_restorable(looks, holders)) if has_begun else ""
+    is_of_former_upgrade = present != wanted.version and upgrade_snapshots.version_of(restored, cluster_id) != present
+    if restored and is_of_former_upgrade and _server_versions(looks, made.api_host) == {present}:
+        restored = ""  # only kubeadm is ahead, as after a system update
     # A snapshot from the middle of the upgrade gets no version, so that no later run takes it for the one from before.
     version = None if restored else present or made.current
     path = upgrade_snapshots.path_of(cluster_id, stamp, version, encrypted=encrypted)
-    if not restored and made.affects_etcd(wanted) and not made.refusals:
-        restored = newest_of_an_earlier_version([path])
-    # Without members, the user restores etcd. The snapshot from before the upgrade has to stay then, too.
-    needed = restored if members else newest_of_an_earlier_version(_restorable(looks, looks))
-    obsolete = {host: _obsolete(looks[host].etcd.snapshots, needed) for host in hosts}
+    obsolete = {}
+    if made.affects_etcd(wanted) and not made.refusals:
+        restored = restored or newest_of_an_earlier_version([path])
+        obsolete = {host: _obsolete(looks[host].etcd.snapshots, cluster_id, restored) for host in hosts}
     if not restored or not members:
         return Rollback(path, hosts, obsolete=obsolete)
     confirmation = sides.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id
     return Rollback(path, hosts, _advice(restored, cluster_id, confirmation, inventories), obsolete)
+
+
+def _server_versions(looks: sides.Looks, api_host: str) -> set[versions.Version | None]:
+    shown = looks[api_host].versions.get("control_planes", {}) if api_host else {}
+    return {versions.find(text) for text in shown.values()}
 
 
 def _restorable(looks: sides.Looks, members: sides.Looks) -> Iterable[str]:
@@ -87,9 +96,10 @@ def _restorable(looks: sides.Looks, members: sides.Looks) -> Iterable[str]:
                 yield path
 
 
-def _obsolete(stored: Sequence[str], needed: str) -> list[str]:
+def _obsolete(stored: Sequence[str], cluster_id: str, needed: str) -> list[str]:
     """Return those that make room for a new snapshot. The one for the rollback stays, however old it is."""
-    by_value = sorted(stored, key=lambda path: (path == needed, upgrade_snapshots.time_of(path)), reverse=True)
+    own = [path for path in stored if upgrade_snapshots.cluster_id_of(path) == cluster_id]
+    by_value = sorted(own, key=lambda path: (path == needed, upgrade_snapshots.time_of(path)), reverse=True)
     return sorted(by_value[KEPT - 1 :])
 
 

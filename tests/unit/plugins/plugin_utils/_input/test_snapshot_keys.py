@@ -15,8 +15,14 @@ def test_keys_of_the_timer_and_of_a_file_both_count(tmp_path):
     assert (set(keys.split()), warnings) == ({FIRST, SECOND}, [])
 
 
-@pytest.mark.parametrize("value", ["AGE-SECRET-KEY-1QQQ", "/nowhere/key.pub", [FIRST, "age1cut"], {"key": FIRST}, 5])
+@pytest.mark.parametrize("value", ["AGE-SECRET-KEY-1QQQ", "/nowhere/key.pub", ["age1cut"], {"key": FIRST}, 5])
 def test_unusable_value_is_a_warning_that_does_not_show_it(value):
     keys, (warning,) = snapshot_keys.of(None, value)
     assert (keys, warning.code) == ("", "EncryptionKey")
     assert str(value) not in str(warning)
+
+
+def test_wrong_entry_does_not_cost_the_encryption():
+    keys, (warning,) = snapshot_keys.of(None, [FIRST, "/nowhere/key.pub"])
+    assert keys == FIRST
+    assert "entry 2" in warning.found

@@ -357,3 +357,11 @@ def test_snapshot_for_the_rollback_outlives_those_of_continued_runs(world, encry
         assert continued.advice == first.advice
         stored = {continued.snapshot, *stored} - {*continued.obsolete["cp1"]}
     assert sorted(path.split("-")[1][:8] for path in stored) == ["20260101", "20260106", "20260107"]
+
+
+def test_kubeadm_of_a_system_update_does_not_send_the_rollback_to_the_upgrade_before(world):
+    wanted = replace(world.wanted, version=versions.parse("1.34.3"))
+    plan = upgrade.Upgrade(api_host="cp1", ca=CA, path=[wanted.version])
+    world.change("cp1", programs=programs("1.33.5"), versions={"control_planes": {"cp1": "1.33.4"}})
+    world.etcd("cp1", snapshots=(f"/var/backups/kubeadm.ha/{ID}-20250101T000000Z-v1.32.1.db",))
+    assert "roll back to 1.33.4" in rollback.of(wanted, world.seen, plan, "20260101T000000Z", []).advice
