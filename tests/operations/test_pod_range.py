@@ -23,9 +23,12 @@ def test_health_names_the_stale_bridge_and_recover_repairs_only_that_node(tmp_pa
     cluster.start_application("w2")
     former_range, former_containers = pod_range(), containers_of_w1()
     api().delete(NODE)
+    # Another node takes the range meanwhile. Otherwise, w2 can get the same one again.
+    api().create("/api/v1/nodes", {"metadata": {"name": "other"}, "spec": {"podCIDR": former_range}})
     host("w2").check_output("systemctl restart kubelet")
     eventually(lambda: pod_range() and node_is_ready("w2"), "w2 has registered again")
     assert pod_range() != former_range
+    api().delete("/api/v1/nodes/other")
 
     report = cluster.run("health")
     assert report.code != 0
