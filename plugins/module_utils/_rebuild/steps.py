@@ -18,9 +18,9 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._common import constants, restore_record
+from .._common import constants, restore_record, upgrade_snapshots
 from .._common.files import read_text, write_atomic
-from .._common.problems import Refusal
+from .._common.problems import Problem, Refusal
 from .._host import facts, static_pods, stopped_pods
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import client as kube_api
@@ -44,6 +44,10 @@ def look(snapshot: str | None, data_dir: str | None) -> Result:
     path = snapshot or (data_dir and f"{new_data.member_in(facts.etcd_files(data_dir)['folder'] or data_dir)}/snap/db")
     if not path or not os.path.isfile(path):
         return found
+    if upgrade_snapshots.time_of(path) and path.endswith(upgrade_snapshots.ENCRYPTED):
+        action = "Set recover_private_key to the path of its private key on the controller."
+        problem = Problem("", path, "an encrypted snapshot", "its private key, too", action, "EncryptionKey")
+        return found | {"problems": [astuple(problem)[1:]]}
     for _attempt in range(1 if snapshot else 3):  # a member may write meanwhile
         try:
             return found | {"summary": summary.of_file(path, is_snapshot=bool(snapshot)), "problems": []}
