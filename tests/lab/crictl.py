@@ -44,7 +44,7 @@ ANSWERS: dict[str, Fields] = {
     "Version": {1: ("Version", str), 2: ("RuntimeName", str), 3: ("RuntimeVersion", str)},
     "Status": {1: ("status", {1: ("conditions", [CONDITION])}), 2: INFO},
     "ListPodSandbox": {1: ("items", [POD])},
-    "PodSandboxStatus": {1: ("status", POD), 2: INFO},
+    "PodSandboxStatus": {1: ("status", {**POD, 5: ("network", {1: ("ip", str)})}), 2: INFO},
     "ListContainers": {1: ("containers", [CONTAINER])},
     "ContainerStatus": {1: ("status", {**STATUS, 10: ("reason", str), 15: ("logPath", str)}), 2: INFO},
     "ExecSync": {1: ("stdout", bytes), 2: ("stderr", bytes), 3: ("exitCode", int)},

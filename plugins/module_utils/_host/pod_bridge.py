@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import os
 
@@ -39,11 +40,13 @@ class PodBridge:
         return machine.bridge_subnets(json.loads(self._run("ip", "-json", "address", "show", NAME)))
 
     def pods(self) -> dict[str, str]:
-        """Return the names of the running pods that have their own network, by the ID of their sandbox."""
+        """Return the names of the running pods with an address of the bridge, by the ID of their sandbox."""
+        ranges = [ipaddress.ip_network(text) for text in self.ranges()]
         pods = {}
         for sandbox in self._run(*self._crictl, "pods", "--quiet", "--state=ready").split():
             status = json.loads(self._run(*self._crictl, "inspectp", sandbox))["status"]
-            if status["linux"]["namespaces"]["options"].get("network") != "NODE":
+            address = (status.get("network") or {}).get("ip")
+            if address and any(ipaddress.ip_address(address) in pod_range for pod_range in ranges):
                 pods[sandbox] = "{namespace}/{name}".format(**status["metadata"])
         return pods
 
