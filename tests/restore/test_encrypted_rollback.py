@@ -25,7 +25,11 @@ def stored(name):
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     cluster = Cluster(tmp_path_factory.mktemp("cluster"), {"etcd": ["etcd1"], "control_plane": ["cp1"]}).empty()
-    cluster.variables |= {"cluster_etcd_topology": "external", "snapshot_public_key": cluster.owner.public}
+    cluster.variables |= {
+        "cluster_etcd_topology": "external",
+        "cluster_etcd_local": "{{ lab_etcd }}",
+        "snapshot_public_key": cluster.owner.public,
+    }
     succeed(cluster.run("site"))
     cluster.write("before")
     return cluster
