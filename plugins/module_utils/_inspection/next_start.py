@@ -25,7 +25,6 @@ _FILES = {
     "crio": ("/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*"),
 }
 _READ_ONCE = ("audit-policy-file", "admission-control-config-file", "token-auth-file", "config")
-# The programs follow changes of their other certificates.
 _CREDENTIALS_READ_ONCE = ("kubeconfig", "service-account-signing-key-file", "etcd-cafile", "trusted-ca-file")
 _SYSCTLS = ("net.ipv4.ip_forward", "net.bridge.bridge-nf-call-iptables")
 _CODE = "RestartChanges"
