@@ -70,8 +70,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_logs, proxy_rules
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, probes
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import calico, pods, proxy_mode
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods, proxy_mode
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi, is_ready, local_admin
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico
 
 STEADY_SECONDS = 5  # kube-proxy has no readiness probe
 SERVICE_SECONDS = 20

@@ -28,6 +28,7 @@ LAYERS = (
     "_offline",
     "_packages",
     "_host",
+    "_networks",
     "_firewall",
     "_etcd",
     "_kubernetes",

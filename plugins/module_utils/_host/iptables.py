@@ -14,11 +14,13 @@ import shlex
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
+from .._networks import descriptions
+
 FAMILIES = ("iptables", "ip6tables")
 VARIANTS = tuple(f"{family}-{kind}" for family in FAMILIES for kind in ("legacy", "nft"))
 
-# kube-proxy and the kubelet; Calico; Flannel; Cilium, which renames its old ones while it starts.
-_CHAINS = ("KUBE-", "cali-", "FLANNEL-", "CILIUM_", "OLD_CILIUM_")
+# kube-proxy and the kubelet, and the pod networks.
+_CHAINS = ("KUBE-", *(chain for network in descriptions.ALL for chain in network.chains))
 # The CNI plugins bridge and portmap: a chain for each container, and the shared ones.
 _CNI = "CNI-"
 _CNI_SHARED = ("CNI-HOSTPORT-", "CNI-ADMIN", "CNI-FORWARD")

@@ -15,23 +15,17 @@ import ipaddress
 import json
 import re
 from collections.abc import Iterable, Mapping
+from fnmatch import fnmatchcase
 
 from .._common.constants import BRIDGE_CONFIGURATION, POD_BRIDGES
+from .._networks import descriptions
 from .._pki import x509
 from .._pki.files import cluster_id
 
 # Interfaces of the plugin bridge, kube-proxy, kube-router, Flannel, Calico and Cilium. The kernel removes the ends
 # of veths in pods. tunl0 belongs to the kernel, and cannot be removed.
-_LINKS = (
-    *POD_BRIDGES,
-    "kube-ipvs0",
-    "flannel.1",
-    "flannel-v6.1",
-    "vxlan.calico",
-    "vxlan-v6.calico",
-    "wireguard.cali",
-)
-_LINK_BEGINNINGS = ("cali", "cilium_")
+_LINKS = (*POD_BRIDGES, "kube-ipvs0", *(pattern for network in descriptions.ALL for pattern in network.interfaces))
+_RENAMED = ".cilium_bak"  # Cilium adds this to the names of all other CNI configurations
 _CNI_NAMES = re.compile(r"calico|flannel|cilium|kuberouter|multus", re.IGNORECASE)
 # A network without interfaces. Its file comes first, and all installations have its plugin.
 NO_NETWORK_FILE = "00-kubeadm-ha-reset.conflist"
@@ -43,7 +37,7 @@ _AUTHORITY = re.compile(r"""["']?certificate-authority-data["']?\s*:\s*["']?([A-
 
 def links(names: Iterable[str]) -> list[str]:
     """The network interfaces of a cluster."""
-    return sorted(name for name in names if name in _LINKS or name.startswith(_LINK_BEGINNINGS))
+    return sorted(name for name in names if any(fnmatchcase(name, pattern) for pattern in _LINKS))
 
 
 def cni_configurations(contents: Mapping[str, str]) -> list[str]:
@@ -61,8 +55,8 @@ def cni_configurations(contents: Mapping[str, str]) -> list[str]:
     return sorted(
         name
         for name, text in contents.items()
-        if name in (BRIDGE_CONFIGURATION, NO_NETWORK_FILE)
-        or _CNI_NAMES.search(name)
+        if name.removesuffix(_RENAMED) in (BRIDGE_CONFIGURATION, NO_NETWORK_FILE)
+        or _CNI_NAMES.search(name.removesuffix(_RENAMED))
         or re.search(r"kubeconfig|certificate-authority-data", text)
     )
 

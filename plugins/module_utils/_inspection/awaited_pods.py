@@ -32,7 +32,9 @@ def of_system(api: KubeApi) -> Iterator[Document]:
 
 
 def of_network(api: KubeApi, node: str) -> Iterator[Document]:
-    return (pod for pod in pod_state.on_node(api, node) if pod_state.is_of_network(pod) and _is_unready(pod))
+    """Without news from its kubelet, all pods of a node count as not Ready. That explains nothing."""
+    if components.has_live_kubelet(api.find(f"/api/v1/nodes/{node}") or {}):
+        yield from (pod for pod in pod_state.on_node(api, node) if pod_state.is_of_network(pod) and _is_unready(pod))
 
 
 def of_namespace(api: KubeApi, namespace: str) -> Iterator[Document]:

@@ -19,6 +19,7 @@ from .._inspection import awaited_pods, stuck_pods
 from .._kubernetes import dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi, is_ready
+from .._networks import descriptions
 from . import temporary
 from .verdict import FAIL, UNKNOWN, Record, record
 
@@ -28,10 +29,7 @@ _POLICIES = (
     "policy.networking.k8s.io/v1alpha1/adminnetworkpolicies",
     "policy.networking.k8s.io/v1alpha1/baselineadminnetworkpolicies",
     "policy.networking.k8s.io/v1alpha2/clusternetworkpolicies",
-    "crd.projectcalico.org/v1/globalnetworkpolicies",
-    "crd.projectcalico.org/v1/namespaces/kube-system/networkpolicies",
-    "cilium.io/v2/ciliumclusterwidenetworkpolicies",
-    "cilium.io/v2/namespaces/kube-system/ciliumnetworkpolicies",
+    *(path for network in descriptions.ALL for path in network.policies),
 )
 
 

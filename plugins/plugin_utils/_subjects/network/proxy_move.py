@@ -13,8 +13,8 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import calico
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.proxy_mode import mode_of
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico
 
 from ..._input import pod_network
 from ..._input.wanted import Wanted

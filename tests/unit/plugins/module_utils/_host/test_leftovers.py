@@ -119,3 +119,10 @@ FWM  00000001 wlc
     six = "TCP [fd00:0000:0000:0000:0000:0000:0000:0001]:443"
     assert leftovers.virtual_servers(shown) == ["TCP 10.96.0.1:443", "UDP 10.96.0.10:53", six]
     assert leftovers.virtual_servers("") == []
+
+
+def test_file_of_another_program_stays_after_cilium_has_renamed_it():
+    files = dict.fromkeys(
+        ("05-cilium.conflist", "10-calico.conflist.cilium_bak", "87-podman.conflist.cilium_bak"), "{}"
+    )
+    assert leftovers.cni_configurations(files) == ["05-cilium.conflist", "10-calico.conflist.cilium_bak"]

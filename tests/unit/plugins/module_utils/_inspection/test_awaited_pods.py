@@ -10,7 +10,8 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_network, components
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import calico, pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico
 
 TIMEOUT = Problem("cluster", "cluster DNS", "no Ready pod", "one", "Wait.", "ClusterDNSNotReady")
 NO_BPF = 'MountVolume.SetUp failed for volume "bpffs" : hostPath type check failed: /sys/fs/bpf is not a directory'
@@ -53,8 +54,8 @@ class Api:
         ready = {"type": "Ready", "status": "False", "message": "network not ready: NetworkReady=false"}
         return [{"metadata": {"name": "w1"}, "spec": {}, "status": {"conditions": [ready]}}]
 
-    def find(self, _path):
-        return None
+    def find(self, path):
+        return self.nodes()[0] if path == "/api/v1/nodes/w1" else None
 
     def each(self, path):
         self.request("GET", path)
@@ -94,6 +95,13 @@ def test_message_has_the_timeout_and_no_secret_whatever_the_api_denies(denied):
     assert message.endswith(str(TIMEOUT))
     assert "wren" not in message
     assert "hunter22" not in message
+
+
+@pytest.mark.parametrize(("status", "is_named"), [("False", True), ("Unknown", False)])
+def test_pod_network_is_not_blamed_for_a_silent_kubelet(status, is_named):
+    api = Api(pod())
+    api.nodes = lambda: [{"status": {"conditions": [{"type": "Ready", "status": status}]}}]
+    assert ("calico-node-a" in explain(api, partial(awaited_pods.of_network, node="w1"))) == is_named
 
 
 def test_drain_names_the_failed_teardown_and_no_pod_that_came_later():

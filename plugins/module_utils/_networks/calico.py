@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How Calico reacts to another mode of kube-proxy."""
+"""What the API shows of Calico, and how Calico reacts to another mode of kube-proxy."""
 
 from __future__ import annotations
 
@@ -9,13 +9,42 @@ import re
 import time
 
 from .._common import wait
-from .._common.https_json import Document
-from . import pods
-from .client import KubeApi, is_ready
+from .._common.https_json import Document, RequestFailed
+from .._kubernetes import pods
+from .._kubernetes.client import KubeApi, is_ready
 
 # Felix looks at kube-proxy's rules every 15 s, and restarts inside its container. If that goes wrong, the pod stays
 # Ready until three probes have failed, which are 10 s apart.
 _SETTLE_SECONDS = 45
+
+_AGENTS = "/apis/apps/v1/namespaces/kube-system/daemonsets/calico-node"
+_POOLS = "/apis/crd.projectcalico.org/v1/ippools"
+
+
+def installation(api: KubeApi) -> Document:
+    """Return the ``release`` of a Calico from manifests, and the ``pool_modes`` of its address pools for IPv4."""
+    agents = api.find(_AGENTS)
+    try:
+        pools = [pool["spec"] for pool in api.get(_POOLS)["items"]]
+    except RequestFailed:  # an API server serves custom resources only a moment after its start
+        pools = []
+    found: Document = {"pool_modes": sorted({_mode(pool) for pool in pools if _is_for_pods(pool)})}
+    if agents:
+        found["release"] = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+    return found
+
+
+def _is_for_pods(pool: Document) -> bool:
+    """A disabled pool usually only names a network that pods reach without NAT."""
+    uses = pool.get("allowedUses") or ["Workload"]
+    return ":" not in pool["cidr"] and "Workload" in uses and not pool.get("disabled")
+
+
+def _mode(pool: Document) -> str:
+    for tunnel in ("vxlan", "ipip"):
+        if pool.get(f"{tunnel}Mode") in ("Always", "CrossSubnet"):
+            return tunnel
+    return "bgp"
 
 
 def follows_kube_proxy(release: str) -> bool | None:
