@@ -104,11 +104,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    cilium_bpf,
     container_runtimes,
     iptables,
     leftovers,
     local_proxy,
     mounts,
+    network_removal,
     own_node,
     proxy_rules,
     static_pods,
@@ -134,8 +136,8 @@ KUBE_PROXIES = f"{constants.KUBELET}/pods/*/volumes/kubernetes.io~configmap/kube
 SUBNETS_ASIDE = f"{constants.KUBERNETES}/pod-subnets.reset"
 OWN_FOLDER = "/opt/kubeadm-ha"
 CNI_LEASES = "/var/lib/cni/networks"
-# More folders of kubeadm, the kubelet and pod networks.
-FOLDERS = ("/var/run/kubernetes", "/var/lib/dockershim", "/run/flannel", "/var/lib/calico", "/var/run/calico")
+# More folders of kubeadm and the kubelet.
+FOLDERS = ("/var/run/kubernetes", "/var/lib/dockershim")
 # The files of this collection for each service. The first line of the first file shows who wrote it, so it is deleted
 # last.
 BALANCERS = {
@@ -178,14 +180,17 @@ class Reset:
             self._images,
             self._mounts,
             self._node,
+            self._bpf_programs,
             self._local_proxy,
             self._virtual_ip,
             self._rules,
             proxy_rules.tables,
             proxy_rules.sets,
+            network_removal.tables_and_sets,
             self._routes,
             self._links,
             self._cni,
+            self._network_files,
             self._kubeconfigs,
             self._decrypted,
             self._upgrade_snapshots,
@@ -330,6 +335,13 @@ class Reset:
         if code != 0:
             return [], (error.strip().splitlines() or [f"{argv[0]} failed with code {code}"])[-1]
         return [f"pod {identifier[:13]}" for identifier in output.split()], ""
+
+    def _bpf_programs(self) -> Iterator[Change]:
+        self.left += cilium_bpf.not_removable(self._module.run_command)
+        yield from cilium_bpf.removal(self._module.run_command)
+
+    def _network_files(self) -> Iterator[Change]:
+        yield from network_removal.files(self._module.run_command)
 
     def _local_proxy(self) -> Iterator[Change]:
         """After the pods, because some pod networks ask the API when a pod ends."""

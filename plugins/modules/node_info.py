@@ -409,6 +409,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    cilium_bpf,
     download_check,
     facts,
     firewall,
@@ -423,6 +424,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
 
@@ -526,13 +528,14 @@ def main() -> None:
     kind["second_address"] = node_address.second(links, address, options["virtual_ip"])
     # On a node, the plan does not need them, and the number of routes grows with the cluster.
     kind["networks"] = [] if found["kubeadm_files"] else machine.host_networks()
+    kind["cilium_pins"] = 0 if found["kubeadm_files"] else len(cilium_bpf.pins())
     kind["bridge_subnets"] = machine.bridge_subnets(links)
     kind["interface"] = node_address.name(links, address)
     kind["link"] = node_address.link(links, address)
     ports = {*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, options["etcd_client_port"]}
     ports.update(map(int, re.findall(r":(\d+)$", options["endpoint"])))
     ports.update([proxy["balancer_port"]] if proxy else [])
-    needed = [*(f"{port}/tcp" for port in sorted(ports)), "8472/udp", "7946/tcp", "7946/udp"]
+    needed = [*(f"{port}/tcp" for port in sorted(ports)), *descriptions.all_ports(), "7946/tcp", "7946/udp"]
     kind["blocked"] = firewall.blocked(needed, kind["interface"], (found["virtual_ip"] or {}).get("interface", ""))
     kind["opened"] = opening.applied(module.run_command) if options["settings"] else None
     kind["missing_runtime_files"] = runtime_paths.missing(json.loads(options["settings"] or "{}"))

@@ -46,7 +46,7 @@ def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[t
     if mode != "ipvs":
         yield from sets()
     if mode != "ipvs" and os.path.exists(f"/sys/class/net/{_LINK}"):
-        shown, ports = _output(run, "ip", "-oneline", "address", "show", "dev", _LINK), node_ports()
+        shown, ports = output_of(run, "ip", "-oneline", "address", "show", "dev", _LINK), node_ports()
         addresses = {*re.findall(r" inet6? ([^/]+)", shown)}
         for one, delete in netlink.virtual_servers().items():
             if one.address in addresses or (one.protocol, one.port) in ports:
@@ -63,10 +63,10 @@ def tables() -> Iterator[Change]:
 def sets() -> Iterator[Change]:
     for name, delete in netlink.sets().items():
         if _SETS.match(name):
-            yield Change(f"ipset {name}", "there", "removed", functools.partial(_destroy, name, delete))
+            yield Change(f"ipset {name}", "there", "removed", functools.partial(destroy_set, name, delete))
 
 
-def _destroy(name: str, delete: netlink.Delete) -> None:
+def destroy_set(name: str, delete: netlink.Delete) -> None:
     """With nftables, the kernel releases the sets of deleted rules a moment later."""
 
     def error_number() -> int:
@@ -91,7 +91,7 @@ def _saved(run: Runner) -> Iterator[tuple[str, str]]:
             yield tool, run([program])[1]
 
 
-def _output(run: Runner, program: str, *arguments: str, data: str | None = None) -> str:
+def output_of(run: Runner, program: str, *arguments: str, data: str | None = None) -> str:
     code, output, error = run([find_program(program) or program, *arguments], data=data)
     if code:
         raise ChangeFailed(
@@ -101,4 +101,4 @@ def _output(run: Runner, program: str, *arguments: str, data: str | None = None)
 
 
 def _change(run: Runner, *argv: str, data: str | None = None) -> None:
-    _output(run, *argv, data=data)
+    output_of(run, *argv, data=data)
