@@ -42,6 +42,12 @@ options:
     type: bool
     version_added: 1.1.0
     default: false
+  calico_mode:
+    description: How V(calico) sends packets between nodes. Without a mode, its manifest decides.
+    type: str
+    choices: ["", vxlan, ipip, bgp]
+    version_added: 1.2.0
+    default: ""
   chart:
     description: Whether a release of Helm has the objects. The lookup then returns only the record.
     type: bool
@@ -91,6 +97,7 @@ class LookupModule(LookupBase):
             "cluster_pod_subnet": self.get_option("pod_subnet"),
             "cluster_kubernetes_version": self.get_option("kubernetes_version"),
             "cluster_bundle": self.get_option("bundle"),
+            "cluster_calico_mode": self.get_option("calico_mode"),
         }
         if self.get_option("chart"):
             return [pod_network.record(asked["cluster_network"], ())]
@@ -103,4 +110,5 @@ class LookupModule(LookupBase):
         network = asked["cluster_network"]
         if network in (pod_network.FLANNEL, pod_network.CALICO) and self.get_option("node_address"):
             pod_network.use_node_address(objects)
-        return [pod_network.record(network, objects), *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]
+        record = pod_network.record(network, objects, asked["cluster_calico_mode"])
+        return [record, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

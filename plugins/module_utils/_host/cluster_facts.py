@@ -25,6 +25,7 @@ from .._kubernetes import (
 )
 from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
+from .._networks import calico
 from . import (
     local_proxy,
     own_node,
@@ -185,7 +186,7 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     Returns:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
         has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``. For
-        Calico from manifests, ``release`` is the tag of its image.
+        Calico, it has ``calico.installation``, and the ``calico_mode`` of the last run.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -196,10 +197,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     found = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
     if data["network"] == "bridge":
         found["applied"] = bridge.is_applied(api)
-    if data["network"] == "calico" and (
-        pods := api.find("/apis/apps/v1/namespaces/kube-system/daemonsets/calico-node")
-    ):
-        found["release"] = pods["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+    if data["network"] == "calico":
+        found |= {**calico.installation(api), "calico_mode": data.get("calico_mode", "")}
     if data["network"] in network_policies.IGNORED_BY and not any(api.each(network_policies.ENFORCERS)):
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
         found["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)

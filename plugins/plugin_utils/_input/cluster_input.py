@@ -26,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import users
 
 from . import (
+    calico,
     contents,
     etcd_settings,
     forms,
@@ -73,6 +74,7 @@ def check(
         *_endpoint(variables["cluster_control_plane_endpoint"]),
         *subnets.check(variables, nodes=len(groups["control_plane"] | groups["workers"])),
         *pod_network.check_choice(variables),
+        *calico.check_choice(variables),
         *etcd_settings.check_topology(variables, groups),
         *external_etcd.check_input(variables),
         # A mistyped version must not lead to the advice to remove good settings.

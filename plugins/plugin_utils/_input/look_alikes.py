@@ -40,6 +40,7 @@ _OF_KUBESPRAY = {
     "cluster_kubernetes_version": "kube_version k8s_version",
     "cluster_metallb_addresses": "metallb_enabled metallb_config metallb_ip_range",
     "cluster_metrics_server": "metrics_server_enabled",
+    "cluster_calico_mode": "calico_ipip_mode calico_vxlan_mode calico_network_backend",
     "cluster_network": "kube_network_plugin",
     "cluster_node_address": "ip ip6 access_ip access_ip6 node_ip",
     "cluster_node_name": "kube_override_hostname",

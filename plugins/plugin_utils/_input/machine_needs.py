@@ -36,6 +36,7 @@ class Needs:
         balancer_port: the port of HAProxy; None for the port of the endpoint.
         ignored: codes of the problems that the user ignores, in lower case.
         metallb: the nodes run MetalLB.
+        calico_mode: the value of ``cluster_calico_mode``, or empty.
     """
 
     node_ports: tuple[int, int] = constants.NODE_PORTS
@@ -48,6 +49,7 @@ class Needs:
     balancer_port: int | None = None
     ignored: frozenset[str] = frozenset()
     metallb: bool = False
+    calico_mode: str = ""
 
     @classmethod
     def of(cls, variables: Mapping[str, Any], *, external_etcd: bool) -> Needs:
@@ -65,6 +67,7 @@ class Needs:
             balancer_port=variables.get("cluster_load_balancer_port"),
             ignored=frozenset(str(name).lower() for name in variables.get(IGNORE_VARIABLE) or ()),
             metallb=bool(variables.get("cluster_metallb_addresses")),
+            calico_mode=variables.get("cluster_calico_mode") or "",
         )
 
     def ignores(self, code: str) -> bool:

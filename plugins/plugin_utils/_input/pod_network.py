@@ -24,7 +24,7 @@ NETWORKS = (BRIDGE, CALICO, CILIUM, FLANNEL, MANIFEST, NONE)
 FROM_MANIFESTS = (CALICO, CILIUM, FLANNEL, MANIFEST)
 _SUBNET_IS_SET = (CALICO, FLANNEL)
 # Networks that the collection configures for IPv4 only. A user's own manifest can do more.
-_IPV4_ONLY = (CALICO, FLANNEL)
+_IPV4_ONLY = (FLANNEL,)
 # Networks that read a node's part of the pod subnet from its Node object.
 _NODE_NETWORKS = (BRIDGE, FLANNEL)
 
@@ -171,6 +171,10 @@ def check_choice(variables: Mapping[str, Any]) -> list[Problem]:
                 code="ConflictingVariables",
             )
         )
+    if network == CALICO and not is_chart(variables) and all(pod.version == 6 for pod in pods):
+        found, expected = ", ".join(map(str, pods)), "an IPv4 network, alone or with an IPv6 network, for Calico"
+        action = "Add one, or set cluster_network to bridge, or to manifest with your own manifest."
+        problems.append(Problem(CLUSTER, constants.POD_SUBNET, found, expected, action, "ConflictingVariables"))
     if network in _NODE_NETWORKS and not subnets.allocates_node_networks(variables):
         problems.append(
             Problem(
@@ -284,13 +288,14 @@ def name(document: Mapping[str, Any]) -> str:
     return f"{kind} " + (f"{metadata['namespace']}/" if metadata.get("namespace") else "") + str(metadata["name"])
 
 
-def record(network: str, objects: Iterable[Mapping[str, Any]]) -> Document:
+def record(network: str, objects: Iterable[Mapping[str, Any]], calico_mode: str = "") -> Document:
     """The ConfigMap that records the network and its objects, for the checks of later runs."""
+    data = {"network": network, "objects": "".join(f"{line}\n" for line in sorted(map(name, objects)))}
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {"name": constants.NETWORK_RECORD_NAME, "namespace": constants.NETWORK_RECORD_NAMESPACE},
-        "data": {"network": network, "objects": "".join(f"{line}\n" for line in sorted(map(name, objects)))},
+        "data": {**data, "calico_mode": calico_mode} if calico_mode else data,
     }
 
 
@@ -410,7 +415,7 @@ def _set_subnet(network: str, objects: Sequence[Document], pods: Sequence[subnet
                 if settings.get("Network") != subnet:
                     document["data"]["net-conf.json"] = json.dumps({**settings, "Network": subnet}, indent=2) + "\n"
         if network == CALICO and document["kind"] == "DaemonSet":
-            for container in _containers(document, ("containers",)):
+            for container in containers(document, ("containers",)):
                 if container.get("name") == "calico-node":
                     others = [e for e in _mappings(container.get("env")) if e.get("name") != "CALICO_IPV4POOL_CIDR"]
                     container["env"] = [*others, {"name": "CALICO_IPV4POOL_CIDR", "value": subnet}]
@@ -456,7 +461,7 @@ def use_node_address(objects: Iterable[Document]) -> None:
     Flannel would take the interface of the default route, and prefer keepalived's virtual IP to an address from DHCP
     (pkg/ip/iface.go). Calico would take the first interface.
     """
-    for container in (one for document in objects for one in _containers(document, ("containers",))):
+    for container in (one for document in objects for one in containers(document, ("containers",))):
         given = _mappings(container.get("env"))
         if container.get("name") == "kube-flannel" and not _FLANNEL_CHOICE.search(str(container)):
             own = {"name": "FLANNELD_IFACE", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}}
@@ -464,6 +469,9 @@ def use_node_address(objects: Iterable[Document]) -> None:
         is_calico = container.get("name") == "calico-node" and not _OLD_CALICO.search(str(container.get("image")))
         if is_calico and all(one.get("name") != _CALICO_CHOICE for one in given):
             container["env"] = [*given, {"name": _CALICO_CHOICE, "value": "kubernetes-internal-ip"}]
+        names = {entry.get("name") for entry in given}
+        if is_calico and "CALICO_IPV6POOL_CIDR" in names and "IP6_AUTODETECTION_METHOD" not in names:
+            container["env"].append({"name": "IP6_AUTODETECTION_METHOD", "value": "kubernetes-internal-ip"})
 
 
 def _agrees(key: str, text: str, pods: Sequence[subnets.Network]) -> bool:
@@ -488,7 +496,7 @@ def _pod_networks(document: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
         yield from _pairs(_net_conf(document), ("Network", "IPv6Network"), _NET_CONF)
         yield from _pairs(document.get("data"), ("cluster-pool-ipv4-cidr", "cluster-pool-ipv6-cidr"))
     elif kind in _POD_TEMPLATES:
-        for container in _containers(document, ("containers", "initContainers")):
+        for container in containers(document, ("containers", "initContainers")):
             variables = {str(entry.get("name")): entry.get("value") for entry in _mappings(container.get("env"))}
             yield from _pairs(variables, ("CALICO_IPV4POOL_CIDR", "CALICO_IPV6POOL_CIDR"))
     elif kind == "IPPool" and "projectcalico.org" in document["apiVersion"]:
@@ -523,7 +531,7 @@ def _other_plugin_folders(document: Mapping[str, Any], place: str, cni_bin_dir: 
     ]
 
 
-def _containers(document: Mapping[str, Any], keys: Iterable[str]) -> Iterator[dict[str, Any]]:
+def containers(document: Mapping[str, Any], keys: Iterable[str]) -> Iterator[dict[str, Any]]:
     for key in keys:
         yield from _mappings(find(document, f"spec.template.spec.{key}"))
 

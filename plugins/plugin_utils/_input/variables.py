@@ -34,7 +34,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
     show,
 )
 
-from . import advice, forms, installation, limits, look_alikes, pod_network, virtual_ip
+from . import advice, calico, forms, installation, limits, look_alikes, pod_network, virtual_ip
 
 # What Ansible's filter "bool", which the roles use, accepts as well.
 _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "no": False, "off": False, "0": False}
@@ -129,6 +129,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_bundle_skip_images": Variable(list, shared=True),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
+    "cluster_calico_mode": Variable(str, None, calico.MODES, shared=True),
     "cluster_charts": Variable(list, secret=True, groups=_CONTROL_PLANE),
     "cluster_checksums": Variable(dict),
     "cluster_cis_benchmark": Variable(bool, shared=True),

@@ -112,6 +112,8 @@ def _cluster(made: Export, recorded: Mapping[str, Any], found: Found) -> None:
     }
     if network not in (None, pod_network.BRIDGE):
         made.note(SUPPLY, f"Set cluster_network to {network}, with its manifests or its chart, to manage it again")
+    if mode := found["api"]["network"].get("calico_mode"):
+        made.note(SUPPLY, f"With cluster_network: calico, also set cluster_calico_mode to {mode}")
     if not made.variables["cluster_pod_subnet"]:
         made.note(SUPPLY, "Set cluster_pod_subnet to the subnet of your pod network. kubeadm has no record of it")
 

@@ -28,7 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ..._health import checks as health
 from ..._health import drift, restarts
 from ..._health.finding import State
-from ..._input import installation, pod_network, runtimes, subnets, variables
+from ..._input import calico, installation, pod_network, runtimes, subnets, variables
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, sides
 from ..._state.findings import FAIL, WARN, Finding
@@ -162,6 +162,9 @@ def _recorded_network(run: Run) -> Found:
     adopts = any(one.is_network for one in run.wanted.charts)
     objects = run.source.network.get("objects", ()) if adopts else run.wanted.network_objects
     errors, warnings = pod_network.check_record(run.wanted.network, objects, run.source.network)
+    if run.wanted.network == pod_network.CALICO and not adopts:
+        has_run = any("calico" in name for name in run.source.machine.get("cni", ()))
+        errors += calico.check_running(run.wanted.needs.calico_mode, run.source.network, has_run=has_run)
     return errors, warnings + ([] if run.wanted.preset(POLICIES) else network_policies.ignored(run.source.network))
 
 

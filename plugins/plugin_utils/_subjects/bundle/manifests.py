@@ -17,7 +17,7 @@ from ansible.module_utils.urls import open_url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from ..._input import documents, limits, pod_network, subnets
+from ..._input import calico, documents, limits, pod_network, subnets
 from . import artifacts
 
 TIMEOUT_SECONDS = 30
@@ -40,6 +40,8 @@ def load(variables: Mapping[str, Any], folder: str | None) -> tuple[list[pod_net
     pods = subnets.parse(variables["cluster_pod_subnet"])
     bin_dir = variables.get("cluster_cni_bin_dir")
     objects, more = pod_network.prepare(network, read, pods, bin_dir, complete=not problems)
+    if network == pod_network.CALICO and not problems and not more:
+        more = calico.configure(objects, variables.get(calico.VARIABLE) or "", pods)
     return objects, problems + more
 
 

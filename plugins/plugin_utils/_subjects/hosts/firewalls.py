@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import DOCKER, RUNTIMES
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import FIREWALLS
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ..._input import pod_network
 
@@ -21,19 +22,14 @@ CODE = "Firewalld"
 # workloads do not. The check does not look at the last kind.
 ESSENTIAL, USEFUL, UNCHECKED = range(3)
 
-_IP_IN_IP = "IP-in-IP"
-PROTOCOLS = {_IP_IN_IP: "4"}
-# Traffic of pod networks between nodes. That of Calico and Cilium depends on their settings: these are the defaults.
-_OF_NETWORKS: Mapping[str, Mapping[str, int]] = {
-    pod_network.FLANNEL: {"8472/udp": ESSENTIAL},
-    pod_network.CALICO: dict.fromkeys(("179/tcp", _IP_IN_IP), UNCHECKED),
-    pod_network.CILIUM: dict.fromkeys(("4240/tcp", "8472/udp"), UNCHECKED),
-}
+PROTOCOLS = {descriptions.IP_IN_IP: "4"}
 _OF_METALLB = ("7946/tcp", "7946/udp")
+_OF_VXLAN = descriptions.CALICO_PORTS["vxlan"]
 _KNOWN = (pod_network.BRIDGE, pod_network.FLANNEL)
 _UNKNOWN = "the ports of the pod network"
 # What Calico's own manifest needs. The rules of a firewall are not checked for it.
 _CALICO = "179/tcp and IP-in-IP of Calico"
+_CALICO_RULES = "the interfaces of Calico"
 
 
 class Duties(NamedTuple):
@@ -48,6 +44,7 @@ class Duties(NamedTuple):
         balancer_port: the port of its HAProxy.
         vrrp: it shares a virtual IP with another load balancer.
         metallb: it has a speaker of MetalLB, which announces every address if it sees no other one.
+        calico_mode: the value of ``cluster_calico_mode``, or empty.
     """
 
     api_server: bool = False
@@ -58,6 +55,7 @@ class Duties(NamedTuple):
     balancer_port: int = 0
     vrrp: bool = False
     metallb: bool = False
+    calico_mode: str = ""
 
 
 def needed(duties: Duties) -> dict[str, int]:
@@ -67,7 +65,7 @@ def needed(duties: Duties) -> dict[str, int]:
     found |= {f"{port}/tcp": from_control_planes for port in duties.etcd_ports}
     if duties.network:
         found[f"{constants.KUBELET_PORTS[-1]}/tcp"] = from_control_planes
-        found |= _OF_NETWORKS.get(duties.network, {})
+        found |= _of_network(duties)
         # Other pod networks add their own rules for pods when the node joins.
         found[POD_TRAFFIC] = ESSENTIAL if duties.network == pod_network.BRIDGE else USEFUL
         node_ports = "-".join(map(str, sorted({max(port, 1) for port in duties.node_ports})))
@@ -81,6 +79,16 @@ def needed(duties: Duties) -> dict[str, int]:
     return found
 
 
+def _of_network(duties: Duties) -> dict[str, int]:
+    if duties.calico_mode:
+        # Calico accepts VXLAN itself, which is enough unless the firewall has a table of its own.
+        levels = {descriptions.BGP_PORT: ESSENTIAL, descriptions.IP_IN_IP: UNCHECKED}
+        return {port: levels.get(port, USEFUL) for port in descriptions.CALICO_PORTS[duties.calico_mode]}
+    network = descriptions.BY_NAME.get(duties.network)
+    # The settings of Calico and Cilium can replace their default ports.
+    return dict.fromkeys(network.ports if network else (), ESSENTIAL if duties.network in _KNOWN else UNCHECKED)
+
+
 def checked(duties: Duties, *, is_new: bool = True) -> list[str]:
     """What the check expects. A host that is a member gets no warning about what its cluster works without."""
     levels, is_known = needed(duties), duties.network in ("", *_KNOWN)
@@ -88,9 +96,13 @@ def checked(duties: Duties, *, is_new: bool = True) -> list[str]:
         return [
             one
             for one, level in levels.items()
-            if level == ESSENTIAL or one in _OF_METALLB or (one == POD_TRAFFIC and duties.network in _KNOWN)
+            if level == ESSENTIAL
+            or one in (*_OF_METALLB, *_OF_VXLAN)
+            or (one == POD_TRAFFIC and duties.network in _KNOWN)
         ]
     unknown = [] if is_known else [_CALICO if duties.network == pod_network.CALICO else _UNKNOWN]
+    if duties.calico_mode:
+        unknown = [descriptions.IP_IN_IP, _CALICO_RULES] if descriptions.IP_IN_IP in levels else [_CALICO_RULES]
     return [*(one for one, level in levels.items() if level != UNCHECKED), *unknown]
 
 
@@ -130,7 +142,9 @@ def check(
     """
     blocked = [one for one in wanted if one in machine.get("blocked", ())]
     active = sorted(set(machine.get("services", ())) & set(FIREWALLS))
-    if not blocked and not (active and {_UNKNOWN, _CALICO} & {*wanted}):
+    is_uncertain = active and {_UNKNOWN, _CALICO, descriptions.IP_IN_IP} & {*wanted}
+    is_unsupported = "firewalld" in active and {_CALICO, _CALICO_RULES} & {*wanted}
+    if not (blocked or is_uncertain or is_unsupported):
         return
     drops = blocked == [POD_TRAFFIC] and RUNTIMES[DOCKER].command in machine.get("runtimes", ())
     for name in active or ["Docker" if drops else "firewall"]:
@@ -141,7 +155,7 @@ def check(
             action = "Add rules that accept them. `nft list ruleset` and `iptables --list-rules` show the present ones."
         if commands and name in FIREWALLS:
             action += " With cluster_firewall: open, the run adds such rules itself, after your own."
-        if name == "firewalld" and _CALICO in wanted:
+        if name == "firewalld" and is_unsupported:
             action = "Calico does not support firewalld. Disable it: `systemctl disable --now firewalld`."
         yield Problem(
             host=host,

@@ -91,6 +91,8 @@ def check_new_node(candidate: Candidate, version: Version, needs: Needs) -> list
         _system(candidate),
         _ports(candidate, needs),
         _folders(candidate, version, needs),
+        _former_network(candidate),
+        _both_families(candidate, needs),
         _address(candidate),
         _default_route(candidate),
         check_firewall(candidate, needs),
@@ -240,6 +242,23 @@ def _folders(candidate: Candidate, version: Version, needs: Needs) -> Iterator[F
             yield Finding(FAIL, Problem(candidate.host, folder, found, "an empty folder, or none", action, code))
 
 
+def _former_network(candidate: Candidate) -> Iterator[Finding]:
+    if count := candidate.machine.get("cilium_pins"):
+        found = f"BPF objects of a former Cilium ({count})"
+        action = "They can send requests for Services and cluster DNS to pods that no longer exist. Reboot this host."
+        yield Finding(WARN, Problem(candidate.host, "/sys/fs/bpf", found, "none", action, "FormerNetwork"))
+
+
+def _both_families(candidate: Candidate, needs: Needs) -> Iterator[Finding]:
+    needs_both = needs.network == "calico" and "," in needs.pods and not candidate.etcd
+    if needs_both and not candidate.machine.get("second_address"):
+        found, expected = f"only {candidate.address}", "one of IPv4 and one of IPv6 on its interface"
+        action = "With dual stack, calico-node does not start without both. Add the second address."
+        problem = Problem(candidate.host, "addresses", found, expected, action, "NetworkAddress")
+        # Calico's chart and a user's manifest can look for that address on another interface.
+        yield Finding(FAIL if needs.calico_mode else WARN, problem)
+
+
 def _address(candidate: Candidate) -> Iterator[Finding]:
     address, own = candidate.address, candidate.machine.get("addresses")
     found = ""
@@ -385,6 +404,7 @@ def duties(candidate: Candidate, needs: Needs) -> firewalls.Duties:
         network=needs.network,
         node_ports=needs.node_ports,
         metallb=needs.metallb,
+        calico_mode=needs.calico_mode,
     )
 
 

@@ -487,6 +487,9 @@ class FakeApi:
         return iter(())
 
     def get(self, path: str) -> dict[str, Any]:
+        if path.endswith("/ippools"):
+            of_pods = {"cidr": "10.244.0.0/16", "ipipMode": "Never", "vxlanMode": "CrossSubnet"}
+            return {"items": [{"spec": of_pods}, {"spec": {"cidr": "192.0.2.0/24", "allowedUses": ["LoadBalancer"]}}]}
         assert path == "/apis/networking.k8s.io/v1/networkpolicies"
         return {"items": [{"metadata": {"namespace": "shop", "name": "deny-all"}}]}
 
@@ -574,4 +577,10 @@ def test_pod_network_is_read_from_its_record() -> None:
     for record in (None, {}):
         assert cluster_facts.cluster_network(FakeApi(record=record)) == {}  # type: ignore[arg-type]
     found = cluster_facts.cluster_network(FakeApi(record={"network": "calico"}))  # type: ignore[arg-type]
-    assert found == {"network": "calico", "objects": [], "release": "v3.31.7"}
+    assert found == {
+        "network": "calico",
+        "objects": [],
+        "release": "v3.31.7",
+        "calico_mode": "",
+        "pool_modes": ["vxlan"],
+    }

@@ -120,6 +120,7 @@ def test_each_documented_choice_is_accepted(name: str) -> None:
         more = {"cluster_network_manifests": ["x.yml"]} if choice in pod_network.FROM_MANIFESTS else {}
         etcd = {"etcd": frozenset(("etcd1",))} if choice == "external" else {}
         more |= {"cluster_control_plane_endpoint": "127.0.0.1:7445"} if choice == "local" else {}
+        more |= {"cluster_network": "calico", "cluster_network_manifests": ["x.yml"]} if "calico" in name else {}
         assert check(etcd, **{name: choice}, **more) == []
 
 

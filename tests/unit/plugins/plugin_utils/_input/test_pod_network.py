@@ -103,8 +103,14 @@ def test_check_choice_refuses_a_malformed_checksum(checksum: str) -> None:
     assert (problem.subject, problem.found, problem.code) == ("checksum of a.yml", checksum, "InvalidVariable")
 
 
-@pytest.mark.parametrize("network", ["calico", "flannel"])
-@pytest.mark.parametrize("pods", ["fd00:1::/48", "10.244.0.0/16,fd00:1::/48"])
+def test_calico_accepts_dual_stack():
+    assert choice("calico", pods="10.244.0.0/16,fd00:1::/48") == []
+
+
+@pytest.mark.parametrize(
+    ("network", "pods"),
+    [("calico", "fd00:1::/48"), ("flannel", "fd00:1::/48"), ("flannel", "10.244.0.0/16,fd00:1::/48")],
+)
 def test_check_choice_with_ipv6_needs_a_network_that_supports_it(network: str, pods: str) -> None:
     (problem,) = choice(network, pods=pods)
     assert (problem.subject, problem.code) == ("cluster_pod_subnet", "ConflictingVariables")
