@@ -22,7 +22,7 @@ from . import api_servers, commands, leftovers, static_pods, virtual_ip_probe
 
 POD = "kube-vip"
 
-_LEASE = f"{leaders.LEASES}/plndr-cp-lock"
+LEASE = f"{leaders.LEASES}/plndr-cp-lock"
 # With our manifest, a standby reads the Lease at least every 2.2 s, and a holder gives up after 7 s without a renewal.
 _OFFER_SECONDS = 4.0
 # The holder reads the Lease each second. If it ends before it has seen its successor, it empties the Lease.
@@ -72,7 +72,7 @@ def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:
         if not api_servers.ready(node_address):
             continue
         noticed_at = time.monotonic() + _NOTICE_SECONDS
-        if lease_transfer.transfer(api, _LEASE, api_servers.own_name(), node, _OFFER_SECONDS):
+        if lease_transfer.transfer(api, LEASE, api_servers.own_name(), node, _OFFER_SECONDS):
             time.sleep(max(0.0, noticed_at - time.monotonic()))
             return True
     return False

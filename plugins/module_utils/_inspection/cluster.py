@@ -9,7 +9,7 @@ import contextlib
 import json
 import re
 import urllib.parse
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass, field
 from typing import Any
@@ -17,10 +17,12 @@ from typing import Any
 from .._common import repeated
 from .._common.https_json import Document, NoAnswer, RequestFailed
 from .._common.problems import CLUSTER, Problem
+from .._host import kube_vip
 from .._kubernetes import client as kube_api
 from .._kubernetes import disruptions, dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
+from .._networks import descriptions
 from . import add_ons, components, permissions, stuck_pods
 
 ASKED_KUBELETS = 32
@@ -73,6 +75,8 @@ class Cluster:
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
         waiting_claims, lost_volumes, closed_ports: see ``add_ons``.
+        network_addresses: by pod network and node, the address that this network has published for the node.
+        kube_vip_leader: the node that has the Lease of kube-vip, or empty.
     """
 
     conditions: dict[str, dict[str, str]]
@@ -97,6 +101,8 @@ class Cluster:
     closed_ports: list[list[str]] = field(default_factory=list)
     lost_volumes: list[list[str]] = field(default_factory=list)
     waiting_claims: list[list[str]] = field(default_factory=list)
+    network_addresses: dict[str, dict[str, str]] = field(default_factory=dict)
+    kube_vip_leader: str = ""
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
@@ -127,6 +133,8 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
             waiting_claims=[*add_ons.waiting_claims(api)],
             lost_volumes=[*add_ons.lost_volumes(api)],
             closed_ports=add_ons.closed_ports(api, {pod.name.partition("/")[0] for pod in critical}, sample),
+            network_addresses={network.name: _published_addresses(network, nodes) for network in descriptions.ALL},
+            kube_vip_leader=(api.find(kube_vip.LEASE) or {}).get("spec", {}).get("holderIdentity") or "",
             stuck=stuck,
             full=full,
             token_keys=_token_keys(api),
@@ -149,6 +157,14 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
             pod_error=max(one.result() for one in admitted),
         )
     return asdict(found)
+
+
+def _published_addresses(network: descriptions.Network, nodes: Mapping[str, Document]) -> dict[str, str]:
+    return {
+        name: address.partition("/")[0]
+        for name, node in nodes.items()
+        if (address := node["metadata"].get("annotations", {}).get(network.address_annotation))
+    }
 
 
 def _token_keys(api: KubeApi) -> list[str]:

@@ -26,7 +26,7 @@ from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import x509
-from . import limits, logs, network, next_start, probes, startup
+from . import limits, logs, network, next_start, node_network, probes, startup
 
 _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}
 _RUNTIMES = {**{name: name for name in RUNTIMES if name != DOCKER}, "cri-dockerd": "cri-docker"}
@@ -69,6 +69,7 @@ class Host:
         next_start: the same of ``next_start``.
         used_up: see ``limits``.
         by_hand: see ``rewrites.describe``; only on control planes.
+        pod_network: what the node has of it.
     """
 
     programs: dict[str, Program]
@@ -85,11 +86,15 @@ class Host:
     next_start: list[list[str]] = field(default_factory=list)
     used_up: list[list[Any]] = field(default_factory=list)
     by_hand: dict[str, Any] = field(default_factory=dict)
+    pod_network: node_network.NodeNetwork = field(default_factory=node_network.NodeNetwork)
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Host:
         """From ``look``. A missing key is an error."""
-        return cls(**{**values, "programs": {name: Program(**one) for name, one in values["programs"].items()}})
+        programs = {name: Program(**one) for name, one in values["programs"].items()}
+        return cls(
+            **{**values, "programs": programs, "pod_network": node_network.NodeNetwork(**values.get("pod_network", {}))}
+        )
 
 
 def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> dict[str, Any]:
@@ -112,6 +117,7 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
         runtime = (own_node.cri_socket(version) or "").removeprefix("unix://") if "kubelet" in programs else ""
         containerd = pool.submit(_configuration_of_containerd, runtime)
         unmapped = pool.submit(network.unmapped_pods, timeout)
+        pod_network = pool.submit(node_network.observe, network.plugins(), timeout)
         served = pool.submit(certificates.served, timeout)
         probed, unprobed = probes.send(timeout)
         found = {name: one.result() for name, one in programs.items()}
@@ -136,6 +142,7 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
             kubeconfigs=stale_kubeconfigs(),
             cgroup_drivers=_cgroup_drivers(containerd.result()),
             unmapped_pods=unmapped.result(),
+            pod_network=pod_network.result(),
             without_hairpin=network.without_hairpin(),
             obstacles=[[one.subject, one.found, one.expected, one.action, one.code] for one in obstacles],
             next_start=[[*astuple(one)[1:]] for one in next_start.changes(found, containerd.result())],

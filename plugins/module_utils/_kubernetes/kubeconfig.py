@@ -26,12 +26,14 @@ class Kubeconfig:
         ca: PEM of the CA, or empty.
         certificate: PEM of the client certificate, or empty.
         key: PEM of its private key, or empty.
+        token: a bearer token, or empty.
     """
 
     server: str
     ca: str
     certificate: str = field(default="", repr=False)
     key: str = field(default="", repr=False)
+    token: str = field(default="", repr=False)
 
 
 def parse(text: str) -> Kubeconfig:
@@ -47,13 +49,14 @@ def parse(text: str) -> Kubeconfig:
         raise ValueError(f"the kubeconfig has {len([*filter(None, servers)])} servers, not one")
 
     def embedded(key: str) -> str:
-        return base64.b64decode(values.get(key, ""), validate=True).decode()
+        return base64.b64decode(values.get(key, "").strip("\"'"), validate=True).decode()
 
     return Kubeconfig(
         server=servers[0],
         ca=embedded("certificate-authority-data"),
         certificate=embedded("client-certificate-data"),
         key=embedded("client-key-data"),
+        token=values.get("token", "").strip("\"'"),
     )
 
 

@@ -119,11 +119,11 @@ def _attempt(pod: Mapping[str, Any], process: str) -> Iterator[Record]:
             found = f"an answer to small packets, and none to those of {size} bytes"
             action = "Compare the MTU of both hosts, of the network between them, and of the pod network."
             yield record(status, Problem(node, f"pod {peer}, from a pod", found, "one to both", action, "MTU"))
+    if silent and pod["policy"]:
+        yield not_possible(node, f"no answer to some of its requests, which the policy {pod['policy']} may forbid")
+        return
     for status, problem in silent:
-        if pod["policy"]:
-            yield not_possible(node, f"no answer of {problem.subject}, which the policy {pod['policy']} may forbid")
-        else:
-            yield record(status, replace(problem, subject=f"{problem.subject}, from a pod"))
+        yield record(status, replace(problem, subject=f"{problem.subject}, from a pod"))
 
 
 def _ask(server: str, process: str) -> RequestFailed | None:

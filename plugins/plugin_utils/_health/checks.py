@@ -10,7 +10,20 @@ from collections.abc import Collection, Iterable, Sequence
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._state import unfinished
-from . import add_ons, charts, drift, next_upgrade, outcomes, reserves, restarts, running, security, standby, working
+from . import (
+    add_ons,
+    charts,
+    drift,
+    next_upgrade,
+    outcomes,
+    pod_networks,
+    reserves,
+    restarts,
+    running,
+    security,
+    standby,
+    working,
+)
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 from .restart_advice import without_harm
 
@@ -79,6 +92,7 @@ def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
     """The findings of these checks, or of all that concern the inventory. The worst come first."""
     if checks is None:
         checks = [*ALL, *(one for one, name in add_ons.PRESETS.items() if state.wanted.preset(name))]
+        checks += pod_networks.ALL if pod_networks.networks(state) else ()
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
     found = without_harm({finding for one in apply for finding in one(state)})

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -42,11 +42,43 @@ def text(report: Record) -> str:
 
 def lines(records: Iterable[Record]) -> list[str]:
     """A line for each finding that has not passed. Those that differ only in their host share one."""
+    findings = [finding for finding in _findings(_printable({"findings": [*records]})) if finding["status"] != "pass"]
+    printed = []
+    for finding in _folded(findings):
+        printed.append(f"{_STATES[finding['status']]}: {_line(finding, some(finding['hosts']))}")
+        printed += _effect_lines(finding["effects"])
+    return printed
+
+
+def _folded(findings: Iterable[Record]) -> list[Record]:
+    """Return merged findings, each with its ``effects``. An effect whose cause is not among them stands alone."""
+    findings = list(findings)
+    present = {(finding["code"], finding["host"]) for finding in findings}
+    effects: dict[tuple[str, str], list[Record]] = {}
+    others = []
+    for finding in findings:
+        cause = (finding.get("cause_code", ""), finding.get("cause_host", ""))
+        if cause in present:
+            effects.setdefault(cause, []).append(finding)
+        else:
+            others.append(finding)
     return [
-        f"{_STATES[finding['status']]}: {_line(finding, some(finding['hosts']))}"
-        for finding in _merged(_findings(_printable({"findings": [*records]})))
-        if finding["status"] != "pass"
+        {
+            **merged,
+            "effects": [effect for host in merged["hosts"] for effect in effects.pop((merged["code"], host), ())],
+        }
+        for merged in _merged(others)
     ]
+
+
+def _effect_lines(effects: Sequence[Record]) -> Iterator[str]:
+    """Yield one line for each code, with the first of its findings."""
+    for code in dict.fromkeys(effect["code"] for effect in effects):
+        first, *others = (effect for effect in effects if effect["code"] == code)
+        line = f"  Effect: {first['host']}: {first['subject']}: {first['found']} [{code}]."
+        if others:
+            line += f" {len(others)} more on {some(sorted({effect['host'] for effect in others}))}."
+        yield without_secrets(line)
 
 
 def files(report: Record, *, warnings_fail: bool = False) -> dict[str, str]:
@@ -118,6 +150,7 @@ def _page(report: Record, findings: list[Record]) -> str:
         anchors={name: f"host-{number}" for number, name in enumerate(by_host)},
         groups={title: [host for host in hosts if group in host["groups"]] for group, title in _GROUPS.items()},
         merged=_merged,
+        folded=_folded,
         counts=_counts,
         documentation=documentation,
     )

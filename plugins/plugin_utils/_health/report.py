@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from . import causes
 from .finding import FAIL, PASS, STATUSES, UNKNOWN, WARN, Finding, State, as_record, documentation
 
 SCHEMA_VERSION = 1
@@ -85,11 +86,21 @@ def make(
             }
             for host in sorted(state.seen)
         ],
-        "findings": [
-            {**as_record(one, waivers.get(one.problem.code, "")), "documentation": documentation(one.problem.code)}
-            for one in sorted(findings, key=lambda one: one.order)
-        ],
+        "findings": _records(state, findings, waivers),
     }
+
+
+def _records(state: State, findings: Sequence[Finding], waivers: Mapping[str, str]) -> list[dict[str, str]]:
+    caused = causes.of(state, [finding for finding in findings if finding.problem.code not in waivers])
+    first = set(caused.values())
+    records = []
+    for finding in sorted(findings, key=lambda finding: (finding not in first, finding.order)):
+        code = finding.problem.code
+        record = {**as_record(finding, waivers.get(code, "")), "documentation": documentation(code)}
+        if cause := caused.get(finding):
+            record |= {"cause_code": cause.problem.code, "cause_host": cause.problem.host}
+        records.append(record)
+    return records
 
 
 def _worst(statuses: Iterable[str]) -> str:

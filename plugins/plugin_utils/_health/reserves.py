@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
@@ -104,11 +104,32 @@ def load_balancers(state: State) -> Iterator[Finding]:
     if wanted.virtual_ip:
         able = wanted.virtual_ip_hosts & state.looks.keys()
         holders = sorted(host for host in able if state.looks[host].virtual_ip["has_address"])
-        if len(holders) != 1:
+        if stale := _stale_holders(state, holders):
+            address = wanted.virtual_ip.address
+            action = f"If a second report shows the same, run `ip address flush to {address}` on this host."
+            for host, found in stale.items():
+                problem = Problem(host, f"virtual IP {address}", found, "only one holder", action, "VirtualIPHolders")
+                yield Finding(FAIL, problem)
+        elif len(holders) != 1:
             subject, found = f"virtual IP {wanted.virtual_ip.address}", f"on {some(holders) or 'no host that answers'}"
             action = "See the log of keepalived or kube-vip, and check that these hosts reach each other."
             status = FAIL if holders or able == wanted.virtual_ip_hosts else UNKNOWN
             yield Finding(status, Problem(CLUSTER, subject, found, "on one host", action, "VirtualIPHolders"))
+
+
+def _stale_holders(state: State, holders: Sequence[str]) -> dict[str, str]:
+    """Return those that have kept the address after another host has taken it, each with the evidence."""
+    if state.wanted.virtual_ip and state.wanted.virtual_ip.in_pods:
+        views = [look.cluster_health for look in state.control_planes.values() if look.cluster_health]
+        leader = state.host_of(views[0].kube_vip_leader) if views else ""
+        stale, evidence = [host for host in holders if host != leader], f"{leader} has the Lease of kube-vip"
+    else:
+        programs = {host: state.hosts[host].programs.get("keepalived") for host in holders if host in state.hosts}
+        stale = [host for host, program in programs.items() if program and program.error]
+        evidence = "keepalived does not run"
+    if len(holders) - len(stale) != 1:
+        return {}
+    return dict.fromkeys(stale, f"the address on this host, although {evidence}")
 
 
 @check("CertificateExpires", "certificates in files and on ports", "none that expires within 30 days")

@@ -1,0 +1,90 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Observe the pod network of this node, whoever has installed it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import subprocess
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+from typing import Any
+
+from .._common.files import read_text
+from .._common.https_json import JsonClient, RequestFailed, verified_context
+from .._host import commands
+from .._kubernetes import kubeconfig
+from .._networks import descriptions
+
+
+@dataclass(frozen=True)
+class NodeNetwork:
+    """The pod network of a node.
+
+    Attributes:
+        name: see ``descriptions``. It is empty for another network.
+        tunnels: what they send between the hosts, such as ``4789/udp``.
+        file_faults: by path, what is wrong with a file that the plugin needs for each pod.
+    """
+
+    name: str = ""
+    tunnels: list[str] = field(default_factory=list)
+    file_faults: dict[str, str] = field(default_factory=dict)
+
+
+def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork:
+    """The plugins are those of the CNI configuration that the container runtime uses."""
+    network = descriptions.of_plugins([plugin["type"] for plugin in plugins])
+    if not network:
+        return NodeNetwork()
+    settings = json.dumps(plugins)
+    faults = {}
+    # The settings nodename_file and nodename_file_optional replace the usual file.
+    if network.node_name_file and "nodename_file" not in settings and not os.path.exists(network.node_name_file):
+        faults[network.node_name_file] = "no such file"
+    if network.kubeconfig and json.dumps(network.kubeconfig) in settings:
+        faults[network.kubeconfig] = why_refused(network.kubeconfig, timeout)
+    return NodeNetwork(network.name, tunnels(network, _links()), {path: why for path, why in faults.items() if why})
+
+
+def _links() -> list[dict[str, Any]]:
+    with contextlib.suppress(OSError, subprocess.SubprocessError, ValueError):
+        return list(json.loads(commands.output("ip", "-details", "-json", "link", "show", "up")))
+    return []
+
+
+def tunnels(network: descriptions.Network, links: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Read the ports from the interfaces, because users can change them."""
+    found = set()
+    for link in links:
+        name, port = link.get("ifname", ""), link.get("linkinfo", {}).get("info_data", {}).get("port")
+        if port and any(fnmatchcase(name, pattern) for pattern in network.interfaces):
+            found.add(f"{port}/udp")
+        if name == "tunl0" and descriptions.IP_IN_IP in network.ports:
+            found.add(descriptions.IP_IN_IP)
+    return sorted(found)
+
+
+def why_refused(path: str, timeout: float) -> str:
+    """Call the API as the plugin does. An API that does not answer is not the fault of this file."""
+    text = read_text(path)
+    if not text:
+        return "no such file, or an empty one"
+    try:
+        config = kubeconfig.parse(text)
+        if config.token and config.ca:
+            server = re.sub(r"\[([^:]+)]", r"\1", config.server)  # Calico also puts IPv4 addresses into brackets
+            JsonClient(server, verified_context(config.ca), timeout, token=config.token).request("GET", "/api")
+    except RequestFailed as error:
+        if error.status == 401:
+            return "a token that the API refuses"
+        if re.search(r"unable to get local issuer|certificate signature failure", str(error)):
+            return "a CA that has not signed the API server's certificate"
+    except (OSError, ValueError):
+        pass  # the plugin reads more forms of a kubeconfig than we do
+    return ""

@@ -1,0 +1,66 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which findings are only effects of another one, so that the report can begin with the cause. Pure."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Collection
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
+
+from . import pod_networks
+from .finding import FAIL, PASS, Finding, NotObserved, State
+
+_STUCK_PODS = ("PodsNotStarting", "PodsNotEnding")
+_LOST_TRAFFIC = ("PodNetwork", "ClusterDNS")
+_EFFECTS = {
+    pod_networks.FILE: _STUCK_PODS,
+    pod_networks.POOL: ("PodsNotStarting",),
+    pod_networks.ADDRESS: _LOST_TRAFFIC,
+    pod_networks.TUNNEL: _LOST_TRAFFIC,
+}
+_TARGET_NODE = re.compile(r"pod \S+ on ([^\s,]+)")
+
+
+def of(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
+    """Return the cause of each finding that has one among these findings."""
+    causes: dict[tuple[str, str], Finding] = {}
+    agents = _subjects_of_agents(state)
+    for finding in sorted(findings, key=lambda finding: finding.order):
+        problem = finding.problem
+        is_agent = problem.code == "ComponentDown" and problem.subject in agents
+        effects = (*_STUCK_PODS, *_LOST_TRAFFIC) if is_agent else _EFFECTS.get(problem.code, ())
+        if finding.status == FAIL:
+            for code in effects:
+                causes.setdefault((problem.host, code), finding)
+    found = {}
+    for finding in findings:
+        for host in _involved_hosts(state, finding):
+            if cause := causes.get((host, finding.problem.code)):
+                found[finding] = cause
+                break
+    return found
+
+
+def _subjects_of_agents(state: State) -> set[str]:
+    with contextlib.suppress(NotObserved):
+        return {f"pod {pod.name}" for pod in pod_networks.agents(state).values()}
+    return set()
+
+
+def _involved_hosts(state: State, finding: Finding) -> list[str]:
+    """Return the hosts whose pod network can have caused this finding."""
+    problem = finding.problem
+    if finding.status == PASS:
+        return []
+    if problem.code in _STUCK_PODS:
+        return [problem.host] if re.search(r"(?i)sandbox|network", problem.found) else []
+    if target := _TARGET_NODE.match(problem.subject):
+        return [problem.host, state.host_of(target[1])]
+    if problem.code == "ClusterDNS" and problem.found.startswith("no answer") and problem.host in state.hosts:
+        asked = state.hosts[problem.host].probes.get(probes.POD, {})
+        return [problem.host, *(state.host_of(pod.split()[-1]) for pod, error in asked.items() if error)]
+    return []
