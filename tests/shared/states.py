@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from unittest import mock
 
+from kubelab import stack
 from kubelab.errors import LabError
 from kubelab.lab import Lab
 from kubelab.saved import catalog, copies, images
@@ -36,7 +37,8 @@ class State:
     def saved_name(self) -> str:
         """The name for `lab load`."""
         is_older = os.environ["KUBERNETES_VERSION"] != ":".join(RELEASE.offered)
-        return f"test-{self.name}-older" if is_older else f"test-{self.name}"
+        name = "-".join(["test", self.name, *stack.chosen()])
+        return f"{name}-older" if is_older else name
 
     def ingredients(self) -> dict[str, object]:
         """Return all that decides what a build of this state gives."""
@@ -49,6 +51,7 @@ class State:
             "the collection or the lab": catalog.code_digest(),
             "the code that builds it": catalog.digest(sources),
             "the version of Kubernetes": [os.environ["KUBERNETES_VERSION"], str(RELEASE.programs)],
+            "a file in NETWORK_IMAGES": stack.fingerprint(),
             "the version of Ansible": importlib.metadata.version("ansible-core"),
         }
 
@@ -70,6 +73,8 @@ def boot_external_etcd() -> None:
     def reduce(everything) -> None:
         del everything["children"]["control_plane"]["hosts"]["cp3"]
         del everything["children"]["workers"]["hosts"]["w2"]
+        if stack.KUBE_VIP in stack.chosen():
+            del everything["children"]["load_balancers"]
 
     lab("up", "lb1", "lb2", "etcd1", "etcd2", "etcd3", "cp1", "cp2", "w1")
     shutil.rmtree(INVENTORY)  # its files are links into the clone

@@ -136,6 +136,8 @@ class Machine:
             "etc/resolv.conf": (firewall.resolvers(), 0o644),
             "etc/systemd/system.conf": (_MANAGER, 0o644),
             "etc/systemd/system/ssh.service.d/priority.conf": (_SESSIONS, 0o644),
+            # Calico and Cilium mount a file system there. On most hosts, systemd-nspawn makes /sys a tmpfs without it.
+            "etc/tmpfiles.d/bpf.conf": ("d /sys/fs/bpf - - - -\n", 0o644),
             "etc/lab-network": (cards.configuration(self.host), 0o644),
             "etc/ssh/ssh_host_ed25519_key": (key.read_text(), 0o600),
             "etc/ssh/ssh_host_ed25519_key.pub": (key.with_suffix(".pub").read_text(), 0o644),

@@ -4,12 +4,13 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from . import cgroups
+from . import cgroups, stack
 from .artifacts.kubernetes import list_images
 from .artifacts.mirror import crictl_version
 from .cache import Cache
@@ -17,6 +18,7 @@ from .releases import Release, etcd_tag
 from .settings import CLONE, CNI_VERSION, CONTROLLER_ADDRESS, HELM_VERSION, MIRROR_PORT
 
 MIRROR = f"http://{CONTROLLER_ADDRESS}:{MIRROR_PORT}"
+_LOAD_BALANCERS = re.compile(r"(?m)^( +)load_balancers:\n(\1 .*\n)*")
 
 
 def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
@@ -47,6 +49,7 @@ def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
     if release.minor >= 31 and "memory" in cgroups.hierarchies():
         found["cluster_kubelet_configuration"]["failCgroupV1"] = False
         found["cluster_kubeadm_ignore_preflight_errors"] += ["SystemVerification"]
+    stack.add_variables(found)
     return found
 
 
@@ -75,7 +78,10 @@ def write_inventory(state: Path, topology: str | None, values: Mapping[str, Any]
         shutil.rmtree(inventory, ignore_errors=True)
         common = inventory / "group_vars" / "all"
         common.mkdir(parents=True)
-        (inventory / "hosts.yml").symlink_to(source / "hosts.yml")
+        if stack.KUBE_VIP in stack.chosen():
+            (inventory / "hosts.yml").write_text(_LOAD_BALANCERS.sub("", (source / "hosts.yml").read_text()))
+        else:
+            (inventory / "hosts.yml").symlink_to(source / "hosts.yml")
         for file in (source / "group_vars" / "all").glob("*.yml"):
             (common / file.name).symlink_to(file)
         (common / "kubernetes.yml").symlink_to("../../../kubernetes.yml")

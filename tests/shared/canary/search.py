@@ -21,6 +21,7 @@ JOURNAL = "var/log/journal"
 INSTALLED = ("usr", "opt", "var/cache", "var/lib/apt", "var/lib/dpkg")
 # Not searched: mounted root folders and networks of containers, git's data, and administrators' kubeconfigs.
 FOREIGN = ("--exclude-dir=rootfs", "--exclude-dir=netns", "--exclude-dir=.git", "--exclude-dir=.kube")
+FOREIGN += ("--exclude-dir=cgroup", "--exclude-dir=cgroupv2")  # Calico and Cilium mount the control groups in /run
 FOREIGN += ("--devices=skip", "--directories=recurse")
 AT_ONCE = 2000
 GREP_SECONDS = 300

@@ -1,9 +1,8 @@
 ---
-# `lab up` adds what depends on the version of Kubernetes: see .lab/kubernetes.yml.
+# `lab up` adds what depends on the version of Kubernetes and on STACK: see .lab/kubernetes.yml.
 cluster_name: lab
 cluster_control_plane_endpoint: 10.210.0.10:6443
 cluster_virtual_ip: 10.210.0.10
-cluster_network: bridge
 cluster_kubeconfig_path: "{{ inventory_dir | dirname }}/kubeconfig"
 
 # Hosts of the lab are containers: they cannot lower OOM scores, or set conntrack's size from a network namespace.

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from .. import chroot, shell
+from .. import chroot, shell, stack
 from ..cache import Artifact, Cache
 from ..releases import OTHER_ETCD, Release, etcd_tag, order
 from ..settings import GO_ENVIRONMENT
@@ -189,20 +189,23 @@ wait %1
 
 
 def store(cache: Cache, log: Path, base: Artifact, releases: Sequence[Release]) -> Artifact:
-    """A containerd data directory with the imported and unpacked images of these releases, in containerd/."""
+    """A containerd data directory with the imported and unpacked images of these releases and of STACK."""
     images = archives(cache, log, releases)
+    more = sorted({path.parent for path in stack.archives()})
 
     def build(target: Path, log: Path) -> None:
         folder = target / "containerd"
         folder.mkdir()
-        chroot.run(
-            cache.get(base) / "root",
-            _IMPORT,
-            log,
-            read_only=True,
-            writable={"/var/lib/containerd": folder},
-            readable={"/srv": cache.get(images)},
-        )
+        for source in (cache.get(images), *more):
+            chroot.run(
+                cache.get(base) / "root",
+                _IMPORT,
+                log,
+                read_only=True,
+                writable={"/var/lib/containerd": folder},
+                readable={"/srv": source},
+            )
 
     ingredients = {"images": images.key, "base": base.key, "script": _IMPORT}
+    ingredients |= {str(path): str(path.stat().st_mtime_ns) for path in stack.archives()}
     return Artifact("image-store", "containerd's store with all images unpacked", build, ingredients)
