@@ -112,7 +112,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     mounts,
     network_removal,
     own_node,
-    proxy_rules,
     static_pods,
     systemd,
 )
@@ -184,8 +183,6 @@ class Reset:
             self._local_proxy,
             self._virtual_ip,
             self._rules,
-            proxy_rules.tables,
-            proxy_rules.sets,
             network_removal.tables_and_sets,
             self._routes,
             self._links,

@@ -18,8 +18,7 @@ from collections.abc import Iterator, Sequence
 
 from .._common.changes import Change
 from .._common.files import find_program
-from . import proxy_rules
-from .proxy_rules import Runner
+from .commands import Runner, output_of
 
 LINKS = "/sys/fs/bpf/cilium"
 MAPS = "/sys/fs/bpf/tc/globals/cilium_*"
@@ -54,7 +53,7 @@ def _why_maps_stay(run: Runner) -> str:
         return "their removal needs the program tc"
     if [int(number) for number in re.findall(r"\d+", platform.release())[:2]] < [5, 7]:
         return "before Linux 5.7, Cilium's programs for sockets have no links"
-    if " xdp" in proxy_rules.output_of(run, "ip", "-oneline", "link"):
+    if " xdp" in output_of(run, "ip", "-oneline", "link"):
         return "an XDP program may still use them"
     return ""
 
@@ -68,11 +67,11 @@ def _remove_maps(run: Runner) -> None:
 
 
 def _interfaces_with_filters(run: Runner) -> list[str]:
-    return re.findall(r"(?m)^qdisc clsact \S+ dev (\S+)", proxy_rules.output_of(run, "tc", "qdisc", "show"))
+    return re.findall(r"(?m)^qdisc clsact \S+ dev (\S+)", output_of(run, "tc", "qdisc", "show"))
 
 
 def _remove_filters(run: Runner, place: Sequence[str]) -> None:
     """Before Linux 6.6, a program on an interface is a filter of tc, which has no link."""
-    for protocol, priority, handle in _FILTER.findall(proxy_rules.output_of(run, "tc", "filter", "show", *place)):
+    for protocol, priority, handle in _FILTER.findall(output_of(run, "tc", "filter", "show", *place)):
         selector = ("protocol", protocol, "pref", priority, "handle", handle, "bpf")
-        proxy_rules.output_of(run, "tc", "filter", "delete", *place, *selector)
+        output_of(run, "tc", "filter", "delete", *place, *selector)

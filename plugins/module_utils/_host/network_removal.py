@@ -7,25 +7,20 @@ from __future__ import annotations
 
 import functools
 import os
-import re
 from collections.abc import Iterator
 
 from .._common.changes import Change
 from .._networks import descriptions
-from . import mounts, netlink, proxy_rules
-from .proxy_rules import Runner
+from . import mounts, proxy_rules
+from .commands import Runner, output_of
 
 FOLDERS = tuple(folder for network in descriptions.ALL for folder in network.folders)
 
 
 def tables_and_sets() -> Iterator[Change]:
-    """These changes have to follow the removal of the iptables rules, which refer to the sets."""
-    for name, delete in netlink.tables().items():
-        if any(name in network.tables for network in descriptions.ALL):
-            yield Change(f"table {name} of nftables", "there", "removed", delete)
-    for name, delete in netlink.sets().items():
-        if any(re.fullmatch(network.ip_sets, name) for network in descriptions.ALL):
-            yield Change(f"ipset {name}", "there", "removed", functools.partial(proxy_rules.destroy_set, name, delete))
+    """Remove those of kube-proxy, too. The iptables rules have to go first, because they refer to the sets."""
+    yield from proxy_rules.tables([table for network in descriptions.ALL for table in network.tables])
+    yield from proxy_rules.sets([network.ip_sets for network in descriptions.ALL])
 
 
 def files(run: Runner) -> Iterator[Change]:
@@ -40,5 +35,5 @@ def files(run: Runner) -> Iterator[Change]:
 def _empty(run: Runner, folder: str) -> None:
     """Calico and Cilium mount all control groups of the host below their folders."""
     for point in mounts.below(os.path.realpath(folder)):
-        proxy_rules.output_of(run, "umount", "--lazy", point)
+        output_of(run, "umount", "--lazy", point)
     mounts.empty(folder)

@@ -18,8 +18,7 @@ from .._common import wait
 from .._common.changes import Change, ChangeFailed
 from .._common.files import find_program
 from . import iptables, netlink
-
-Runner = Callable[..., tuple[int, str, str]]
+from .commands import Runner, output_of
 
 _LINK = "kube-ipvs0"
 # kube-router's sets also begin with KUBE-.
@@ -54,19 +53,19 @@ def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[t
         yield Change(f"link {_LINK}", "there", "removed", lambda: _change(run, "ip", "link", "delete", _LINK))
 
 
-def tables() -> Iterator[Change]:
+def tables(others: Collection[str] = ()) -> Iterator[Change]:
     for name, delete in netlink.tables().items():
-        if name in ("ip kube-proxy", "ip6 kube-proxy"):
+        if name in ("ip kube-proxy", "ip6 kube-proxy", *others):
             yield Change(f"table {name} of nftables", "there", "removed", delete)
 
 
-def sets() -> Iterator[Change]:
+def sets(other_patterns: Collection[str] = ()) -> Iterator[Change]:
     for name, delete in netlink.sets().items():
-        if _SETS.match(name):
-            yield Change(f"ipset {name}", "there", "removed", functools.partial(destroy_set, name, delete))
+        if _SETS.match(name) or any(re.fullmatch(pattern, name) for pattern in other_patterns):
+            yield Change(f"ipset {name}", "there", "removed", functools.partial(_destroy_set, name, delete))
 
 
-def destroy_set(name: str, delete: netlink.Delete) -> None:
+def _destroy_set(name: str, delete: netlink.Delete) -> None:
     """With nftables, the kernel releases the sets of deleted rules a moment later."""
 
     def error_number() -> int:
@@ -89,15 +88,6 @@ def _saved(run: Runner) -> Iterator[tuple[str, str]]:
     for tool in variants or iptables.FAMILIES:
         if program := find_program(f"{tool}-save"):
             yield tool, run([program])[1]
-
-
-def output_of(run: Runner, program: str, *arguments: str, data: str | None = None) -> str:
-    code, output, error = run([find_program(program) or program, *arguments], data=data)
-    if code:
-        raise ChangeFailed(
-            f"{program}: found exit code {code} ({error.strip()}), expected 0 [CommandFailed]. Run again."
-        )
-    return output
 
 
 def _change(run: Runner, *argv: str, data: str | None = None) -> None:
