@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archiv
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
     attempts,
     backups,
+    causes,
     checks,
     formats,
     outcomes,
@@ -97,9 +98,8 @@ class ActionModule(action.PlanAction):
             Display().display(f"Probe pods: {problem.found}")
         for problem in codes.unknown_waivers(options["waivers"]):
             Display().warning(str(problem))
-        wrong = [
-            one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in options["waivers"]
-        ]
+        waived = causes.with_inherited(options["waivers"])
+        wrong = [one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in waived]
         command = advice.after("health", wrong, [*state.unfinished.values()])
         notes.add(status="done", next=command and vars(command))
         paths = []

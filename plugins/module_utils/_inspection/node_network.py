@@ -44,12 +44,19 @@ def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork
         return NodeNetwork()
     settings = json.dumps(plugins)
     faults = {}
-    # The settings nodename_file and nodename_file_optional replace the usual file.
-    if network.node_name_file and "nodename_file" not in settings and not os.path.exists(network.node_name_file):
-        faults[network.node_name_file] = "no such file"
+    name_file = _required_name_file(network, plugins)
+    if name_file and not os.path.exists(name_file):
+        faults[name_file] = "no such file"
     if network.kubeconfig and json.dumps(network.kubeconfig) in settings:
         faults[network.kubeconfig] = why_refused(network.kubeconfig, timeout)
     return NodeNetwork(network.name, tunnels(network, _links()), {path: why for path, why in faults.items() if why})
+
+
+def _required_name_file(network: descriptions.Network, plugins: Sequence[Mapping[str, Any]]) -> str:
+    if any(plugin.get("nodename_file_optional") for plugin in plugins):
+        return ""
+    named = (str(plugin["nodename_file"]) for plugin in plugins if plugin.get("nodename_file"))
+    return next(named, network.node_name_file)
 
 
 def _links() -> list[dict[str, Any]]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 
@@ -16,6 +16,7 @@ from .finding import FAIL, PASS, Finding, NotObserved, State
 
 _STUCK_PODS = ("PodsNotStarting", "PodsNotEnding")
 _LOST_TRAFFIC = ("PodNetwork", "ClusterDNS")
+# The main effect comes first.
 _EFFECTS = {
     pod_networks.FILE: _STUCK_PODS,
     pod_networks.POOL: ("PodsNotStarting",),
@@ -43,6 +44,12 @@ def of(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
                 found[finding] = cause
                 break
     return found
+
+
+def with_inherited(waivers: Mapping[str, str]) -> dict[str, str]:
+    """Add the causes whose main effect is waived. They are only a closer description of what the user has accepted."""
+    inherited = {cause: waivers[effects[0]] for cause, effects in _EFFECTS.items() if effects[0] in waivers}
+    return {**inherited, **waivers}
 
 
 def _subjects_of_agents(state: State) -> set[str]:

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import prob
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import Pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
-from .finding import FAIL, Finding, State, check
+from .finding import FAIL, WARN, Finding, State, check
 
 FILE, ADDRESS, TUNNEL, POOL = "NetworkPluginFile", "NetworkAddress", "NetworkTunnel", "NetworkPoolFull"
 
@@ -90,10 +90,11 @@ def addresses(state: State) -> Iterator[Finding]:
             f"Correct how {network.title} chooses its interface, and delete the pod of {network.agent} on this node."
         )
         subject = f"annotation {network.address_annotation}"
-        yield Finding(FAIL, Problem(host, subject, found, f"{observed.address}, the node's address", action, ADDRESS))
+        status = FAIL if host in cut_off else WARN
+        yield Finding(status, Problem(host, subject, found, f"{observed.address}, the node's address", action, ADDRESS))
 
 
-@check(TUNNEL, "tunnels of the pod network", "no node that is cut off")
+@check(TUNNEL, "tunnels of the pod network", "no sign of a closed port")
 def tunnels(state: State) -> Iterator[Finding]:
     pods, known = agents(state), networks(state)
     misaddressed = {finding.problem.host for finding in addresses.function(state)}

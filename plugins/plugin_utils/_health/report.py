@@ -63,6 +63,7 @@ def make(
         waivers: by code, why the user accepts its findings. They stay in the report, and change no status.
     """
     wanted = state.wanted
+    waivers = causes.with_inherited(waivers)
     counted: dict[str, set[str]] = {}
     for finding in findings:
         if finding.problem.code not in waivers:

@@ -147,6 +147,7 @@ def check(
     if not (blocked or is_uncertain or is_unsupported):
         return
     drops = blocked == [POD_TRAFFIC] and RUNTIMES[DOCKER].command in machine.get("runtimes", ())
+    ports = ", ".join(port for port in wanted if port != _CALICO_RULES)
     for name in active or ["Docker" if drops else "firewall"]:
         commands = _commands(name, blocked, pods.replace(" ", "").split(","), peers, machine.get("interface", ""))
         if commands:
@@ -161,7 +162,7 @@ def check(
             host=host,
             subject=name,
             found=f"{', '.join(blocked)} blocked" if blocked else "active",
-            expected=f"{', '.join(wanted)} open to {clients}",
+            expected=f"{ports} open to {clients}",
             action=action,
             code=CODE,
         )

@@ -32,3 +32,10 @@ def test_only_a_refusal_counts_against_the_token(why_refused):
 
 def test_former_ca_is_named(why_refused):
     assert why_refused("valid", authority("former")).startswith("a CA that has not signed")
+
+
+@pytest.mark.parametrize("optional", [True, False])
+def test_file_with_the_node_name_is_needed_unless_it_is_optional(tmp_path, optional):
+    path = str(tmp_path / "nodename")
+    plugin = {"type": "calico", "nodename_file": path, "nodename_file_optional": optional}
+    assert list(node_network.observe([plugin], 1).file_faults) == ([] if optional else [path])

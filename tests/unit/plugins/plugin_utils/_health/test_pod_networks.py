@@ -100,12 +100,19 @@ def test_policy_for_cluster_dns_is_no_closed_port():
     assert errors(report_of(recorded("calico-closed-port", dns_policies=["kube-system/deny"]))) == []
 
 
-def test_second_network_for_pods_is_no_fault_but_a_shared_address_is():
+def test_second_network_for_pods_is_no_fault_and_a_shared_address_that_works_is_a_warning():
     def with_addresses(**addresses):
-        return errors(report_of(recorded("calico-healthy", network_addresses={"calico": addresses})))
+        found = pod_networks.addresses(recorded("calico-healthy", network_addresses={"calico": addresses}))
+        return [(finding.problem.host, finding.status) for finding in found]
 
-    assert with_addresses(w1="192.0.2.1", w2="192.0.2.2") == []
-    assert with_addresses(w1="10.0.2.15", w2="10.0.2.15") == [("w1", "NetworkAddress"), ("w2", "NetworkAddress")]
+    assert with_addresses(w1="192.0.2.1", w2="192.0.2.2") == [("cluster", "pass")]
+    assert with_addresses(w1="10.0.2.15", w2="10.0.2.15") == [("w1", "warn"), ("w2", "warn")]
+
+
+@pytest.mark.parametrize("name", ["closed-port", "wrong-address", "full-pool", "plugin-files"])
+def test_waivers_of_release_1_1_still_cover_the_fault(name):
+    waivers = dict.fromkeys(("PodNetwork", "ClusterDNS", "PodsNotStarting", "PodsNotEnding"), "accepted")
+    assert report_of(recorded(f"calico-{name}"), **waivers)["status"] == "pass"
 
 
 @pytest.mark.parametrize(
