@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import datetime
 import time
 from collections.abc import Mapping
 from typing import Any
@@ -37,6 +38,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation impo
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import audit_policy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support
 
 
 class ActionModule(PlanAction):
@@ -73,6 +75,7 @@ class ActionModule(PlanAction):
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
         looks = {host: look for host, look in seen.items() if look}
+        made.warnings += runtime_support.warnings(wanted, looks, wanted.scope, datetime.date.today())
         stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         # site.yml refuses to run in the middle of an upgrade. And a new runtime can need other settings.
         can_wait = not made.runtimes and not wanted.needs.ignores(rules.WAITING) and not unfinished(looks)

@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""containerd 2 with upstream's paths. The programs are those of Debian testing, which run on Debian 12."""
+"""containerd 2 with upstream's paths. The programs are those of Debian testing, which run on Debian 12.
+
+CONTAINERD_PROGRAMS=DIR names a folder with those of another release.
+"""
 
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 import subprocess
 import tarfile
@@ -14,8 +18,11 @@ from kubelab import chroot
 
 def pack(folder: Path) -> str:
     """Write the archive and its checksum into the folder ``server``, and return the release."""
-    chroot.make(folder / "root", folder / "debian.log", "extract", ["containerd"], suite="forky")
-    programs = folder / "root/usr/bin"
+    if given := os.environ.get("CONTAINERD_PROGRAMS"):
+        programs = Path(given).resolve()
+    else:
+        chroot.make(folder / "root", folder / "debian.log", "extract", ["containerd"], suite="forky")
+        programs = folder / "root/usr/bin"
     printed = subprocess.run([programs / "containerd", "--version"], capture_output=True, text=True, check=True).stdout
     release = re.findall(r" v?(2\.\d+\.\d+)", printed)[0]
     archive = folder / "server" / f"v{release}" / f"containerd-static-{release}-linux-amd64.tar.gz"

@@ -33,12 +33,12 @@ ALSO_READ = {
 VARIABLES = ("KUBERNETES_VERSION", "KUBERNETES_PROGRAMS", "TOPOLOGY", "STACK", "PYTEST_ADDOPTS", "UNIT_EXAMPLES")
 OWN_VARIABLES = {
     "chaos": ("CHAOS_CHAIN", "CHAOS_ONLY", "CHAOS_SECONDS"),
-    "etcd": ("ETCD_SEED", "ETCD_SEQUENCES"),
+    "etcd": ("ETCD_SEED", "ETCD_SEQUENCES", "ETCD_PROGRAMS"),
     "networks": ("NETWORK_IMAGES",),
     "offline": ("ADDONS",),
     "production": ("ADDONS",),
-    "systems": ("CRIO_PROGRAMS",),
-    "upgrade": ("KUBESPRAY",),
+    "systems": ("CRIO_PROGRAMS", "CONTAINERD_PROGRAMS"),
+    "upgrade": ("KUBESPRAY", "CONTAINERD_PROGRAMS"),
     "virtual_ip": ("NETWORK_IMAGES",),
 }
 

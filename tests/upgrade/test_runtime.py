@@ -51,6 +51,7 @@ def test_moves_a_cluster_to_containerd_2(server: tuple[str, str], tmp_path: Path
     before, etcd = nodes(), host(CONTROL_PLANE).check_output("pgrep -x etcd")
     assert all(runtime.startswith("containerd://1.") for runtime, _cordoned in before.values()), before
 
+    assert "[RuntimeEndOfLife]" in succeed(playbook(inventory=inventory, book="playbooks/plan.yml")).output
     kept = succeed(run("site.yml"))
     assert kept.changes == set()
     assert "[ContainerRuntimeVersion]" in kept.output

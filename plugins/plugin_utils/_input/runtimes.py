@@ -26,7 +26,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_releases 
 
 VERSION = "cluster_container_runtime_version"
 _OF_ROLE = ("container_runtime_packages", "container_runtime_repository")
-VARIABLES = (VERSION, "cluster_container_runtime", "cluster_containerd_settings", "cluster_crio_repository", *_OF_ROLE)
+_OWN_SOURCES = ("cluster_containerd_repository", "cluster_bundle", *_OF_ROLE)
+VARIABLES = (
+    VERSION,
+    "cluster_container_runtime",
+    "cluster_containerd_settings",
+    "cluster_crio_repository",
+    *_OWN_SOURCES,
+)
+
+DEFAULT_CONTAINERD = "2.3.4"
+"""It replaces containerd 1 from Kubernetes 1.38 on. 2.3 is a release with long-term support."""
 
 
 @dataclass(frozen=True)
@@ -49,6 +59,8 @@ class Runtime:
         name, minor = values.get("cluster_container_runtime", CONTAINERD), f"1.{kubernetes.minor}"
         if VERSION in values:
             return cls(name, values[VERSION], is_set=True)
+        if name == CONTAINERD and kubernetes.minor >= 38 and not values.keys() & _OWN_SOURCES:
+            return cls(name, DEFAULT_CONTAINERD)
         follows = f"/v{minor}/" in values.get("cluster_crio_repository", f"/v{minor}/")
         return cls(name, minor if name == CRIO and follows and not values.keys() & _OF_ROLE else "")
 
@@ -60,10 +72,16 @@ class Runtime:
         """Whether upgrade.yml replaces this release, which is empty if it is unknown."""
         if not self.version or fits(found, self.version):
             return False
-        return self.is_set or (bool(found) and parse_version(found) < parse_version(self.version))
+        if self.is_set or not found:
+            return self.is_set
+        if self.name == CONTAINERD:
+            return parse_version(found) < (2, 0)
+        return parse_version(found) < parse_version(self.version)
 
     def for_site(self, found: str, *, is_member: bool) -> str:
         """The version that site.yml gives to the role; empty to keep what the host has."""
+        if self.name == CONTAINERD and not self.is_set and found:
+            return self.version if self.differs(found) and not is_member else ""
         is_free = not is_member and (self.is_set or not found)
         return self.version if is_free or fits(found, self.version) else ""
 

@@ -158,7 +158,7 @@ def _check_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observati
         before = runtime.reported(look.release_of(runtime))
         if not runtime_releases.number(before):
             before = cluster.nodes.get(look.node_name, {}).get("runtime") or ""
-        coming = runtime.version if runtime.is_set else f"{runtime.version}.0"
+        coming = runtime.version if runtime.version.count(".") == 2 else f"{runtime.version}.0"
         after = runtime.reported(coming) if host in made.runtimes else before
         if after.startswith(container_runtimes.CONTAINERD) and (release := runtime_releases.number(after)):
             version = container_runtimes.parse_version(release)

@@ -529,7 +529,7 @@ def _software(run: Run) -> Found:
 
 
 def _downloads(run: Run) -> Found:
-    errors, warnings = machine_checks.sort_out(downloads.unavailable(run.seen), run.seen, run.wanted.needs)
+    errors, warnings = machine_checks.sort_out(downloads.for_site(run.wanted, run.seen), run.seen, run.wanted.needs)
     return variables.merge(errors, run.wanted.scope), warnings
 
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
@@ -13,6 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtime
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
 from ..._input.inventory import Inventory
+from ..._input.wanted import Wanted
 from ..._state.findings import FAIL, Finding
 from ..._state.observation import Observation
 from . import software
@@ -51,6 +53,18 @@ def needed(inventory: Inventory, host: str) -> dict[str, dict[str, str]]:
             if one.name == CONTAINERD or (is_usual and one.name not in ("kubelet", "kubectl"))
         },
     }
+
+
+def for_site(wanted: Wanted, seen: Mapping[str, Observation | None]) -> Iterator[Finding]:
+    """A host that keeps its own containerd does not need the default release."""
+    for host, look in sorted(seen.items()):
+        if not look:
+            continue
+        runtime, lacking = wanted.runtime_of(host), dict(look.unavailable)
+        is_member = look.is_member or look.is_reused
+        if not runtime.is_set and not runtime.for_site(look.release_of(runtime), is_member=is_member):
+            lacking.pop(software.containerd_path(runtime.version), None)
+        yield from unavailable({host: replace(look, unavailable=lacking)})
 
 
 def unavailable(seen: Mapping[str, Observation | None]) -> Iterator[Finding]:

@@ -60,7 +60,7 @@ def programs(inventory: Inventory, host: str, architecture: str, version: Versio
     if host not in inventory.with_kubelet:
         return found
     checksums = _of_packages(inventory, host, "checksums")
-    runtime = inventory.value(host, runtimes.VERSION)
+    runtime = runtimes.Runtime.from_variables(inventory.values(host, runtimes.VARIABLES), version).version
     if runtime and inventory.runtime(host) == CONTAINERD:
         server = inventory.value(host, "cluster_containerd_url") or variables.DEFAULTS["cluster_containerd_url"]
         url = f"{server}/v{runtime}/containerd-static-{runtime}-linux-{architecture}.tar.gz"

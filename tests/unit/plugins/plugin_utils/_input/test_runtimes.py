@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import datetime
 from dataclasses import replace
 from typing import Any
 
@@ -15,6 +16,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_re
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import runtimes, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.runtimes import VERSION, Runtime
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._operations.test_upgrade import (
     NEWEST,
@@ -165,3 +169,38 @@ def test_plan_role_and_module_mean_the_same_files() -> None:
     assert needed("programs", **TWO)["lb1"] == {}
     removed = evaluator("reset")("{{ __reset_containerd }}")
     assert removed == [*runtime_releases.LINKS, runtime_releases.DROP_IN, folder.removesuffix("/2.3.4/bin")]
+
+
+@pytest.mark.parametrize(
+    ("values", "found", "new_host", "upgrades"),
+    [
+        ({}, "", "2.3.4", False),
+        ({}, "1.7.24", "2.3.4", True),
+        ({}, "2.1.9", "", False),
+        ({}, "2.3.4", "", False),
+        ({"cluster_bundle": "bundle"}, "1.7.24", "", False),
+        ({"cluster_containerd_repository": "https://m/"}, "", "", False),
+    ],
+)
+def test_from_1_38_the_default_replaces_only_containerd_1(values, found, new_host, upgrades):
+    wanted = Runtime.from_variables(values, versions.parse("1.38.0"))
+    assert wanted.for_site(found, is_member=False) == new_host
+    assert wanted.for_site(found, is_member=True) == ""
+    assert bool(plan(Cluster.of("1.37.1"), "1.38.0", values, found)[0].runtimes) == upgrades
+
+
+def test_site_does_not_need_the_default_release_for_a_host_with_containerd_2():
+    cluster, target = Cluster.of("1.38.0"), versions.parse("1.38.0")
+    lacking = {"/opt/containerd-releases/2.3.4/bin/containerd": "http://m"}
+    looks = {
+        host: Observation(host, "", unavailable=lacking, machine={"runtime_releases": {"containerd": release}})
+        for host, release in {"w1": "2.2.1", "w2": "1.7.24"}.items()
+    }
+    wanted = cluster.wanted(target, runtimes=dict.fromkeys(looks, Runtime.from_variables({}, target)))
+    assert [finding.problem.host for finding in downloads.for_site(wanted, looks)] == ["w2"]
+
+
+def test_releases_that_are_out_of_support():
+    releases = ["1.6.20", "1.7.31", "2.0.7", "2.1.9", "2.3.4", "2.9.0"]
+    ended = [release for release in releases if runtime_support.has_ended(release, datetime.date(2027, 1, 1))]
+    assert ended == ["1.6.20", "1.7.31", "2.1.9"]
