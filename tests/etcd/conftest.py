@@ -28,6 +28,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
 
+GIVEN = "ETCD_PROGRAMS"
+"""This variable names a folder with etcd, etcdctl and etcdutl. Tests that need no certain version then use them."""
+DEFAULT = GIVEN if os.environ.get(GIVEN) else SUITE
+
 
 class Member:
     """One process of etcd. Its data is in memory.
@@ -253,7 +257,13 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Program:
     log = tmp_path_factory.mktemp("build") / "build.log"
     packages.install_missing(log)
     cache = Cache(cache_directory(), STATE / "logs")
-    return lambda suite: cache.get(parts.parts(log) if suite == SUITE else parts.etcd(suite)) / "root/usr/bin/etcd"
+
+    def path(suite):
+        if suite == GIVEN:
+            return Path(os.environ[GIVEN], "etcd").resolve()
+        return cache.get(parts.parts(log) if suite == SUITE else parts.etcd(suite)) / "root/usr/bin/etcd"
+
+    return path
 
 
 @pytest.fixture(scope="session")
@@ -272,7 +282,7 @@ class EtcdKind:
         heartbeat: the interval between heartbeats of the leader, in ms.
     """
 
-    suite: str = SUITE
+    suite: str = DEFAULT
     strict: bool = False
     heartbeat: int = 50
 

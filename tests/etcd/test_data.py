@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import struct
 from pathlib import Path
@@ -136,7 +137,8 @@ def test_interrupted_first_start_is_repeated_after_its_data_is_moved_away(
     assert data_dir.is_half_started(str(member.data))
     member.start(state="new")
     log = local_etcd.folder / f"{member.name}.log"
-    local_etcd.wait_until(lambda: "publish error" in log.read_text(), "a member without a leader")
+    without_leader = re.compile("publish error|failed to publish local member")  # of 3.4, and of later versions
+    local_etcd.wait_until(lambda: without_leader.search(log.read_text()), "a member without a leader")
     assert not local_etcd.accepts_writes()
     for _attempt in range(2):
         assert etcd_first_start.put_aside(member.name, str(member.data))

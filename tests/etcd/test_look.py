@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import SUITE, LocalEtcd, Member, Program
+from conftest import DEFAULT, LocalEtcd, Member, Program
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
@@ -94,7 +94,7 @@ def client_files(folder: Path, trusted: certificates.Identity, signer: certifica
 
 @pytest.fixture(scope="module")
 def etcd_program(program: Program) -> Path:
-    return program(SUITE)
+    return program(DEFAULT)
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import LocalEtcd, Member, Program
+from conftest import DEFAULT, LocalEtcd, Member, Program
 from kubelet import Kubelet
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -27,8 +27,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restor
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.restore import Restorer, Wanted
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
-
-TAG = "k8s.gcr.io/etcd:3.4.23-0"
 
 
 class Killed(BaseException):
@@ -133,7 +131,7 @@ def host(
     pki = local_etcd.folder
     for kind in ("crt", "key"):
         shutil.copy(pki / f"member.{kind}", pki / f"healthcheck-client.{kind}")
-    programs = program("bookworm").parent
+    programs = program(DEFAULT).parent
     monkeypatch.setattr(etcd, "PKI", str(pki))
     monkeypatch.setattr(constants, "MANIFESTS", str(manifests))
     monkeypatch.setattr(stopped_pods, "FOLDER", str(root / "aside"))
@@ -145,7 +143,8 @@ def host(
     first = local_etcd.processes["m0"]
     first.kill()
     lines = "\n".join(f"    - --{name}={value}" for name, value in flags(first, pki).items())
-    (manifests / "etcd.yaml").write_text(MANIFEST.format(flags=lines, image=TAG))
+    version = subprocess.check_output([programs / "etcd", "--version"], text=True).split()[2]
+    (manifests / "etcd.yaml").write_text(MANIFEST.format(flags=lines, image=f"registry.k8s.io/etcd:{version}-0"))
     kubelet = Kubelet(manifests, root / "logs", programs)
     monkeypatch.setattr(
         stopped_pods, "pids", lambda name, **said: [1] if name == "kubelet" else kubelet.pids(name, **said)

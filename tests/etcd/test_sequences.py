@@ -19,11 +19,10 @@ from pathlib import Path
 from typing import ClassVar
 
 import pytest
-from conftest import LocalEtcd, Program
+from conftest import DEFAULT, LocalEtcd, Program
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
-from kubelab.settings import SUITE
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
@@ -272,7 +271,7 @@ def test_random_changes_and_failures_never_cost_the_quorum(
             print(f"\n{line}", end="", flush=True)
 
     monkeypatch.setattr(etcd_cluster, "_PAUSE_SECONDS", 0.05)
-    Sequence.program, Sequence.authority, Sequence.say = program(SUITE), authority, staticmethod(say)
+    Sequence.program, Sequence.authority, Sequence.say = program(DEFAULT), authority, staticmethod(say)
     Sequence.began = time.monotonic()
     try:
         run_state_machine_as_test(
