@@ -52,6 +52,7 @@ action_groups:
     - kube_proxy_mode
     - kube_proxy_settings
     - kube_vip_handover
+    - kube_vip_upgrade
     - kubeadm_config
     - kubeadm_init
     - kubeadm_join
@@ -67,6 +68,7 @@ action_groups:
     - kubespray_node
     - latest_snapshot
     - local_proxy
+    - network_agent
     - node_drain
     - node_endpoint
     - node_info

@@ -35,7 +35,7 @@
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
 
 - name: Pull on all hosts before the first restart
-  hosts: &upgraded upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last
+  hosts: upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last:upgrade_network_first:upgrade_network_last
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -59,7 +59,7 @@
       throttle: 1 # they write the same ConfigMap
 
 - name: Download on all hosts before the first restart
-  hosts: *upgraded
+  hosts: upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
   any_errors_fatal: true
@@ -110,6 +110,9 @@
       loop_control:
         label: "{{ item.1 }}"
       delegate_to: "{{ item.0.key }}"
+
+- name: Upgrade kube-vip and the pod network
+  ansible.builtin.import_playbook: phases/upgrade_network.yml
 
 - name: Pull a newer patch release of etcd for members that are too old for the next minor version
   hosts: upgrade_old_etcd:upgrade_old_etcd_last

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import datetime
 import hashlib
 import time
 from collections.abc import Mapping
@@ -37,7 +38,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads, manifests
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates, settings
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import size
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support, size
 
 COLLECTION = Path(__file__).resolve().parents[2]
 RESTORED = "The data is restored, and one control plane runs. Correct this, and run the same command again."
@@ -96,11 +97,15 @@ class ActionModule(PlanAction):
         if alone:  # only the operations that run the hooks refuse them
             nodes = wanted.scope & (wanted.control_plane | wanted.workers)
             made.warnings += hooks.read(inventory, nodes, self._loader)[1]
+        if alone:  # not among the checks that the health report shares, where a warning can fail the run
+            made.warnings += runtime_support.warnings(wanted, seen, datetime.date.today())
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         if alone:
             notes.add(steps=[*map(vars, of_site(made))], charts=[one["digest"] for one in made.charts])
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
+        if recorded.get("paused"):  # only upgrade.yml goes on with a release that may have failed
+            network["paused"] = True
         return {**site.result(wanted, seen, made), "network": network}
 
 

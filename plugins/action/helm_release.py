@@ -14,6 +14,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import PAUSED_DIGEST
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import presets
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import ABSENT
@@ -21,6 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.helm import Helm
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.chart_steps import REPAIR
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import rollout
 
 FOLDER = "/opt/kubeadm-ha/helm"
 
@@ -37,6 +39,10 @@ class ActionModule(Delivering):
         release = next(one for one in inventory.charts if one.key == f"{step['namespace']}/{step['name']}")
         release = presets.with_version(release, step["version"]) if release.follows else release
         release = replace(release, defaults=step.get("defaults", release.defaults))
+        release = replace(release, wait=release.wait and step.get("wait", True))
+        digest = step["digest"]
+        if step.get("paused"):
+            release, digest = rollout.paused_cilium(release), PAUSED_DIGEST + digest
         helm = Helm(inventory.cluster, self.store)
         if self._task.check_mode and step["is_new_cluster"]:
             objects = helm.objects(release, inventory.cluster["cluster_kubernetes_version"], hooks=False)
@@ -53,7 +59,7 @@ class ActionModule(Delivering):
                 "skip_crds": release.skip_crds,
                 "force": step["action"] == REPAIR,
                 "wait": release.wait,
-                "digest": step["digest"],
+                "digest": digest,
                 "namespace_labels": release.namespace_labels,
             }
         return self.call("helm_release", {**options, "helm": program["path"]})

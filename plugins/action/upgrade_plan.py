@@ -8,16 +8,19 @@ from __future__ import annotations
 import datetime
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, snapshot_keys, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
+    network_upgrade,
     new_version,
     notes,
     rolling,
@@ -51,6 +54,7 @@ class ActionModule(PlanAction):
         "batch": {"type": "str", "default": "1"},
         "max_nodes": {"type": "str", "default": ""},
         "etcd_image": {"type": "str", "default": ""},
+        "network": {"type": "bool", "default": False},
         "decide": {"type": "bool", "default": True},
     }
 
@@ -71,11 +75,14 @@ class ActionModule(PlanAction):
             return {"api_host": made.api_host, "between": made.between}
         names = {host: made.names[host] for host in wanted.scope & made.names.keys()}
         made.refusals += turns.without_file(seen.get(made.api_host), names, files)
-        supplied = supplies.of_upgrade(inventory, wanted, seen, made)
+        looks = {host: look for host, look in seen.items() if look}
+        network = None
+        if made.api_host:
+            network = network_upgrade.add_to_plan(made, inventory, State(wanted, seen), is_requested=options["network"])
+        supplied = supplies.of_upgrade(inventory, wanted, seen, made, network)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
-        looks = {host: look for host, look in seen.items() if look}
-        made.warnings += runtime_support.warnings(wanted, looks, wanted.scope, datetime.date.today())
+        made.warnings += runtime_support.warnings(wanted, seen, datetime.date.today())
         stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         # site.yml refuses to run in the middle of an upgrade. And a new runtime can need other settings.
         can_wait = not made.runtimes and not wanted.needs.ignores(rules.WAITING) and not unfinished(looks)
@@ -85,6 +92,8 @@ class ActionModule(PlanAction):
         made.warnings += warnings
         inventories = task_vars.get("ansible_inventory_sources", ())
         back = rollback.of(wanted, looks, made, stamp, inventories, encrypted=bool(public_key))
+        if back.advice and options["network"]:
+            back = replace(back, advice=f"{network_upgrade.BEFORE_ROLLBACK}\n{back.advice}")
         lines = [upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]
         if made.affects_etcd(wanted) and not made.refusals:
             lines += rollback.lines(back)
@@ -97,6 +106,10 @@ class ActionModule(PlanAction):
         result |= {"hooks": {host: files[host] for host in files if host in made.names}}
         result |= {"questions": new_version.questions(looks, made.api_host, made.path, made.rounds)}
         pulls = new_version.pulls(looks[made.api_host], made.path, made.rounds, made.kubelets)
+        result |= {"network": vars(network) if network else {}}
+        if network:
+            notes.add(charts=[network.chart.get("digest")])
+            pulls |= {host: [*network.images, *pulls.get(host, ())] for host in made.network_hosts}
         result |= {"pulls": {} if inventory.cluster["cluster_bundle"] else pulls}
         notes.write("turns", **({} if self._task.check_mode else result["turns"]))
         for host, names in () if self._task.check_mode else supplied.groups.items():
@@ -145,6 +158,7 @@ def answer(
             if (look := seen[host])
         },
         "etcd_images": made.etcd_images,
+        "kube_vip": made.kube_vip,
         "files": {
             host: [entry(audit_policy.FILE)] for host, look in seen.items() if look and audit_policy.is_former(look)
         },
@@ -165,6 +179,10 @@ def groups(wanted: Wanted, made: upgrade.Upgrade, *, apply: bool) -> dict[str, l
         for host in hosts:
             # A play runs on the hosts of its first group first.
             found[host].append(f"{group}_last" if host == [*hosts][-1] else group)
+    for host in made.network_hosts:
+        found[host].append("upgrade_network_last" if host in wanted.control_plane else "upgrade_network_first")
+    for host in made.kube_vip:
+        found[host].append("upgrade_kube_vip")
     for host in made.runtimes:
         found[host].append("upgrade_runtime")
     if made.affects_etcd(wanted):

@@ -53,6 +53,11 @@ options:
     type: bool
     version_added: 1.1.0
     default: false
+  paused:
+    description: Whether Calico's DaemonSet keeps its pods, so that C(upgrade.yml) can replace one after the other.
+    type: bool
+    version_added: 1.2.0
+    default: false
   bundle:
     description: A folder that C(bundle.yml) has written. It has the manifests with a URL.
     type: str
@@ -84,6 +89,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import bridge
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import manifests
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import rollout
 
 
 class LookupModule(LookupBase):
@@ -110,5 +116,7 @@ class LookupModule(LookupBase):
         network = asked["cluster_network"]
         if network in (pod_network.FLANNEL, pod_network.CALICO) and self.get_option("node_address"):
             pod_network.use_node_address(objects)
+        if self.get_option("paused"):
+            rollout.pause_calico(objects)
         record = pod_network.record(network, objects, asked["cluster_calico_mode"])
         return [record, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

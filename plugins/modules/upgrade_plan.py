@@ -52,6 +52,11 @@ options:
       - By default, that of etcd's own releases in C(quay.io/coreos/etcd).
     type: str
     default: ''
+  network:
+    description: Whether to upgrade Calico, Cilium and kube-vip, too.
+    type: bool
+    default: false
+    version_added: 1.2.0
   decide:
     description: If false, returns only RV(api_host) and RV(between), and prints nothing.
     type: bool
@@ -92,6 +97,16 @@ began_at:
   description: When the plan was made, in seconds since the epoch.
   returned: when O(decide) is true
   type: float
+network:
+  description: The step for the pod network, with its C(action) as text. Empty without one. Its other keys may change.
+  returned: when O(decide) is true
+  type: dict
+  version_added: 1.2.0
+kube_vip:
+  description: By host, the options of M(kubeadm.ha.kube_vip_upgrade), if that changes something there.
+  returned: when O(decide) is true
+  type: dict
+  version_added: 1.2.0
 current:
   description: The oldest version of a control plane.
   returned: when O(decide) is true

@@ -32,6 +32,7 @@ import add_ons
 import distance
 import hosts as many_hosts
 import kubespray
+import leases
 import pods as many_pods
 import sites
 from kubelab.artifacts.images import Image
@@ -569,6 +570,14 @@ def over_kubespray() -> list[Figure]:
     ]
 
 
+def kube_vip() -> list[Figure]:
+    if not leases.archives():
+        print("kube_vip needs NETWORK_IMAGES=DIR with kube-vip/*.tar")
+        return []
+    means = {duration: statistics.mean(gaps) for duration, gaps in leases.measure().items()}
+    return [Figure("lease_7_over_lease_10", 0.9, means[7] / means[10], f"{means[7]:.1f} s over {means[10]:.1f} s")]
+
+
 def table(figures: list[Figure]) -> str:
     """Format the figures as a table."""
     lines = [f"{'figure':<34}{'measured':>10}{'at most':>10}  {'':<4}from"]
@@ -589,6 +598,7 @@ PARTS = {
     "pods": pods,
     "presets": presets,
     "delay": delay,
+    "kube_vip": kube_vip,
     "kubespray": over_kubespray,
 }
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import virtual_ip_probe
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import kube_vip_manifest, virtual_ip_probe
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 
 GOLDEN = Path(__file__).parent / "fixtures" / "keepalived"
@@ -61,6 +61,7 @@ def render(name: str) -> Rendered:
         "virtual_ip_address": "192.0.2.10/32",
         "virtual_ip_router_id": 10,
         "cluster_control_plane_endpoint": "192.0.2.10:6443",
+        "__virtual_ip_running": {"times": {"vip_leaseduration": 10, "vip_renewdeadline": 7}},  # as in release 1.1
         **CASES[name],
     }
     value = evaluator("virtual_ip", **variables)
@@ -112,3 +113,17 @@ def test_probe_recognizes_the_configuration(name: str) -> None:
     address = CASES[name].get("virtual_ip_address", "192.0.2.10/32").split("/")[0]
     assert virtual_ip_probe.is_configured(text, address, 10)
     assert not virtual_ip_probe.is_configured(text, address, 1)
+
+
+def test_kube_vip_keeps_its_lease_until_an_upgrade():
+    pod = render("three").pod
+    assert kube_vip_manifest.upgraded(pod, kube_vip_manifest.image(pod), default_times=False) == pod
+    assert kube_vip_manifest.times(pod) == {"vip_leaseduration": 10, "vip_renewdeadline": 7}
+    upgraded = kube_vip_manifest.upgraded(pod, "mirror.example.com/kube-vip:v2", default_times=True)
+    assert kube_vip_manifest.image(upgraded) == "mirror.example.com/kube-vip:v2"
+    assert kube_vip_manifest.times(upgraded) == kube_vip_manifest.TIMES
+
+
+def test_upgrade_leaves_the_kube_vip_of_another_installer():
+    foreign = render("three").pod.partition("\n")[2]
+    assert kube_vip_manifest.upgraded(foreign, "kube-vip:v2", default_times=True) == foreign

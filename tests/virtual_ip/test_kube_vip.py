@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
-from release import upgrade_arguments, upgrade_target
+from release import RELEASE, upgrade_arguments, upgrade_target
 from support import (
     api,
     eventually,
@@ -24,10 +24,11 @@ ARCHIVES = sorted(Path(os.environ.get("NETWORK_IMAGES", ""), "kube-vip").glob("*
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 ADDRESS = "10.210.0.10"
 MANIFEST = "/etc/kubernetes/manifests/kube-vip.yaml"
+NO_KUBE_VIP = RELEASE.image("kube-scheduler")
 HANDOVER = "tests/virtual_ip/handover.yml"
 REBOOT = "playbooks/reboot.yml"
 LONGEST_GAP_SECONDS = 3
-"""Without a handover, the address moves only after its Lease of ten seconds has expired."""
+"""Without a handover, the address moves only after its Lease has expired."""
 
 pytestmark = [
     pytest.mark.state("empty", older=True),
@@ -112,6 +113,45 @@ def test_holder_without_a_standby_is_not_taken_down_until_site_has_repaired_one(
     succeed(run("site.yml"))
     wait_until_ready()
     assert "[NoStandby]" not in succeed(run(*reboot)).output
+
+
+def processes():
+    return [host(name).check_output("pgrep -x kube-vip") for name in CONTROL_PLANES]
+
+
+def running_leases():
+    read = "grep -zoP '^vip_leaseduration=\\K.*' /proc/$(pgrep -x kube-vip)/environ"
+    return {host(name).run(read).stdout.strip("\0") for name in CONTROL_PLANES}
+
+
+def test_lease_of_release_1_1_stays_until_an_upgrade(run):
+    default = running_leases()
+    former = '/vip_leaseduration/{n;s/".*"/"10"/};/vip_renewdeadline/{n;s/".*"/"7"/}'
+    for name in CONTROL_PLANES:
+        host(name).check_output(f"sed '{former}' {MANIFEST} >/etc/old && chmod 600 /etc/old && mv /etc/old {MANIFEST}")
+    eventually(lambda: running_leases() == {"10"} and api().nodes(), "kube-vip serves with the former Lease")
+    assert succeed(run("site.yml")).changes == set()
+    with without_outage("lease"):
+        succeed(run("playbooks/upgrade.yml", "-e", "upgrade_network=true"))
+    assert running_leases() == default != {"10"}
+
+
+def test_wrong_image_is_taken_back_on_the_first_host(run):
+    before, manifest = processes(), host("cp1").file(MANIFEST).content
+    with without_outage("wrong-image"):
+        stopped = run("playbooks/upgrade.yml", "-e", f"upgrade_network=true virtual_ip_image={NO_KUBE_VIP}")
+    assert "[PodNotHealthy]" in str(stopped.failures), stopped.output
+    assert host("cp1").file(MANIFEST).content == manifest
+    assert processes()[1:] == before[1:]
+
+
+def test_site_changes_the_image_without_an_outage(run):
+    before, copy = processes(), "registry.example.com/kube-vip:copy"
+    for name in CONTROL_PLANES:
+        host(name).check_output(f"ctr --namespace k8s.io images tag $(grep -oP 'image: .\\K[^\"]+' {MANIFEST}) {copy}")
+    with without_outage("image"):
+        succeed(run("site.yml", "-e", f"virtual_ip_image={copy}"))
+    assert all(old != new for old, new in zip(before, processes(), strict=True))
 
 
 def test_reboot_of_the_holder(run):

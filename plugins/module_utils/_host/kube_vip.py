@@ -23,8 +23,8 @@ from . import api_servers, commands, leftovers, static_pods, virtual_ip_probe
 POD = "kube-vip"
 
 LEASE = f"{leaders.LEASES}/plndr-cp-lock"
-# With our manifest, a standby reads the Lease at least every 2.2 s, and a holder gives up after 7 s without a renewal.
-_OFFER_SECONDS = 4.0
+# With our manifest, a standby reads the Lease at least every 2.2 s, and a holder gives up after 5 s without a renewal.
+_OFFER_SECONDS = 3.0
 # The holder reads the Lease each second. If it ends before it has seen its successor, it empties the Lease.
 _NOTICE_SECONDS = 1.5
 _SEARCH_SECONDS = 30.0

@@ -19,7 +19,7 @@ from typing import Any
 
 from .._common.constants import KEEPALIVED
 from .._common.files import WRITTEN, read_text
-from . import commands
+from . import commands, kube_vip_manifest
 
 KUBE_VIP_MANIFEST = "/etc/kubernetes/manifests/kube-vip.yaml"
 
@@ -57,11 +57,12 @@ def look(address: str, router_id: int, interface: str | None = None, seconds: fl
         - ``answered_by``: MAC addresses of the machines that have the address.
         - ``heard``: see ``parse_vrrp``, with the ``source`` of each packet.
         - ``peers``: see ``peers_of``.
+        - ``kube_vip``: its ``image`` and ``times``; see ``kube_vip_manifest``.
     """
     links = interfaces()
     found = choose(links, address, interface)
-    text = read_text(KEEPALIVED)
-    configured = is_configured(text, address, router_id) or is_in_pod(read_text(KUBE_VIP_MANIFEST), address)
+    text, manifest = read_text(KEEPALIVED), read_text(KUBE_VIP_MANIFEST) or ""
+    configured = is_configured(text, address, router_id) or is_in_pod(manifest, address)
     heard = Heard()
     if found["address"] and not configured:
         heard = listen(found["interface"], found["mac"], address, seconds)
@@ -74,6 +75,7 @@ def look(address: str, router_id: int, interface: str | None = None, seconds: fl
         "answered_by": sorted(heard.answered_by),
         "heard": heard.packets,
         "peers": peers_of(text) if configured else {},
+        "kube_vip": {"image": kube_vip_manifest.image(manifest), "times": kube_vip_manifest.times(manifest)},
     }
 
 

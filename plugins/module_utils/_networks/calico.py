@@ -12,6 +12,7 @@ from .._common import wait
 from .._common.https_json import Document, RequestFailed
 from .._kubernetes import pods
 from .._kubernetes.client import KubeApi, is_ready
+from .agents import PAUSED
 
 # Felix looks at kube-proxy's rules every 15 s, and restarts inside its container. If that goes wrong, the pod stays
 # Ready until three probes have failed, which are 10 s apart.
@@ -22,7 +23,7 @@ _POOLS = "/apis/crd.projectcalico.org/v1/ippools"
 
 
 def installation(api: KubeApi) -> Document:
-    """Return the ``release`` of a Calico from manifests, and the ``pool_modes`` of its address pools for IPv4."""
+    """Return the ``release`` of a Calico from manifests, whether its upgrade is ``paused``, and its ``pool_modes``."""
     agents = api.find(_AGENTS)
     try:
         pools = [pool["spec"] for pool in api.get(_POOLS)["items"]]
@@ -31,6 +32,7 @@ def installation(api: KubeApi) -> Document:
     found: Document = {"pool_modes": sorted({_mode(pool) for pool in pools if _is_for_pods(pool)})}
     if agents:
         found["release"] = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+        found["paused"] = PAUSED in agents["metadata"].get("annotations", {})
     return found
 
 

@@ -122,7 +122,7 @@ def outdated(variables: Mapping[str, Any], found: Mapping[str, Any]) -> list[Pro
             subject="pod network",
             found=f"Calico {found['release']}",
             expected=f"the release for Kubernetes {version}",
-            action=f"No run changes it by itself. To upgrade it, set cluster_network_manifests to [{source.place}].",
+            action=f"To apply {source.place}, run upgrade.yml with -e upgrade_network=true.",
             code="ChartVersion",
         )
         for source in (sources(CALICO, (), version) if kept_for(variables, found) else ())

@@ -238,7 +238,8 @@ def unsupported(release: Release, number: str, kubernetes: versions.Version) -> 
         f"Add an entry {release.name} to cluster_charts, with {f'version: {better}' if better else 'such a version'}"
     )
     found, expected = f"version {number}, which supports 1.{minors[0]} {end}", f"one for Kubernetes {kubernetes}"
-    return [Problem(CLUSTER, release.subject, found, expected, f"{action}, and run site.yml.", "ChartVersion")]
+    command = "upgrade.yml with -e upgrade_network=true" if release.is_network else "site.yml"
+    return [Problem(CLUSTER, release.subject, found, expected, f"{action}, and run {command}.", "ChartVersion")]
 
 
 def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Problem]:

@@ -16,7 +16,8 @@ from .._input import pod_network, presets, variables
 from .._input.inventory import Inventory
 from .._input.release import ABSENT, Release
 from .._input.wanted import Wanted
-from .._state.findings import FAIL, Finding
+from .._state import unfinished
+from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
 from .._subjects import add_ons
 from .._subjects import chart_steps as steps
@@ -25,6 +26,7 @@ from .._subjects.bundle.store import Store
 from .._subjects.hosts import machine_checks
 from .._subjects.network import proxy_move
 from . import upgrade
+from .network_upgrade import NetworkStep
 from .site import build
 
 
@@ -88,6 +90,8 @@ def of_site(
     made, source = Supplies(), _source(seen, build.choose_api_host(build.nodes_of(wanted, seen), wanted.control_plane))
     releases = steps.kept(wanted.charts, steps.installed(source))
     made.warnings += pod_network.outdated(inventory.cluster, source.network)
+    for work in unfinished.network_upgrade(source):
+        made.add(each(WARN if repairs else FAIL, work.problems), wanted)
     if plan.api_host and not source.api_answers and not repairs:
         made.warnings += proxy_move.new_calico(wanted, inventory.cluster)
     changing = [host for host, step in plan.steps.items() if not step.prepared]
@@ -123,6 +127,8 @@ def _charts(
         except Refusal as refusal:
             made.errors += refusal.problems
     readable = [one for one in releases if one.key in digests or one.state == ABSENT]
+    if unfinished.network_upgrade(source):  # only upgrade.yml goes on with a release that may have failed
+        readable = [one for one in readable if not one.is_network]
     decided = [*steps.decide(readable, digests, steps.installed(source), add_ons.missing(readable, source))]
     # Nodes that the run leaves out would not get the images of a bundle.
     nodes = wanted.control_plane | wanted.workers
@@ -155,18 +161,26 @@ def _rendered(
             findings += (Finding(FAIL, one, ignorable=one.code == helm.INVALID) for one in refusal.problems)
             continue
         if release.is_network:
-            bin_dir = inventory.cluster["cluster_cni_bin_dir"]
-            found = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, bin_dir)[1]
-            findings += (Finding(FAIL, one, ignorable=False) for one in found if one.code == "ManifestConflict")
+            found = steps.network_conflicts(release, objects, wanted, inventory.cluster["cluster_cni_bin_dir"])
+            findings += (Finding(FAIL, one, ignorable=False) for one in found)
     return rendered, findings
 
 
 def of_upgrade(
-    inventory: Inventory, wanted: Wanted, seen: Mapping[str, Observation | None], plan: upgrade.Upgrade
+    inventory: Inventory,
+    wanted: Wanted,
+    seen: Mapping[str, Observation | None],
+    plan: upgrade.Upgrade,
+    network: NetworkStep | None = None,
 ) -> Supplies:
-    """For a plan of upgrade.yml, which changes no chart."""
+    """For a plan of upgrade.yml, which changes no other chart than that of the pod network."""
     made, source = Supplies(), _source(seen, plan.api_host)
     found = steps.installed(source)
+    if network and network.chart:  # the warnings and the bundle concern the release after this step
+        key = f"{network.namespace}/{network.chart['name']}"
+        found[key] = replace(found[key], version=network.chart["version"])
+    elif network:
+        source = replace(source, network={})
     made.warnings += pod_network.outdated(inventory.cluster, source.network)
     for one in (one for one in wanted.charts if one.key in found and one.state != ABSENT):
         made.warnings += presets.unsupported(one, found[one.key].version, wanted.version)
@@ -180,6 +194,8 @@ def of_upgrade(
     etcd_images = {host: [image] for host, image in plan.etcd_images.items()}
     ask = needs.Ask({}, [wanted.version], between, steps.kept(wanted.charts, found), etcd_images=etcd_images)
     changing = {*plan.kubelets, *plan.order.later, *plan.etcd, *(host for hosts in plan.rounds for host in hosts)}
+    if network:
+        changing.update(plan.names)
     _bundle(made, inventory, wanted, seen, store, changing, ask, source)
     if plan.path and (others := sorted(wanted.workers - wanted.scope)):
         expected = "all nodes in the run, because each needs the new image of kube-proxy"

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, listed
@@ -85,6 +86,8 @@ class Upgrade(rolling.Rolling):
         etcd_images: hosts whose etcd member first restarts with a newer patch release, in this order, with its image.
         runtimes: hosts whose container runtime is upgraded, with its release before. They are also in ``kubelets`` or
             in ``etcd``.
+        network_hosts: hosts whose pod of the pod network is replaced.
+        kube_vip: by host, the options of the module ``kube_vip_upgrade``.
     """
 
     current: Version | None = None
@@ -95,6 +98,8 @@ class Upgrade(rolling.Rolling):
     etcd: dict[str, str] = field(default_factory=dict)
     etcd_images: dict[str, str] = field(default_factory=dict)
     runtimes: dict[str, str] = field(default_factory=dict)
+    network_hosts: list[str] = field(default_factory=list)
+    kube_vip: dict[str, dict[str, Any]] = field(default_factory=dict)
 
     def affects_etcd(self, wanted: Wanted) -> bool:
         """Whether etcd members or API servers can restart. A new CRI-O creates all pods of its host again."""
@@ -512,6 +517,6 @@ def text(wanted: Wanted, made: Upgrade) -> str:
     rows = grouped(dict(rows))
     width = max((len(host) for host, _steps in rows), default=0)
     lines += [f"  {host:<{width}}  {steps}" for host, steps in rows]
-    if not rows and not made.refusals and not made.order.resumed:
+    if not (rows or made.refusals or made.order.resumed or made.network_hosts or made.kube_vip):
         lines.append("  Nothing to do: every host of this run has this version.")
     return "\n".join([*lines, *rolling.closing_lines(made)])

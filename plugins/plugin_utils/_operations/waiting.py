@@ -54,6 +54,7 @@ AWAITED = {
     "kubelet_settings": "the restarted kubelet, and a Ready node",
     "kubelet_upgrade": "a Ready node with the new version",
     "kubespray_node": "the restarted kubelet, and its settings",
+    "network_agent": "the new pod of the pod network",
     "node_drain": "evicted pods to end, PodDisruptionBudgets, and attached volumes",
     "node_endpoint": "the new endpoint, and a report of the restarted kubelet",
     "node_info": "answers of the host, its API server, etcd and download servers",

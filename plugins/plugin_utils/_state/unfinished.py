@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use, self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import agents
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from . import conflicts, sides
@@ -24,7 +25,7 @@ from .sides import Looks
 
 RESTORE, SELF_HOSTED, CA_ROTATION, TAKEOVER = "restore", "self_hosted", "ca_rotation", "takeover"
 UPGRADE, ENDPOINT, KEY_ROTATION, DRAIN = "upgrade", "endpoint", "key_rotation", "drain"
-HOOK = "hook"
+HOOK, NETWORK = "hook", "network"
 _KUBESPRAY_ETCD = "/etc/ssl/etcd/"
 
 
@@ -52,6 +53,7 @@ def unfinished(looks: Looks, endpoint: str = "") -> list[Unfinished]:
         *_self_hosted(looks),
         *_ca_rotation(looks),
         *_takeover(looks, cluster),
+        *network_upgrade(cluster),
         *_upgrade(looks, cluster),
         *_endpoint(looks, cluster, endpoint),
         *_key_rotation(looks),
@@ -63,6 +65,14 @@ def unfinished(looks: Looks, endpoint: str = "") -> list[Unfinished]:
 def _work(name: str, subject: str, found: str, code: str, playbook: str, **variables: str) -> Unfinished:
     action = f"Run {playbook}.yml{''.join(f' -e {key}={value}' for key, value in variables.items())}."
     return Unfinished(name, (Problem(CLUSTER, subject, found, "a finished one", action, code),), playbook, variables)
+
+
+def network_upgrade(cluster: Observation) -> list[Unfinished]:
+    """The DaemonSet of the pod network is paused, because not all nodes have passed with its release."""
+    digests = (last.get("digest", "") for last in cluster.releases.get("revisions", {}).values())
+    if cluster.network.get("paused") or any(digest.startswith(agents.PAUSED_DIGEST) for digest in digests):
+        return [_work(NETWORK, "pod network", "an unfinished upgrade", agents.CODE, "upgrade", upgrade_network="true")]
+    return []
 
 
 def _restore(looks: Looks) -> Iterator[Unfinished]:

@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import DEPLOYED, UNINSTALLED, Revision
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_address
 
-from .._input import presets
+from .._input import pod_network, presets
 from .._input.charts import address_range
 from .._input.release import ABSENT, Release
 from .._input.wanted import Wanted
@@ -122,6 +122,12 @@ def warnings(steps: Sequence[Step], source: Observation) -> Iterator[Problem]:
     ):
         action = "Helm waits for the pods of a DaemonSet on each node, and fails without them."
         yield Problem(CLUSTER, "nodes", f"{some(down)} not Ready", "Ready nodes for charts", action, "NodeNotReady")
+
+
+def network_conflicts(release: Release, objects: Sequence[Any], wanted: Wanted, cni_bin_dir: str) -> list[Problem]:
+    """The subnets and folders in the chart of a pod network that do not fit the cluster."""
+    found = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, cni_bin_dir)[1]
+    return [problem for problem in found if problem.code == "ManifestConflict"]
 
 
 def namesakes(wanted: Sequence[Release], found: Mapping[str, Revision]) -> Iterator[Problem]:

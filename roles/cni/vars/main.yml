@@ -5,6 +5,7 @@ __cni_manifests:
   pod_subnet: "{{ cni_pod_subnet }}"
   kubernetes_version: "{{ __cni_plan.kept_for | default(cni_kubernetes_version, true) }}"
   chart: "{{ __cni_plan.is_chart | default(false) }}"
+  paused: "{{ __cni_plan.paused | default(false) }}"
   calico_mode: "{{ cluster_calico_mode | default('', true) }}"
   bundle: "{{ cluster_bundle | default('', true) }}"
   node_address: "{{ cni_node_address | bool }}"

@@ -6,3 +6,4 @@ upgrade_versions: []
 upgrade_batch: "1"
 upgrade_max_nodes: ""
 upgrade_etcd_image: ""
+upgrade_network: false

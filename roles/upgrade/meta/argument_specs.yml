@@ -61,6 +61,11 @@ argument_specs:
         type: str
         default: ""
         version_added: 1.1.0
+      upgrade_network:
+        description: Whether to upgrade Calico, Cilium and kube-vip, too.
+        type: bool
+        default: false
+        version_added: 1.2.0
       upgrade_etcd_image:
         description:
           - The image with which etcd members restart if they are too old for the next minor version of etcd. Its tag is

@@ -12,6 +12,7 @@
     batch: "{{ '1' if upgrade_batch in ('', none) else upgrade_batch }}"
     max_nodes: "{{ '' if upgrade_max_nodes is none else upgrade_max_nodes }}"
     etcd_image: "{{ upgrade_etcd_image }}"
+    network: "{{ upgrade_network }}"
     decide: "{{ __upgrade_newest is defined }}"
   run_once: true
   register: __upgrade_way

@@ -99,6 +99,11 @@ def _upgrade(made: Made) -> Iterator[Step]:
     yield from _open_hooks(made)
     for host, paths in made.get("obsolete_snapshots", {}).items():
         yield from (Step(CLUSTER, f"delete the snapshot {path} on {host}") for path in paths)
+    for host, change in made.get("kube_vip", {}).items():
+        lease = " and the default Lease" if change["default_times"] else ""
+        yield Step(host, f"restart kube-vip with {change['image']}{lease}")
+    if made.get("network"):
+        yield Step("pod network", made["network"]["action"])
     yield from (Step(host, f"restart etcd with {image}") for host, image in made["etcd_images"].items())
     yield from (Step(host, "upgrade etcd and the kubelet") for host in made["etcd_hosts"])
     yield from (Step(CLUSTER, f"upgrade the control planes to {version}") for version in made["path"])

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, parse_version
@@ -34,16 +34,14 @@ def has_ended(release: str, today: datetime.date) -> bool:
     return today > next(days, today)
 
 
-def warnings(
-    wanted: Wanted, looks: Mapping[str, Observation], hosts: Collection[str], today: datetime.date
-) -> Iterator[Problem]:
+def warnings(wanted: Wanted, seen: Mapping[str, Observation | None], today: datetime.date) -> Iterator[Problem]:
     """Judge the release that each host has, or else the one that the inventory gives to it."""
     if wanted.needs.ignores(CODE) or wanted.version.minor < _FIRST_KUBERNETES_FOR_CONTAINERD_2:
         return
     ended: dict[str, list[str]] = {}
-    for host in sorted(looks.keys() & hosts):
-        runtime = wanted.runtime_of(host)
-        installed = looks[host].release_of(runtime)
+    for host in sorted(wanted.scope & (wanted.control_plane | wanted.workers | wanted.etcd)):
+        runtime, look = wanted.runtime_of(host), seen.get(host)
+        installed = look.release_of(runtime) if look else ""
         release = runtime.version if runtime.differs(installed) else installed
         if runtime.name == CONTAINERD and release and has_ended(release, today):
             ended.setdefault(release, []).append(host)

@@ -478,7 +478,10 @@ class FakeApi:
 
     def find(self, path: str) -> dict[str, Any] | None:
         if path.endswith("/daemonsets/calico-node"):
-            return {"spec": {"template": {"spec": {"containers": [{"image": "example.com:5000/calico/node:v3.31.7"}]}}}}
+            return {
+                "metadata": {},
+                "spec": {"template": {"spec": {"containers": [{"image": "example.com:5000/calico/node:v3.31.7"}]}}},
+            }
         found = self._objects[path]
         return None if found is None else {"data": found}
 
@@ -581,6 +584,7 @@ def test_pod_network_is_read_from_its_record() -> None:
         "network": "calico",
         "objects": [],
         "release": "v3.31.7",
+        "paused": False,
         "calico_mode": "",
         "pool_modes": ["vxlan"],
     }

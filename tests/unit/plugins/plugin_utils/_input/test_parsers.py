@@ -22,7 +22,7 @@ from ansible.parsing.splitter import parse_kv
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_files, settings
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import kube_vip_manifest, runtime_files, settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RuntimeVersion
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice, contents, forms, variables, virtual_ip
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import ROLES, evaluator
@@ -147,6 +147,7 @@ def test_pod_of_kube_vip_has_each_text() -> None:
     text = "".join(piece for piece in PIECES if piece not in "{}\u2028${a}")
     own = {"a": {"interface": text, "address": "192.0.2.11"}}
     given = {"virtual_ip_image": text, "virtual_ip_kubeconfig": text, "virtual_ip_address": "192.0.2.10/32"}
+    given["__virtual_ip_running"] = {"times": kube_vip_manifest.TIMES}
     value = evaluator("virtual_ip", inventory_hostname="a", virtual_ip_hosts=own, virtual_ip_port=6443, **given)
     pod = yaml.safe_load(value("{{ __virtual_ip_pod }}"))["spec"]
     (container,) = pod["containers"]

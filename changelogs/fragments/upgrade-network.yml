@@ -1,0 +1,8 @@
+---
+minor_changes:
+  - >-
+    upgrade.yml - with ``upgrade_network``, the run upgrades Calico, Cilium and kube-vip, one node at a time. It checks the traffic
+    of pods after each node.
+  - >-
+    virtual_ip - kube-vip has a Lease of seven seconds instead of ten. A running cluster gets it with its next upgrade. Another
+    ``virtual_ip_image`` goes to one host at a time, and is taken back if it does not run.

@@ -1,0 +1,203 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The part of an upgrade's plan for Calico, Cilium and kube-vip. It reads their manifests and charts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, refuse, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import kube_vip_manifest
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import CODE
+
+from .._health import standby
+from .._health.finding import State
+from .._input import calico, pod_network, subnets, variables
+from .._input.inventory import Inventory
+from .._input.release import Release
+from .._input.wanted import Wanted
+from .._state import unfinished
+from .._state.observation import Observation
+from .._subjects import chart_steps
+from .._subjects.bundle import artifacts, helm, manifests
+from .._subjects.bundle.store import Store
+from .._subjects.network import rollout
+from .upgrade import Upgrade
+
+BEFORE_ROLLBACK = "For a rollback, first put the former releases of the pod network and of kube-vip into the inventory."
+
+
+@dataclass(frozen=True)
+class NetworkStep:
+    """The upgrade of the pod network.
+
+    Attributes:
+        action: for the printed plan.
+        images: those of the DaemonSet.
+        chart: the option ``planned`` of the module ``helm_release``. It is empty for manifests.
+    """
+
+    action: str
+    namespace: str
+    daemon_set: str
+    images: list[str]
+    chart: dict[str, Any] = field(default_factory=dict)
+
+
+def add_to_plan(plan: Upgrade, inventory: Inventory, state: State, *, is_requested: bool) -> NetworkStep | None:
+    """Return the step for the pod network, if it has one. Without a request, only kube-vip's Lease can change."""
+    if is_requested or plan.path:
+        plan.kube_vip = _kube_vip(inventory, state.wanted, state.looks, with_image=is_requested)
+    if plan.kube_vip and not plan.path:  # otherwise the plan has this check
+        plan.add(standby.before_api_server_restarts(state, plan.kube_vip), state.wanted.needs)
+    cluster = state.looks[plan.api_host]
+    if is_requested:
+        return _pod_network(inventory, state.wanted, cluster, plan)
+    for work in unfinished.network_upgrade(cluster):
+        plan.refusals += work.problems
+    return None
+
+
+def _kube_vip(
+    inventory: Inventory, wanted: Wanted, looks: Mapping[str, Observation], *, with_image: bool
+) -> dict[str, dict[str, Any]]:
+    """Return the options of the module ``kube_vip_upgrade`` for each host on which it changes something."""
+    changes = {}
+    for host in sorted(wanted.control_plane & wanted.scope & looks.keys()):
+        running = looks[host].virtual_ip.get("kube_vip", {})
+        if not running.get("image"):
+            continue
+        image = running["image"]
+        if with_image:
+            image = inventory.value(host, "virtual_ip_image") or variables.role_defaults()["virtual_ip_image"]
+        has_former_times = running["times"] != kube_vip_manifest.TIMES
+        if image != running["image"] or has_former_times:
+            changes[host] = {"image": image, "default_times": has_former_times}
+    return changes
+
+
+def _pod_network(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+    """Return None if the network has its release. Errors and warnings go into the plan."""
+    try:
+        step = _step(inventory, wanted, cluster, plan)
+    except Refusal as refusal:
+        plan.refusals += refusal.problems
+        return None
+    if step:
+        plan.network_hosts = sorted(wanted.scope & plan.names.keys())
+        plan.refusals += subnets.check_fixed({constants.POD_SUBNET: wanted.pods}, cluster.subnets)
+        plan.refusals += _missing_nodes(wanted, cluster, plan)
+    return step
+
+
+def _step(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+    refuse(pod_network.check_record(wanted.network, (), cluster.network)[0])
+    release = next((release for release in wanted.charts if release.is_network), None)
+    if wanted.network == pod_network.CALICO and not release:
+        return _calico(inventory, wanted, cluster, plan)
+    if wanted.network == pod_network.CILIUM and release:
+        return _cilium(inventory, wanted, cluster, plan, release)
+    if wanted.network != pod_network.BRIDGE:
+        expected = "Calico from manifests, or Cilium's chart"
+        action = "This run does not change the pod network. site.yml applies the manifests and charts of the inventory."
+        plan.warnings.append(
+            Problem(CLUSTER, "upgrade_network", f"the network {wanted.network}", expected, action, CODE)
+        )
+    return None
+
+
+def _calico(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+    running = cluster.network.get("release")
+    if not running:
+        raise _not_installed(descriptions.CALICO)
+    is_default = not inventory.cluster["cluster_network_manifests"]
+    if inventory.manifests_of_role():
+        raise _needs_manifest("cni_manifests")
+    if is_default and not rollout.numbers(running):
+        raise _needs_manifest(f"a running Calico without a version in its tag ({running})")
+    objects, problems = manifests.load(inventory.cluster, inventory.folder)
+    refuse(problems)
+    agents = _agents(objects, descriptions.CALICO)
+    release = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+    if not rollout.replaces_calico(running, release, is_default=is_default) and not unfinished.network_upgrade(cluster):
+        return None
+    if is_default:
+        _refuse_several_minors(plan)
+    refuse(calico.check_running(wanted.needs.calico_mode, cluster.network, has_run=True))
+    action = f"replace the pods of Calico with those of {release}, one node at a time"
+    return NetworkStep(action, "kube-system", descriptions.CALICO.agent, _images(agents))
+
+
+def _cilium(
+    inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade, release: Release
+) -> NetworkStep | None:
+    refuse(chart_steps.errors((), cluster))
+    installed = chart_steps.installed(cluster)
+    if release.key not in installed:
+        raise _not_installed(descriptions.CILIUM)
+    release = rollout.cilium_for(release, installed[release.key].version, wanted.version)
+    step = next(chart_steps.decide([release], {release.key: helm.digest(release)}, installed), None)
+    if not step:
+        return None
+    refuse(rollout.check_cilium(release, installed[release.key].version))
+    if release.follows and release.version != installed[release.key].version:
+        _refuse_several_minors(plan)
+    plan.warnings += (problem for problem in chart_steps.warnings([step], cluster) if problem.code == "ChangedByHand")
+    objects = helm.Helm(inventory.cluster, Store.of(inventory.cluster)).objects(release, str(wanted.version))
+    refuse(chart_steps.network_conflicts(release, objects, wanted, inventory.cluster["cluster_cni_bin_dir"]))
+    agents = _agents(objects, descriptions.CILIUM)
+    action = f"replace the pods of Cilium with those of {release.version or release.chart_name}, one node at a time"
+    chart = {**step.as_dict(), "is_new_cluster": False}
+    return NetworkStep(action, release.namespace, descriptions.CILIUM.agent, _images(agents), chart)
+
+
+def _refuse_several_minors(plan: Upgrade) -> None:
+    """The release for the target version first has to run on the present one."""
+    if len(plan.path) > 1:
+        found, expected = f"an upgrade from {plan.current} to {plan.path[-1]}", "one minor version at a time"
+        action = f"Upgrade to {plan.path[0]} first, or name a release of the network that supports all these versions."
+        raise Refusal([Problem(CLUSTER, "upgrade_network", found, expected, action, CODE)])
+
+
+def _needs_manifest(found: str) -> Refusal:
+    expected, action = "a release that the plan can compare", "Name the new manifest only in cluster_network_manifests."
+    return Refusal([Problem(CLUSTER, "upgrade_network", found, expected, action, CODE)])
+
+
+def _agents(objects: Sequence[Document], network: descriptions.Network) -> Document:
+    if agents := rollout.daemon_set(objects, network):
+        return agents
+    found, action = f"no DaemonSet {network.agent}", "Run without upgrade_network. site.yml applies these objects."
+    raise Refusal([Problem(CLUSTER, f"objects of {network.title}", found, "one", action, CODE)])
+
+
+def _images(agents: Document) -> list[str]:
+    return sorted({container["image"] for container in artifacts.containers([agents])})
+
+
+def _not_installed(network: descriptions.Network) -> Refusal:
+    found, action = (
+        f"no {network.title} that the collection has installed",
+        "Run site.yml with the present versions first.",
+    )
+    return Refusal([Problem(CLUSTER, "pod network", found, "one", action, CODE)])
+
+
+def _missing_nodes(wanted: Wanted, cluster: Observation, plan: Upgrade) -> Iterator[Problem]:
+    """At the end of the step, Kubernetes would replace the pods of all other nodes without a check."""
+    hosts = wanted.control_plane | wanted.workers
+    if left_out := sorted({*(hosts - wanted.scope), *plan.order.later}):
+        action = "Run without --limit and upgrade_max_nodes, or set upgrade_network only in the last run."
+        yield Problem(CLUSTER, "upgrade_network", f"{some(left_out)} left out", "all nodes in the run", action, CODE)
+    if unfinished.network_upgrade(cluster):
+        return  # the next pod may be the repair of its node
+    for host, name in sorted(plan.names.items()):
+        if name in cluster.nodes and name not in plan.nodes:
+            action = "Repair it, or put its host into the group cluster_dead."
+            yield Problem(host, f"node {name}", "not Ready", "Ready, for an upgrade of the pod network", action, CODE)
