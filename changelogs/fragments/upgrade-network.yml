@@ -6,3 +6,5 @@ minor_changes:
   - >-
     virtual_ip - kube-vip has a Lease of seven seconds instead of ten. A running cluster gets it with its next upgrade. Another
     ``virtual_ip_image`` goes to one host at a time, and is taken back if it does not run.
+bugfixes:
+  - upgrade.yml - a control plane gives etcd's leadership away before its new kubelet restarts the containers.

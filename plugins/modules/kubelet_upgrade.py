@@ -70,7 +70,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, own_node, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
@@ -142,6 +142,7 @@ class Upgrade:
                 change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
         guarded.hand_over_virtual_ip()  # a new kubelet can restart all containers
+        pod_restart.hand_over_etcd_leadership(self._name)
         run = self._module.run_command
         guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)
 

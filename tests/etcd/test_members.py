@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import pytest
-from conftest import LocalEtcd
+from conftest import EtcdKind, LocalEtcd
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
@@ -97,3 +97,14 @@ def test_voter_gets_a_new_address(local_etcd: LocalEtcd) -> None:
     local_etcd.wait_until(local_etcd.is_healthy)
     with pytest.raises(Refusal, match="found URLs of m0"):
         change(cluster, name="m1", peer_urls=[local_etcd.processes["m0"].peer_url])
+
+
+@pytest.mark.parametrize("local_etcd", [EtcdKind(heartbeat=300)], indirect=True)
+def test_leadership_moves_to_a_member_that_runs(local_etcd):
+    local_etcd.begin(3)
+    cluster = local_etcd.cluster()
+    (leader,) = (member.name for member in cluster.members() if member.leader)
+    dead, running = sorted(local_etcd.processes.keys() - {leader})
+    local_etcd.processes[dead].kill()
+    cluster.move_leader_from(leader)
+    assert [member.name for member in cluster.members() if member.leader] == [running]

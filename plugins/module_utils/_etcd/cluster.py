@@ -122,6 +122,20 @@ class EtcdCluster:
                 return known
         raise failure
 
+    def move_leader_from(self, name: str) -> None:
+        """If this member leads, let another healthy voter lead. That spares the cluster an election when it stops.
+
+        Raises:
+            RequestFailed: etcd does not answer, or the other member does not take over.
+        """
+        voters = [member for member in self.members() if member.healthy and not member.learner]
+        leader = next((member for member in voters if member.leader and member.name == name), None)
+        others = [member for member in voters if member.name != name]
+        if leader and others:
+            # Runs restart the hosts by name, so the first one tends to have had its turn.
+            target = {"targetID": min(others, key=lambda member: member.name).id}
+            etcd.call(leader.client_urls[0], self._context, "/maintenance/transfer-leadership", self._timeout, target)
+
     def quota(self, member: Member) -> int:
         """The quota of a member in bytes, or 0 if it is not known. Before etcd 3.6, only the metrics have it."""
         with contextlib.suppress(RequestFailed, IndexError):

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from .._common import constants, wait
 from .._common.files import read_text
-from .._common.https_json import JsonClient, unverified_context, url
+from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
 from .._common.problems import Problem, Refusal
 from .._etcd import client as etcd
 from .._etcd import maintenance, space
@@ -210,6 +210,14 @@ def own_member(host: str, patience: float) -> tuple[str, EtcdCluster]:
     flags = static_pods.flags_of(read_text(constants.ETCD_MANIFEST) or "")
     endpoint = flags.get("listen-client-urls", url("127.0.0.1", constants.ETCD_CLIENT_PORT)).partition(",")[0]
     return flags.get("name", host), EtcdCluster([endpoint], etcd.local_context(), patience=patience)
+
+
+def hand_over_etcd_leadership(host: str) -> None:
+    """A write that is sent during an election hangs for seconds. If it renews kube-vip's Lease, the holder gives up."""
+    if os.path.exists(constants.ETCD_MANIFEST):
+        with contextlib.suppress(OSError, RequestFailed):  # the election then takes its place
+            name, cluster = own_member(host, _PROMPT_SECONDS)
+            cluster.move_leader_from(name)
 
 
 def is_healthy_member(name: str, cluster: EtcdCluster, *, full: bool = False) -> bool:
