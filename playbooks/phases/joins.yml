@@ -115,6 +115,7 @@
 - name: Configure the virtual IP on all control planes
   hosts: plan_kube_vip
   gather_facts: false
+  serial: 1 # an image that fails on one host is not tried on the next
   tasks:
     - name: Add the kube-vip pod
       ansible.builtin.import_role:

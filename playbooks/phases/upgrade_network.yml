@@ -68,18 +68,8 @@
             __probe:
               api_host: "{{ upgrade_made.api_host }}"
               nodes: ["{{ __probe_node }}"]
-
-        # Other operations only warn of a silent peer, or of silence that a policy can explain.
-        - name: Stop unless the traffic is proven
-          ansible.builtin.fail:
-            msg: >-
-              {{ inventory_hostname }}: traffic of a new pod: found the warning {{ __upgrade_warnings | first }}, expected answers
-              from all its targets [NetworkUpgrade]. To accept that warning, add its code to cluster_kubeadm_ignore_preflight_errors.
-          vars:
-            __upgrade_warnings: >-
-              {{ __probe_tried.findings | map(attribute='code') | intersect(['PodNetwork', 'ProbeNotPossible'])
-              | difference(cluster_kubeadm_ignore_preflight_errors | default([], true)) }}
-          when: __upgrade_warnings is truthy
+              # Other operations only warn of a silent peer, or of silence that a policy can explain.
+              fatal_warnings: [PodNetwork, MTU, ProbeNotPossible]
       rescue:
         - name: End the run before the next node
           ansible.builtin.fail:

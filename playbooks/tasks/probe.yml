@@ -14,6 +14,7 @@
     step: try
     pod: "{{ __probe_started.pods[__probe_node] | default({}) }}"
     ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+    fatal_warnings: "{{ __probe.fatal_warnings | default([]) }}"
   register: __probe_tried
 
 - name: Delete the probe pods

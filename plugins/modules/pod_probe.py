@@ -53,6 +53,12 @@ options:
     type: list
     elements: str
     default: []
+  fatal_warnings:
+    description: Codes whose warnings are errors, unless O(ignored) has them.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -145,6 +151,7 @@ def main() -> None:
             "name": {"type": "str"},
             "timeout_seconds": {"type": "int", "default": 90},
             "ignored": {"type": "list", "elements": "str", "default": []},
+            "fatal_warnings": {"type": "list", "elements": "str", "default": []},
         },
         required_if=[("step", "end", ["name"])],
         supports_check_mode=True,
@@ -154,6 +161,7 @@ def main() -> None:
         result |= {} if module.check_mode else steps[module.params["step"]](module.params)
     if probes := repeated.noted():
         result["repeated"] = {"node": own_node.identity(), "probes": probes}
+    result["findings"] = verdict.escalate(result["findings"], module.params["fatal_warnings"])
     errors, warnings = verdict.sort_out(result["findings"], module.params["ignored"])
     for problem in warnings:
         module.warn(str(problem))

@@ -60,6 +60,14 @@ def test_plan_has_the_step_only_on_request_and_with_all_nodes(cluster, first_pod
     assert agents(cluster) == first_pods
 
 
+@pytest.mark.skipif(NETWORK != "cilium", reason="Calico can skip a minor version")
+def test_local_chart_cannot_skip_a_minor_version(cluster, tmp_path):
+    (tmp_path / "Chart.yaml").write_text("{apiVersion: v2, name: cilium, version: 1.99.0}")
+    charts = [{"name": "cilium", "chart": str(tmp_path)}]
+    refused = cluster.run("upgrade", "--check", upgrade_network=True, cluster_charts=charts)
+    assert "to 1.99.0, expected one minor version at a time" in str(refused.failures), refused.output
+
+
 def test_ready_pod_without_traffic_stops_the_rollout(cluster, first_pods):
     host("w1").check_output(CLOSED_TUNNEL.format("-A"))
     try:

@@ -136,10 +136,11 @@ def test_lease_of_release_1_1_stays_until_an_upgrade(run):
     assert running_leases() == default != {"10"}
 
 
-def test_wrong_image_is_taken_back_on_the_first_host(run):
+@pytest.mark.parametrize("command", [("playbooks/upgrade.yml", "-e", "upgrade_network=true"), ("site.yml",)])
+def test_wrong_image_is_taken_back_on_the_first_host(run, command):
     before, manifest = processes(), host("cp1").file(MANIFEST).content
     with without_outage("wrong-image"):
-        stopped = run("playbooks/upgrade.yml", "-e", f"upgrade_network=true virtual_ip_image={NO_KUBE_VIP}")
+        stopped = run(*command, "-e", f"virtual_ip_image={NO_KUBE_VIP}")
     assert "[PodNotHealthy]" in str(stopped.failures), stopped.output
     assert host("cp1").file(MANIFEST).content == manifest
     assert processes()[1:] == before[1:]

@@ -22,6 +22,11 @@ def problem_of(found: Mapping[str, str]) -> Problem:
     return Problem(**{name: text for name, text in found.items() if name != "status"})
 
 
+def escalate(records: Iterable[Record], codes: Collection[str]) -> list[Record]:
+    """Turn the findings with these codes into errors."""
+    return [{**finding, "status": FAIL} if finding["code"] in codes else finding for finding in records]
+
+
 def sort_out(records: Iterable[Mapping[str, str]], ignored: Collection[str]) -> tuple[list[Problem], list[Problem]]:
     """Errors and warnings. An error that the user ignores is a warning, and an ignored warning is hidden."""
     errors, warnings = [], []

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -145,14 +145,16 @@ def _cilium(
     step = next(chart_steps.decide([release], {release.key: helm.digest(release)}, installed), None)
     if not step:
         return None
-    refuse(rollout.check_cilium(release, installed[release.key].version))
+    charts = helm.Helm(inventory.cluster, Store.of(inventory.cluster))
+    version = release.version or charts.chart_version(release)
+    refuse(rollout.check_cilium(replace(release, version=version), installed[release.key].version))
     if release.follows and release.version != installed[release.key].version:
         _refuse_several_minors(plan)
     plan.warnings += (problem for problem in chart_steps.warnings([step], cluster) if problem.code == "ChangedByHand")
-    objects = helm.Helm(inventory.cluster, Store.of(inventory.cluster)).objects(release, str(wanted.version))
+    objects = charts.objects(release, str(wanted.version))
     refuse(chart_steps.network_conflicts(release, objects, wanted, inventory.cluster["cluster_cni_bin_dir"]))
     agents = _agents(objects, descriptions.CILIUM)
-    action = f"replace the pods of Cilium with those of {release.version or release.chart_name}, one node at a time"
+    action = f"replace the pods of Cilium with those of {version}, one node at a time"
     chart = {**step.as_dict(), "is_new_cluster": False}
     return NetworkStep(action, release.namespace, descriptions.CILIUM.agent, _images(agents), chart)
 

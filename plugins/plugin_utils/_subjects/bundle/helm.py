@@ -142,14 +142,17 @@ class Helm:
             self._helm(release, UNREADABLE, "pull", name, *flags, f"--content-cache={folder}/content")
             shutil.move(next(Path(folder, "chart").iterdir()), target)
 
+    def chart_version(self, release: Release) -> str:
+        """Return the version that the chart states, whatever its entry says."""
+        shown = self._helm(release, UNREADABLE, "show", "chart", os.path.abspath(self.chart(release)))
+        return str(documents.load(shown, limits.MANIFEST)[0]["version"])
+
     def objects(self, release: Release, kubernetes: str, *, hooks: bool = True) -> list[dict[str, Any]]:
         """What the release would have in a new cluster. It knows the kinds that earlier calls have defined."""
         chart = os.path.abspath(self.chart(release))
         if release.version and not release.repository:
-            found = documents.load(self._helm(release, UNREADABLE, "show", "chart", chart), limits.MANIFEST)[0][
-                "version"
-            ]
-            if str(found).removeprefix("v") != release.version.removeprefix("v"):
+            found = self.chart_version(release)
+            if found.removeprefix("v") != release.version.removeprefix("v"):
                 raise _refusal(release, f"version {found} in {release.chart}", release.version, "Correct the entry.")
         flags = [f"--namespace={release.namespace}", f"--kube-version={kubernetes}", "--include-crds", "--skip-tests"]
         flags += [*(f"--api-versions={one}" for one in sorted(self._kinds)), *["--no-hooks"] * (not hooks)]

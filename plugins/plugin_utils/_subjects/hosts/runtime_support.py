@@ -24,7 +24,7 @@ _LAST_DAYS = {
     (2, 1): datetime.date(2026, 7, 3),
     (2, 2): datetime.date(2026, 11, 6),
     (2, 3): datetime.date(2028, 4, 30),
-    (2, 4): datetime.date(2027, 4, 26),
+    (2, 4): datetime.date(2027, 4, 26),  # tentative there
 }
 _FIRST_KUBERNETES_FOR_CONTAINERD_2 = 23
 
