@@ -9,14 +9,15 @@ The limits are those of kubeadm (cmd/kubeadm/app/apis/kubeadm/validation and app
 from __future__ import annotations
 
 import ipaddress
-import re
 from collections.abc import Iterable, Mapping, Sequence
+from fnmatch import fnmatchcase
 from typing import Any, Union
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 Network = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
 
@@ -30,8 +31,9 @@ NODE_MASKS = {4: 24, 6: 64}
 _DUAL_STACK_MINOR = 21
 
 # Devices and routing protocols of pod networks and kube-proxy on a node. The routes of cluster_network bridge have 98.
-_POD_DEVICE = re.compile(
-    r"^(cni\d|cbr\d|flannel|cali|tunl0|vxlan(-v6)?\.calico|(wireguard|wg-v6)\.cali|cilium_|kube-|nodelocaldns|veth)"
+_POD_DEVICES = (
+    *("cni[0-9]*", "cbr[0-9]*", "flannel*", "tunl0", "kube-*", "nodelocaldns", "veth*"),
+    *(pattern for network in descriptions.ALL for pattern in network.interfaces),
 )
 _POD_PROTOCOLS = ("98", "bird")
 
@@ -359,6 +361,7 @@ def _is_of_this_cluster(
     entry: Mapping[str, str], network: Network, pods: Sequence[Network], services: Sequence[Network]
 ) -> bool:
     """Whether the pod network or kube-proxy of this cluster created an address or route."""
-    ours = _POD_DEVICE.match(entry["device"]) or entry["protocol"] in _POD_PROTOCOLS
+    is_pod_device = any(fnmatchcase(entry["device"], pattern) for pattern in _POD_DEVICES)
+    ours = is_pod_device or entry["protocol"] in _POD_PROTOCOLS
     inside = any(overlap(network, other) and network.prefixlen >= other.prefixlen for other in [*pods, *services])
-    return bool(ours) and inside
+    return ours and inside
