@@ -97,7 +97,7 @@ def endpoint(cluster, pick):
     memory = cluster.memory
     other = "virtual_ip" if cluster.shape.endpoint == "local" else cluster.shape.endpoint
     memory.endpoint = other if memory.endpoint == "local" else "local"
-    if memory.endpoint == "virtual_ip" and "load_balancers" not in memory.groups:
+    if memory.endpoint == "virtual_ip" and "load_balancers" not in memory.groups and not cluster.has_kube_vip:
         cluster.install(cluster.lane.balancer)
         memory.groups["load_balancers"] = [cluster.lane.balancer]
     fill_bundle(cluster)  # the other endpoint needs other packages

@@ -124,7 +124,7 @@ class Episode:
 
     def pending(self):
         cluster, settings = self.cluster, self.cluster.memory.settings
-        balanced = cluster.memory.endpoint in ("balancer", "virtual_ip")
+        balanced = cluster.memory.endpoint in ("balancer", "virtual_ip") and not cluster.has_kube_vip
         setting = commands.choose(["max_pods", "event_ttl", *["port"] * 2 * balanced], self.step.pick)
         settings[setting] += 1
         try:

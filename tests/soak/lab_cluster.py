@@ -6,18 +6,23 @@ from __future__ import annotations
 import functools
 import json
 import time
+from contextlib import ExitStack
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import charts
+import containerd2
 import interruptions
 import seeds
 import signs
 from ansible.utils.vars import merge_hash
+from kubelab import stack
 from kubelab.settings import HOSTS, Host
 from owner import Owner
+from parts import CONTAINERD_2
 from release import RELEASE
-from support import INVENTORY, ROOT, STATE, lab, rewritten, variables
+from support import INVENTORY, ROOT, STATE, import_images, lab, rewritten, served, variables
 from traffic import IMAGE
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -73,10 +78,12 @@ class Memory:
     """Whether there was a restore after the newest snapshot."""
     state: str = ""
     """The state of the tests from which the cluster comes, if any."""
+    parts: list = field(default_factory=list)
 
 
 class Cluster:
-    def __init__(self, seed, lane, state=""):
+    def __init__(self, seed, lane, state="", parts=()):
+        self._servers = ExitStack()
         self._seed = seed
         self.shape, self.folder = seeds.shape(seed, state), STATE.resolve() / "soak" / str(seed)
         self.kubeconfig = self.folder / "kubeconfig"
@@ -85,9 +92,14 @@ class Cluster:
         groups = {"control_plane": [*hosts.servers[: self.most_planes]], "workers": [hosts.workers[0]]}
         if self.shape.topology == "external":
             groups["etcd"] = [*hosts.servers[self.most_planes :]]
-        if self.shape.endpoint in ("balancer", "virtual_ip"):
+        if self.shape.endpoint in ("balancer", "virtual_ip") and stack.KUBE_VIP not in parts:
             groups["load_balancers"] = [hosts.balancer]
-        self.memory = Memory(lane, groups, self.shape.endpoint, encrypted=self.shape.hardened, state=state)
+        self.memory = Memory(
+            lane, groups, self.shape.endpoint, encrypted=self.shape.hardened, state=state, parts=[*parts]
+        )
+
+    def close(self) -> None:
+        self._servers.close()
 
     def save(self):
         (self.folder / "memory.json").write_text(
@@ -116,6 +128,22 @@ class Cluster:
     @property
     def bundle(self) -> Path | None:
         return self.folder.parent / f"bundle-{self.memory.lane}" if self.shape.bundle else None
+
+    @property
+    def has_kube_vip(self) -> bool:
+        return stack.KUBE_VIP in self.memory.parts
+
+    @property
+    def _stack(self) -> list[str]:
+        return [part for part in self.memory.parts if part in stack.PARTS]
+
+    @functools.cached_property
+    def _containerd_2(self) -> dict[str, str]:
+        """Serve its archive, and return the variables for it."""
+        folder = Path(self._servers.enter_context(TemporaryDirectory()))
+        release = containerd2.pack(folder)
+        url = self._servers.enter_context(served(folder / "server"))
+        return {"cluster_containerd_url": url, "cluster_container_runtime_version": release}
 
     @property
     def planes(self):
@@ -162,7 +190,9 @@ class Cluster:
         interruptions.reinstall(*names)
         if 6 in self.shape.families:
             lab("imitate", "ipv6", *names)
-        if self.shape.bundle and (nodes := [name for name in names if HOSTS[name].runs_containers]):
+        nodes = [name for name in names if HOSTS[name].runs_containers]
+        import_images(nodes, stack.archives(self._stack))
+        if self.shape.bundle and nodes:
             lab("imitate", "no-images", *nodes)
 
     def read(self, name, path):
@@ -210,6 +240,7 @@ class Cluster:
     def _variables(self, usual):
         shape, memory = self.shape, self.memory
         virtual = "load_balancers" in memory.groups and shape.endpoint != "balancer"
+        virtual = virtual or self.has_kube_vip
         given = {
             "cluster_kubeconfig_path": str(self.kubeconfig),
             "cluster_kubernetes_version": memory.version,
@@ -236,8 +267,12 @@ class Cluster:
             given["cluster_encryption"] = "aescbc"
         if shape.bundle:
             given |= {"cluster_bundle": str(self.bundle), "cluster_bundle_images": [IMAGE]}
+        given["cluster_kubeadm_skip_phases"] = [*usual["cluster_kubeadm_skip_phases"]]
+        stack.add_variables(given, self._stack)
+        if CONTAINERD_2 in memory.parts:
+            given |= self._containerd_2
         if shape.charts:
-            given["cluster_charts"] = [charts.sample()]
+            given["cluster_charts"] = [*given.get("cluster_charts", ()), charts.sample()]
             given["cluster_control_plane_schedulable"] = True  # for its pod, while the only worker is drained
         return given
 

@@ -31,14 +31,14 @@ def live(plan):
     if plan.lane not in LANES:
         return f"LANE: found {plan.lane}, expected one of {[*LANES]}"
     interruptions.require_own_lab()
-    cluster = Cluster(plan.seed, plan.lane, plan.state)
+    cluster = Cluster(plan.seed, plan.lane, plan.state, plan.parts)
     uses_running_cluster = plan.first and not plan.checkpoint
     if uses_running_cluster:
         try:
             cluster.load()
         except FileNotFoundError:
             return f"Seed {plan.seed} has no cluster. Start without FROM."
-        plan = replace(plan, lane=cluster.memory.lane, state=cluster.memory.state)
+        plan = replace(plan, lane=cluster.memory.lane, state=cluster.memory.state, parts=cluster.memory.parts)
     os.environ["LAB_SERVERS"] = " ".join(cluster.lane.servers)  # they get more processor time than workers
     cluster.folder.mkdir(parents=True, exist_ok=True)
     lanes = set(LANES) if plan.state or plan.checkpoint else {plan.lane}
@@ -54,6 +54,7 @@ def live(plan):
             if uses_running_cluster and claim.read().split()[-1:] != [str(plan.seed)]:
                 return f"Another seed has replaced the cluster of seed {plan.seed}. Start without FROM."
             print(plan.seed, file=claim, flush=True)
+        stack.callback(cluster.close)
         return Life(cluster, plan, other_lanes=set(LANES) - lanes).report()
 
 

@@ -6,9 +6,10 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
+import parts
 import seeds
 from steps import Step
 
@@ -25,6 +26,7 @@ class Plan:
         versions: the value of KUBERNETES_VERSION.
         state: the state of the tests that takes the place of the build.
         checkpoint: the saved state with the cluster from before the step ``first``.
+        parts: see parts.py.
     """
 
     seed: int
@@ -34,10 +36,12 @@ class Plan:
     versions: str
     state: str = ""
     checkpoint: str = ""
+    parts: list[str] = field(default_factory=list)
 
     def command(self, last: int) -> str:
         """Return the command for the steps up to this number."""
-        start = f"STATE={self.state}" if self.state else f"LANE={self.lane}"
+        chosen = "+".join(self.parts) or parts.NONE
+        start = f"STATE={self.state}" if self.state else f"LANE={self.lane} PARTS={chosen}"
         steps = " ".join(map(str, self.steps[:last]))
         return f"make soak SEED={self.seed} {start} KUBERNETES_VERSION={self.versions} REPLAY='{steps}'"
 
@@ -55,6 +59,8 @@ def read(saved: Path, variables: Mapping[str, str] = os.environ) -> Plan:
         return int(text)
 
     state = variables.get("STATE", "")
+    if state and variables.get("PARTS"):
+        raise ValueError(f"PARTS: the state {state} decides this. Leave it out.")
     replay = [Step.parse(text) for text in variables.get("REPLAY", "").split()]
     if state and state not in seeds.STATE_SHAPES:
         plan = _of_checkpoint(saved, state)
@@ -70,7 +76,8 @@ def read(saved: Path, variables: Mapping[str, str] = os.environ) -> Plan:
     steps, first = replay or seeds.steps(seed, number("STEPS", 10)), number("FROM", 0)
     if first > len(steps):
         raise ValueError(f"FROM: found {first}, expected at most {len(steps)}, which is the number of steps")
-    return Plan(seed, lane, steps, first, versions, state)
+    chosen = [] if state else parts.choose(seed, seeds.shape(seed), variables)
+    return Plan(seed, lane, steps, first, versions, state, parts=chosen)
 
 
 def _of_checkpoint(saved: Path, name: str) -> Plan:

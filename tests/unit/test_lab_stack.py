@@ -18,7 +18,7 @@ def test_missing_images_are_named(monkeypatch, tmp_path):
     monkeypatch.setenv("STACK", "calico")
     monkeypatch.setenv("NETWORK_IMAGES", str(tmp_path))
     with pytest.raises(LabError, match=f"{tmp_path}/calico"):
-        stack.archives()
+        stack.archives(stack.chosen())
 
 
 def test_inventory_for_kube_vip_has_no_load_balancers(monkeypatch, tmp_path):

@@ -7,6 +7,7 @@ No package has their images, so they come from the folder NETWORK_IMAGES.
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -34,9 +35,9 @@ def folder(part: str) -> Path:
     return Path(os.environ.get("NETWORK_IMAGES", ""), part).resolve()
 
 
-def archives() -> list[Path]:
-    """Return the images of the chosen parts."""
-    return [path for part in chosen() if part != NO_KUBE_PROXY for path in _required(part, "*.tar")]
+def archives(parts: Sequence[str]) -> list[Path]:
+    """Return the images of these parts."""
+    return [path for part in parts if part != NO_KUBE_PROXY for path in _required(part, "*.tar")]
 
 
 def fingerprint() -> str:
@@ -45,9 +46,9 @@ def fingerprint() -> str:
     return "\n".join(f"{path} {path.stat().st_size} {path.stat().st_mtime_ns}" for path in files)
 
 
-def add_variables(variables: dict[str, Any]) -> None:
-    """Change the variables of the lab's inventory for the chosen parts."""
-    for part in chosen():
+def add_variables(variables: dict[str, Any], parts: Sequence[str]) -> None:
+    """Change the variables of the lab's inventory for these parts."""
+    for part in parts:
         if part == KUBE_VIP:
             variables["cluster_virtual_ip_provider"] = KUBE_VIP
         elif part == NO_KUBE_PROXY:

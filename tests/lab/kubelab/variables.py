@@ -49,7 +49,7 @@ def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
     if release.minor >= 31 and "memory" in cgroups.hierarchies():
         found["cluster_kubelet_configuration"]["failCgroupV1"] = False
         found["cluster_kubeadm_ignore_preflight_errors"] += ["SystemVerification"]
-    stack.add_variables(found)
+    stack.add_variables(found, stack.chosen())
     return found
 
 

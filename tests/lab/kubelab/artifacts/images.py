@@ -191,7 +191,7 @@ wait %1
 def store(cache: Cache, log: Path, base: Artifact, releases: Sequence[Release]) -> Artifact:
     """A containerd data directory with the imported and unpacked images of these releases and of STACK."""
     images = archives(cache, log, releases)
-    more = sorted({path.parent for path in stack.archives()})
+    more = sorted({path.parent for path in stack.archives(stack.chosen())})
 
     def build(target: Path, log: Path) -> None:
         folder = target / "containerd"
@@ -207,5 +207,5 @@ def store(cache: Cache, log: Path, base: Artifact, releases: Sequence[Release]) 
             )
 
     ingredients = {"images": images.key, "base": base.key, "script": _IMPORT}
-    ingredients |= {str(path): str(path.stat().st_mtime_ns) for path in stack.archives()}
+    ingredients |= {str(path): str(path.stat().st_mtime_ns) for path in stack.archives(stack.chosen())}
     return Artifact("image-store", "containerd's store with all images unpacked", build, ingredients)
