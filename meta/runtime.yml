@@ -81,6 +81,7 @@ action_groups:
     - operation
     - pki_export
     - pki_import
+    - pod_addresses
     - pod_bridge
     - pod_probe
     - reboot_info

@@ -55,6 +55,9 @@
 - name: Report no success after the loss of a host
   ansible.builtin.import_playbook: phases/recover_gate.yml
 
+- name: Restart pods with stale addresses
+  ansible.builtin.import_playbook: phases/recover_pod_addresses.yml
+
 - name: Report the repair
   # The other hosts only show whether they have failed. An inventory can have a node with the name localhost.
   hosts: >-

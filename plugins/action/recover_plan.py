@@ -52,6 +52,7 @@ _GROUPS = {
     recover.START: "recover_start_api_server",
     recover.RENEW: "recover_kubelet_certificate",
     recover.RENUMBER: "recover_pod_range",
+    recover.RESTART_PODS: "recover_pod_addresses",
     recover.UPLOAD: "recover_config_maps",
 }
 

@@ -66,8 +66,9 @@ def main() -> None:
         former = bridge.ranges()
         if all(used == pod_range for used in former if (":" in used) == (":" in pod_range)):
             module.exit_json(changed=False, pods=[])
-        pods = bridge.pods().values() if module.check_mode else bridge.replace(pod_range)
-    module.exit_json(changed=True, pods=sorted(pods), diff=difference(NAME, ", ".join(former), pod_range))
+        sandboxes = bridge.sandboxes() if module.check_mode else bridge.replace(pod_range)
+    pods = sorted(sandbox.pod for sandbox in sandboxes)
+    module.exit_json(changed=True, pods=pods, diff=difference(NAME, ", ".join(former), pod_range))
 
 
 if __name__ == "__main__":

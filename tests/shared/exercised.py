@@ -100,6 +100,7 @@ BY_FILE = {
     "tests/variants/test_certificates.py": ("pki_export", "pki_import"),
     "tests/variants/test_firewall_open.py": ("host_firewall",),
     "tests/virtual_ip/test_kube_vip.py": ("kube_vip_handover", "kube_vip_upgrade"),
+    "tests/networks/test_calico_restore.py": ("pod_addresses",),
     "tests/networks/test_upgrade.py": ("network_agent",),
 }
 """If all tests of such a file pass, it must have run these. A unit test checks that none is missing."""

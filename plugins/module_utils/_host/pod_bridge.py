@@ -14,7 +14,8 @@ from ansible.module_utils.basic import AnsibleModule
 from .._common import constants, wait
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
-from . import container_runtimes, machine, programs
+from . import machine
+from .sandboxes import Sandbox, Sandboxes
 
 NAME = "cni0"
 
@@ -30,37 +31,30 @@ class PodBridge:
 
     def __init__(self, module: AnsibleModule, cri_socket: str | None) -> None:
         self._module = module
-        self._crictl = [programs.find("crictl") or "crictl", "--timeout=60s"]
-        if cri_socket:
-            self._crictl.append(f"--runtime-endpoint=unix://{container_runtimes.socket_path(cri_socket)}")
+        self._sandboxes = Sandboxes(module, cri_socket, _CODE)
 
     def ranges(self) -> list[str]:
         if not os.path.exists(f"/sys/class/net/{NAME}"):
             return []
         return machine.bridge_subnets(json.loads(self._run("ip", "-json", "address", "show", NAME)))
 
-    def pods(self) -> dict[str, str]:
-        """Return the names of the running pods with an address of the bridge, by the ID of their sandbox."""
+    def sandboxes(self) -> list[Sandbox]:
+        """Return the running ones with an address of the bridge."""
         ranges = [ipaddress.ip_network(text) for text in self.ranges()]
-        pods = {}
-        for sandbox in self._run(*self._crictl, "pods", "--quiet", "--state=ready").split():
-            status = json.loads(self._run(*self._crictl, "inspectp", sandbox))["status"]
-            address = (status.get("network") or {}).get("ip")
-            if address and any(ipaddress.ip_address(address) in pod_range for pod_range in ranges):
-                pods[sandbox] = "{namespace}/{name}".format(**status["metadata"])
-        return pods
+        return [
+            sandbox
+            for sandbox in self._sandboxes.with_address()
+            if any(ipaddress.ip_address(sandbox.address) in pod_range for pod_range in ranges)
+        ]
 
-    def replace(self, pod_range: str) -> list[str]:
-        """Return the stopped pods. The bridge goes last, so that the next run finds an interrupted repair."""
+    def replace(self, pod_range: str) -> list[Sandbox]:
+        """Return the stopped sandboxes. The bridge goes last, so that the next run finds an interrupted repair."""
         self._wait_for_configuration(pod_range)
-        pods = self.pods()
-        for sandbox in pods:
-            # The end of a sandbox would kill its containers at once.
-            if containers := self._run(*self._crictl, "ps", "--quiet", f"--pod={sandbox}").split():
-                self._run(*self._crictl, "stop", f"--timeout={_GRACE_SECONDS}", *containers)
-            self._run(*self._crictl, "stopp", sandbox)
+        sandboxes = self.sandboxes()
+        for sandbox in sandboxes:
+            self._sandboxes.stop(sandbox, _GRACE_SECONDS)
         self._run("ip", "link", "delete", NAME)
-        return list(pods.values())
+        return sandboxes
 
     def _wait_for_configuration(self, pod_range: str) -> None:
         """With the former one, the stopped pods would get addresses of the former range again."""

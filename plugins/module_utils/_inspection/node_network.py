@@ -17,9 +17,10 @@ from typing import Any
 
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, verified_context
-from .._host import commands
-from .._kubernetes import kubeconfig
-from .._networks import descriptions
+from .._host import commands, own_node
+from .._kubernetes import kubeconfig, pods
+from .._networks import descriptions, reservations
+from . import probes
 
 
 @dataclass(frozen=True)
@@ -30,11 +31,13 @@ class NodeNetwork:
         name: see ``descriptions``. It is empty for another network.
         tunnels: what they send between the hosts, such as ``4789/udp``.
         file_faults: by path, what is wrong with a file that the plugin needs for each pod.
+        stale_pods: those that use an address which Calico has not reserved.
     """
 
     name: str = ""
     tunnels: list[str] = field(default_factory=list)
     file_faults: dict[str, str] = field(default_factory=dict)
+    stale_pods: list[str] = field(default_factory=list)
 
 
 def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork:
@@ -49,7 +52,16 @@ def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork
         faults[name_file] = "no such file"
     if network.kubeconfig and json.dumps(network.kubeconfig) in settings:
         faults[network.kubeconfig] = why_refused(network.kubeconfig, timeout)
-    return NodeNetwork(network.name, tunnels(network, _links()), {path: why for path, why in faults.items() if why})
+    file_faults = {path: why for path, why in faults.items() if why}
+    stale_pods = _stale_pods(timeout) if reservations.are_in_api(plugins) else []
+    return NodeNetwork(network.name, tunnels(network, _links()), file_faults, stale_pods)
+
+
+def _stale_pods(timeout: float) -> list[str]:
+    try:
+        return reservations.stale_pods(pods.on_node(probes.as_kubelet(timeout), own_node.identity()))
+    except (RequestFailed, ValueError):
+        return []  # the probes report an API that does not answer
 
 
 def _required_name_file(network: descriptions.Network, plugins: Sequence[Mapping[str, Any]]) -> str:

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import Pod
-from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions, reservations
 
 from .finding import FAIL, WARN, Finding, State, check
 
@@ -65,6 +65,15 @@ def pools(state: State) -> Iterator[Finding]:
         if network and network.out_of_addresses and re.search(network.out_of_addresses, group["cause"]):
             subject, found = f"address pool of {network.title}", "no free address"
             yield Finding(FAIL, Problem(host, subject, found, "one for each pod", network.more_addresses, POOL))
+
+
+@check(reservations.CODE, "addresses of pods", "none that Calico considers free")
+def pod_addresses(state: State) -> Iterator[Finding]:
+    action = "Calico can give these addresses to other pods or nodes. Run recover.yml, which restarts the pods."
+    for host, observed in state.hosts.items():
+        if names := observed.pod_network.stale_pods:
+            found, expected = "addresses without a reservation", "those that Calico has reserved for them"
+            yield Finding(WARN, Problem(host, f"pods {some(names)}", found, expected, action, reservations.CODE))
 
 
 @check(ADDRESS, "addresses of nodes in the pod network", "none that is shared or out of date")
@@ -149,4 +158,4 @@ def cut_off_hosts(paths: Mapping[tuple[str, str], bool]) -> set[str]:
     return suspects.intersection(*failed) or suspects
 
 
-ALL = (plugin_files, pools, addresses, tunnels)
+ALL = (plugin_files, pools, pod_addresses, addresses, tunnels)

@@ -55,6 +55,7 @@ LOST_CERTIFICATE = "lost certificate"
 LOST_CONFIG_MAP = "lost ConfigMap"
 LOST_LABEL = "lost label"
 STALE_POD_RANGE = "stale pod range"
+STALE_POD_ADDRESS = "stale pod address"
 STOPS_ROTATION = "stops the CA rotation"
 CHANGED = "changed settings"
 
@@ -70,6 +71,7 @@ START = "start API server"
 STOP = "stop API server"
 RENEW = "renew kubelet certificate"
 RENUMBER = "renumber pods"
+RESTART_PODS = "restart pods"
 UPLOAD = "create ConfigMap"
 BUILD = "run site.yml"
 
@@ -154,6 +156,7 @@ class Action:
             STOP: f"stop the API server on {self.on}, because {self.title}",
             RENEW: f"give the kubelet of {self.on} a new certificate",
             RENUMBER: f"restart the pods of {self.on} with addresses from its present range",
+            RESTART_PODS: f"restart {self.title} on {self.on} with reserved addresses",
             UPLOAD: f"create the ConfigMap {self.title} from the inventory",
             START: f"start the API server on {self.on}",
             BUILD: "run site.yml",
@@ -679,6 +682,9 @@ def _report_small_repairs(diagnosis: _Diagnosis) -> None:
     for host, pod_range in small.pod_ranges.items():
         evidence = f"its Node object has {pod_range}, and its bridge has another range"
         diagnosis.report(STALE_POD_RANGE, host, evidence, "The run restarts its pods with new addresses.")
+    for host, names in small.stale_pods.items():
+        evidence = f"Calico has not reserved the addresses of {some(names)}"
+        diagnosis.report(STALE_POD_ADDRESS, host, evidence, "The run restarts these pods at its end, one at a time.")
     for name in small.config_maps.values():
         diagnosis.report(LOST_CONFIG_MAP, CLUSTER, f"{name} is missing", "The run creates it from the inventory.")
     for one in small.obstacles:
@@ -724,6 +730,7 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
     made.actions += [Action(DELETE_NODE, name, name, api_host) for name in sorted(diagnosis.nodes_out)]
     made.actions += [Action(RENEW, host, host, host) for host in made.small.kubelets]
     made.actions += [Action(RENUMBER, host, host, host) for host in made.small.pod_ranges]
+    made.actions += [Action(RESTART_PODS, host, some(names), host) for host, names in made.small.stale_pods.items()]
     made.actions += [Action(UPLOAD, phase, name, api_host) for phase, name in made.small.config_maps.items()]
     made.endpoints = sorted({url for member in left if member.healthy for url in member.client_urls})
     made.actions.append(Action(BUILD, "", "", ""))

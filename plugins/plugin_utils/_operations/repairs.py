@@ -13,6 +13,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import reservations
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
 from .._health import drift
@@ -40,6 +41,7 @@ class Repairs:
         hosts: by host, the kernel settings and services that site.yml sets again.
         labels: control planes that site.yml marks again.
         pod_ranges: by host with a stale bridge, the range of its Node object.
+        stale_pods: by host, the pods that restart to get an address that Calico has reserved.
         obstacles: why the run does not create missing ConfigMaps again.
     """
 
@@ -48,13 +50,19 @@ class Repairs:
     hosts: dict[str, list[str]] = field(default_factory=dict)
     labels: list[str] = field(default_factory=list)
     pod_ranges: dict[str, str] = field(default_factory=dict)
+    stale_pods: dict[str, list[str]] = field(default_factory=dict)
     obstacles: list[Problem] = field(default_factory=list)
 
     def covers(self, problem: Problem) -> bool:
         """Whether the run repairs this finding."""
         if problem.code == "MissingConfigMap":
             return problem.subject.removeprefix("ConfigMap ") in self.config_maps.values()
-        repaired = {"CertificateExpired": self.kubelets, "RoleLabel": self.labels, pod_ranges.CODE: [*self.pod_ranges]}
+        repaired = {
+            "CertificateExpired": self.kubelets,
+            "RoleLabel": self.labels,
+            pod_ranges.CODE: [*self.pod_ranges],
+            reservations.CODE: [*self.stale_pods],
+        }
         return problem.host in repaired.get(problem.code, self.hosts if problem.code in ("Swap", "ChangedHost") else ())
 
     def applied(self, host: str, look: Observation) -> Observation:
@@ -83,6 +91,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], api_host: str
         hosts={host: names for host, look in state.looks.items() if (names := host_changes.since_preparation(look))},
         labels=[one.problem.host for one in drift.role_labels.function(state)],
         pod_ranges=_new_pod_ranges(state),
+        stale_pods={host: names for host, health in state.hosts.items() if (names := health.pod_network.stale_pods)},
         obstacles=obstacles,
     )
 

@@ -62,6 +62,7 @@ AWAITED = {
     "node_ready": "a Ready node",
     "node_security": "the kubelet's certificate",
     "package": _PACKAGES,
+    "pod_addresses": "restarted pods to be Ready",
     "pod_probe": "the start of the probe pods, or answers to their requests",
     "upgrade_settings": "the images of the new version",
     "reboot": "the host to start again",

@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import by_value, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
@@ -78,8 +79,14 @@ def steps(made: Restore) -> list[str]:
         f"restart the kubelet on {listed(sorted(made.staying))}; the applications keep running": made.staying,
         f"join {listed(joining)}": joining,
         "apply the rest of the inventory, such as labels and charts, and verify the cluster": True,
+        "restart each pod that has got another address from Calico since the snapshot": _keeping_calico_pods(made),
     }
     return [step for step, is_needed in found.items() if is_needed]
+
+
+def _keeping_calico_pods(made: Restore) -> set[str]:
+    networks = {host: look.health.pod_network.name for host, look in made.looks.items() if look.health}
+    return {host for host in made.nodes.keys() - made.losing.keys() if networks.get(host) == descriptions.CALICO.name}
 
 
 def of_host(wanted: Wanted, host: str, look: Observation) -> dict[str, Any]:
@@ -157,6 +164,7 @@ def groups(made: Restore) -> dict[str, list[str]]:
         "restore_saves": {made.saves},
         "restore_cleared": {*made.cleared},
         "restore_staying": made.staying,
+        "recover_pod_addresses": _keeping_calico_pods(made),
     }
     return {
         host: [

@@ -183,6 +183,14 @@ def test_any_operation_can_follow_a_finished_or_a_killed_one(first):
             live(Step(first, "killed", second, pick=number % 2))
 
 
+@pytest.mark.parametrize("operation", sorted(OPERATIONS.keys() - WITHOUT_EFFECT - {"reset"}))
+def test_restore_goes_back_to_before_any_operation(operation):
+    user = live()
+    former_etcd = user.cluster.stored.etcd
+    user.take(Step(operation, "undone"))
+    assert user.cluster.stored.etcd != former_etcd, user
+
+
 @seed(1)
 @settings(max_examples=25, database=None)
 @given(st.lists(steps(), min_size=2, max_size=4))

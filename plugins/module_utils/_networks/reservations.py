@@ -1,0 +1,53 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Pods that use another address than Calico has reserved for them. Pure.
+
+Calico keeps its reservations in the API, and a pod gets a new one with each sandbox, such as after a reboot. A restore
+brings back the former one. Calico can then give the pod's address, or its whole block, to others.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from .._common.https_json import Document
+from .._kubernetes import pods
+from .._kubernetes.client import is_ready
+
+CODE = "StalePodAddress"
+
+# Calico's plugin writes it with each reservation. A kubelet may read this, but not the IPAMBlocks.
+_ANNOTATION = "cni.projectcalico.org/podIPs"
+
+
+def are_in_api(plugins: Iterable[Mapping[str, Any]]) -> bool:
+    """With host-local, as in Canal, the node keeps them."""
+    return any((plugin.get("ipam") or {}).get("type") == "calico-ipam" for plugin in plugins)
+
+
+def reserved(pod: Document) -> list[str]:
+    text = pod["metadata"].get("annotations", {}).get(_ANNOTATION, "")
+    return [subnet.partition("/")[0] for subnet in text.split(",") if subnet]
+
+
+def is_stale(pod: Document, address: str) -> bool:
+    if not address or not pods.is_active(pod) or pod["spec"].get("hostNetwork"):
+        return False
+    return bool(reserved(pod)) and address not in reserved(pod)
+
+
+def stale_pods(listed: Iterable[Document]) -> list[str]:
+    """While a pod restarts, its status lags behind the annotation. So only Ready pods count."""
+    return sorted(pods.title(pod) for pod in listed if is_ready(pod) and is_stale(pod, pod["status"].get("podIP", "")))
+
+
+def has_restarted(before: Document, pod: Document) -> bool:
+    """Whether the pod is Ready with new containers and a reserved address."""
+    has_new_containers = not _container_ids(before) & _container_ids(pod)
+    return has_new_containers and is_ready(pod) and pod["status"].get("podIP") in reserved(pod)
+
+
+def _container_ids(pod: Document) -> set[str]:
+    return {status.get("containerID", "") for status in pod["status"].get("containerStatuses", ())}
