@@ -5,10 +5,22 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
+    - name: End a run that has lost a host or its lease
+      kubeadm.ha.operation:
+        step: gate
+
     - name: Restart the pods that have another address
       kubeadm.ha.pod_addresses:
         cri_socket: "{{ __cluster_plan_observation.cri_socket | default(omit, true) }}"
       register: __recover_restarted
+
+    # A restore has reached its aim without this play, so it only warns.
+    - name: Fail if a planned repair is not complete
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }}: pod {{ __recover_restarted.pods | last }}: found that it is not Ready after its restart,
+          expected a Ready pod [StalePodAddress]. Repair it, and run the same command again.
+      when: not __recover_restarted.complete and 'restart pods' in recover_made.actions | map(attribute='kind')
 
     # The next node may have the last working pod of the same application.
     - name: Leave the other nodes alone if a pod has not come back

@@ -129,6 +129,7 @@
 - name: Serve the new endpoint with kube-vip
   hosts: plan_node_endpoint:&plan_kube_vip
   gather_facts: false
+  serial: 1 # an image that fails on one host is not tried on the next
   any_errors_fatal: true
   tasks:
     - name: Add the kube-vip pod

@@ -240,6 +240,7 @@ def groups(wanted: recover.Wanted, made: recover.Recovery, ask: recover.Ask, *, 
         for group, members in {
             "recover_stop_api_server": wanted.control_plane,
             "recover_kubelets": wanted.control_plane | wanted.workers,
+            "recover_pod_addresses": set() if wanted.network == "bridge" else wanted.control_plane | wanted.workers,
             "recover_start_api_server": wanted.control_plane - recover.member_hosts(wanted),
         }.items():
             for host in hosts & members:

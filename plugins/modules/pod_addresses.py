@@ -15,6 +15,7 @@ description:
   - Restarts one such pod after the other, with its own grace period and without its C(preStop) hook. It stays on the
     node, and keeps its volumes.
   - If a pod was Ready and does not become so again, the module warns, and restarts no further one.
+  - Leaves pods alone whose restart policy is not C(Always), such as those of Jobs.
   - Does nothing on a node without Calico's address management.
 requirements:
   - crictl
@@ -72,20 +73,24 @@ def pods_by_uid() -> dict[str, Document]:
     return {pod["metadata"]["uid"]: pod for pod in pods.on_node(probes.as_kubelet(10), own_node.identity())}
 
 
-def stale(runtime: Sandboxes) -> dict[Sandbox, Document]:
+def stale(runtime: Sandboxes) -> list[Sandbox]:
     if not reservations.are_in_api(network.plugins()):
-        return {}
+        return []
     # In this order, the annotation of a pod is never older than its sandbox.
     sandboxes, known = runtime.with_address(), pods_by_uid()
-    return {
-        sandbox: known[sandbox.pod_uid]
+    return [
+        sandbox
         for sandbox in sandboxes
         if sandbox.pod_uid in known and reservations.is_stale(known[sandbox.pod_uid], sandbox.address)
-    }
+    ]
 
 
-def restart(runtime: Sandboxes, sandbox: Sandbox, before: Document, seconds: int) -> bool:
+def restart(runtime: Sandboxes, sandbox: Sandbox, seconds: int) -> bool:
     """Return whether the pod is back in time."""
+    # The restarts of other pods may have taken minutes.
+    before = pods_by_uid().get(sandbox.pod_uid)
+    if not before or not pods.is_active(before):
+        return True
 
     def is_back() -> bool:
         pod = pods_by_uid().get(sandbox.pod_uid)
@@ -97,7 +102,7 @@ def restart(runtime: Sandboxes, sandbox: Sandbox, before: Document, seconds: int
 
 def not_back(sandbox: Sandbox) -> Problem:
     found = "that it is not Ready after its restart for a new address"
-    action = "The run restarts no further pod. See `kubectl describe pod`, and then run recover.yml without a snapshot."
+    action = "The run restarts no further pod. Repair this one first, and then run recover.yml without a snapshot."
     return Problem(own_node.identity(), f"pod {sandbox.pod}", found, "a Ready pod", action, reservations.CODE)
 
 
@@ -109,9 +114,9 @@ def main() -> None:
     runtime = Sandboxes(module, module.params["cri_socket"], reservations.CODE)
     restarted, complete = [], True
     with reported(module):
-        for sandbox, pod in stale(runtime).items():
+        for sandbox in stale(runtime):
             restarted.append(sandbox.pod)
-            if not module.check_mode and not restart(runtime, sandbox, pod, module.params["timeout_seconds"]):
+            if not module.check_mode and not restart(runtime, sandbox, module.params["timeout_seconds"]):
                 module.warn(str(not_back(sandbox)))
                 complete = False
                 break

@@ -280,10 +280,10 @@ def two_nodes(folder, control_plane, worker, *, own=None, inventory=INVENTORY, *
 
 
 @contextlib.contextmanager
-def served(folder):
+def served(folder, port=0):
     """The URL at which the lab's hosts can download the files of a folder."""
     handler = functools.partial(SimpleHTTPRequestHandler, directory=folder)
-    with ThreadingHTTPServer((settings.CONTROLLER_ADDRESS, 0), handler) as server:
+    with ThreadingHTTPServer((settings.CONTROLLER_ADDRESS, port), handler) as server:
         threading.Thread(target=server.serve_forever).start()
         try:
             yield f"http://{settings.CONTROLLER_ADDRESS}:{server.server_port}"

@@ -142,7 +142,8 @@ class Cluster:
         """Serve its archive, and return the variables for it."""
         folder = Path(self._servers.enter_context(TemporaryDirectory()))
         release = containerd2.pack(folder)
-        url = self._servers.enter_context(served(folder / "server"))
+        # With another URL, a soak that continues would prepare all nodes again.
+        url = self._servers.enter_context(served(folder / "server", port=18200 + self.memory.lane))
         return {"cluster_containerd_url": url, "cluster_container_runtime_version": release}
 
     @property

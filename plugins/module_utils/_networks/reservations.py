@@ -35,12 +35,14 @@ def reserved(pod: Document) -> list[str]:
 def is_stale(pod: Document, address: str) -> bool:
     if not address or not pods.is_active(pod) or pod["spec"].get("hostNetwork"):
         return False
+    if pod["spec"].get("restartPolicy", "Always") != "Always":
+        return False  # it ends by itself, and would lose its work
     return bool(reserved(pod)) and address not in reserved(pod)
 
 
 def stale_pods(listed: Iterable[Document]) -> list[str]:
-    """While a pod restarts, its status lags behind the annotation. So only Ready pods count."""
-    return sorted(pods.title(pod) for pod in listed if is_ready(pod) and is_stale(pod, pod["status"].get("podIP", "")))
+    running = (pod for pod in listed if pod["status"].get("phase") == "Running")
+    return sorted(pods.title(pod) for pod in running if is_stale(pod, pod["status"].get("podIP", "")))
 
 
 def has_restarted(before: Document, pod: Document) -> bool:

@@ -11,6 +11,7 @@ def pod(reserved, address, *, ready="True", container="first", **spec):
         "metadata": {"namespace": "shop", "name": "cart", "annotations": {"cni.projectcalico.org/podIPs": reserved}},
         "spec": spec,
         "status": {
+            "phase": "Running",
             "podIP": address,
             "conditions": [{"type": "Ready", "status": ready}],
             "containerStatuses": [{"containerID": container}],
@@ -24,7 +25,8 @@ def pod(reserved, address, *, ready="True", container="first", **spec):
         (pod("10.244.0.1/32", "10.244.0.1"), False),
         (pod("10.244.0.11/32", "10.244.0.1"), True),
         (pod("10.244.0.1/32,fd00::1/128", "fd00::1"), False),
-        (pod("10.244.0.2/32", "10.244.0.1", ready="False"), False),
+        (pod("10.244.0.2/32", "10.244.0.1", ready="False"), True),
+        (pod("10.244.0.2/32", "10.244.0.1", restartPolicy="OnFailure"), False),
         (pod("10.244.0.2/32", "192.0.2.1", hostNetwork=True), False),
         (pod("", "10.244.0.1"), False),
     ],
