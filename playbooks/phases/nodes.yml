@@ -7,12 +7,13 @@
   roles:
     - role: kubeadm.ha.preflight
       preflight_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
-      preflight_more_packages: >-
-        {{ cluster_plan_made.hosts[inventory_hostname].packages + cluster_plan_made.hosts[inventory_hostname].kernel_packages
-        + ([] if container_runtime_repository or cluster_plan_made.hosts[inventory_hostname].has_runtime
-        or cluster_plan_made.hosts[inventory_hostname].upstream_runtime else container_runtime_packages) }}
       preflight_hosts: "{{ cluster_plan_made.addresses }}"
       preflight_hosts_complete: "{{ cluster_plan_made.is_complete }}"
+      vars:
+        __preflight_planned_packages: >-
+          {{ cluster_plan_made.hosts[inventory_hostname].packages + cluster_plan_made.hosts[inventory_hostname].kernel_packages
+          + ([] if container_runtime_repository or cluster_plan_made.hosts[inventory_hostname].has_runtime
+          or cluster_plan_made.hosts[inventory_hostname].upstream_runtime else container_runtime_packages) }}
     - role: kubeadm.ha.container_runtime
       container_runtime_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
       container_runtime_version: "{{ cluster_plan_made.hosts[inventory_hostname].runtime_version }}"

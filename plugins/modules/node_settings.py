@@ -29,6 +29,7 @@ options:
   modules:
     description:
       - Kernel modules by name. The value is a path or a file system that exists when the kernel has the feature.
+        It can be empty.
     type: dict
     default: {}
   sysctls:
@@ -38,6 +39,13 @@ options:
       - With IPv6 forwarding, Linux drops a default route from router advertisements. So the module first sets
         C(accept_ra) to 2 for the interfaces that have such a route.
     type: dict
+    default: {}
+  sysctl_defaults:
+    description:
+      - Limits of the kernel to raise to these numbers. The module leaves one alone if it is higher, or if O(sysctls) or
+        another file in C(sysctl.d) sets it.
+    type: dict
+    version_added: 1.2.0
     default: {}
   iptables:
     description: The variant of iptables, ip6tables, arptables and ebtables. V(keep) does not change it.
@@ -99,7 +107,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed, file_change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms, settings
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms, settings, sysctl_defaults
 
 MODULES_CONF = "/etc/modules-load.d/kubeadm-ha.conf"
 SELINUX_CONF = "/etc/selinux/config"
@@ -159,10 +167,14 @@ class Settings:
     def modules(self, wanted: dict[str, str]) -> Iterator[Change]:
         """Load the modules of missing kernel features, now and after a reboot."""
         filesystems = (read_text("/proc/filesystems") or "").split()
-        for name, witness in sorted(wanted.items()):
-            if witness in filesystems or os.path.exists(witness) or os.path.isdir(f"/sys/module/{name}"):
+        for name, given in sorted(wanted.items()):
+            folder = f"/sys/module/{name.replace('-', '_')}"
+            witness = given or folder
+            if witness in filesystems or os.path.exists(witness) or os.path.isdir(folder):
                 continue
             code, text = self._run("modprobe", "--dry-run", name)
+            if code == 0 and self._run("modprobe", "--dry-run", "--first-time", name)[0] != 0:
+                continue  # it is built in, or loaded under another name
             # Check mode has not installed the package with the modules.
             if code != 0 and not (self._module.check_mode and platforms.kernel_packages()):
                 self.problems.append(
@@ -173,10 +185,10 @@ class Settings:
             self._loads = True
             yield Change(f"kernel module {name}", "absent", "loaded", lambda name=name: self._load(name))
         # systemd-modules-load fails for names without a module file, such as features that are built into the kernel.
-        loadable = [name for name in wanted if self._run("modprobe", "--dry-run", "--first-time", name)[0] == 0]
+        loadable = [name for name in wanted if "insmod " in self._run("modprobe", "--show-depends", name)[1]]
         loaded = [name for name in wanted if f"\n{name} " in "\n" + (read_text("/proc/modules") or "")]
         names = sorted({*loadable, *loaded})
-        if names:
+        if names or (wanted and os.path.exists(MODULES_CONF)):
             yield from file_change(MODULES_CONF, settings.modules_conf(names), 0o644)
 
     def sysctls(self, wanted: dict[str, object]) -> Iterator[Change]:
@@ -227,8 +239,14 @@ class Settings:
 
     @staticmethod
     def _write(path: str, value: object) -> None:
-        with open(path, "w", encoding="ascii") as stream:
-            stream.write(f"{value}\n")
+        try:
+            with open(path, "w", encoding="utf-8") as stream:
+                stream.write(f"{value}\n")
+        except OSError as error:
+            raise ChangeFailed(
+                f"{path}: found an error for the value {value} ({error.strerror}), expected none [CommandFailed]. "
+                "Correct the name or the value, and run again."
+            ) from error
 
     def iptables(self, variant: str) -> Iterator[Change]:
         """Let the plain names of the tools run this variant."""
@@ -290,6 +308,7 @@ def main() -> None:
             "swap": {"type": "bool", "default": True},
             "modules": {"type": "dict", "default": {}},
             "sysctls": {"type": "dict", "default": {}},
+            "sysctl_defaults": {"type": "dict", "default": {}},
             "iptables": {"type": "str", "choices": ["legacy", "nft", "keep"], "default": "keep"},
             "selinux": {"type": "str", "choices": ["permissive", "keep"], "default": "keep"},
             "selinux_booleans": {"type": "list", "elements": "str", "default": []},
@@ -302,12 +321,14 @@ def main() -> None:
     options, host = module.params, Settings(module)
     made: list[Change] = []
     try:
+        limits = {name: int(value) for name, value in options["sysctl_defaults"].items()}
         # All decisions come before the first change, so that a run does the same as check mode reports.
         wanted = [
             *([] if options["swap"] else host.swap()),
             # Modules come before sysctls, because br_netfilter adds the settings of the bridge.
             *host.modules(options["modules"]),
             *host.sysctls(options["sysctls"]),
+            *sysctl_defaults.changes(limits, options["sysctls"]),
             *([] if options["iptables"] == "keep" else host.iptables(options["iptables"])),
             *([] if options["selinux"] == "keep" else host.selinux()),
             *host.selinux_booleans(options["selinux_booleans"]),
@@ -320,7 +341,7 @@ def main() -> None:
             if not module.check_mode:
                 change.apply()
             made.append(change)
-    except (ChangeFailed, OSError) as error:
+    except (ChangeFailed, OSError, ValueError) as error:
         module.fail_json(msg=str(error), changes=[change.subject for change in made])
     module.exit_json(
         changed=bool(made), changes=[change.subject for change in made], diff=[change.diff() for change in made]

@@ -24,6 +24,8 @@ from . import container_runtimes, local_proxy, settings
 
 RECORD = "/var/lib/kubeadm.ha/prepared.json"
 INTERRUPTED = "an interrupted preparation"
+# The host does not show which of its settings come from the inventory. These are no secrets.
+_ADDITIONS = ("cluster_sysctls", "cluster_kernel_modules", "cluster_host_packages", "cluster_host_services")
 
 _RUNTIMES = container_runtimes.RUNTIMES.values()
 _PATHS = (
@@ -91,8 +93,18 @@ def write(wanted: str, plan: list[str], record: str = RECORD) -> None:
     """Record that this host was prepared with these settings and this plan."""
     salt = secrets.token_hex(16)
     kept = {"plan": plan, "salt": salt, "settings": _digests(wanted, salt), "state": state()}
+    kept["additions"] = {name: value for name, value in json.loads(wanted).items() if name in _ADDITIONS}
     os.makedirs(os.path.dirname(record), mode=0o700, exist_ok=True)
     write_atomic(record, json.dumps(kept, indent=1, sort_keys=True).encode(), 0o600)
+
+
+def additions(record: str = RECORD) -> dict[str, Any]:
+    """Return what the inventory has added to this host, as variables for an export."""
+    try:
+        kept = json.loads(read_text(record) or "")["additions"]
+        return {name: kept[name] for name in _ADDITIONS if name in kept}
+    except (ValueError, KeyError, TypeError):
+        return {}
 
 
 def _digests(wanted: str, salt: str) -> dict[str, str]:

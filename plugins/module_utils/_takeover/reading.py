@@ -22,6 +22,7 @@ from .._host import (
     kubespray_proxy,
     local_proxy,
     own_node,
+    preparation,
     programs,
     runtime_releases,
     settings,
@@ -79,6 +80,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "cni": sorted(map(os.path.basename, glob.glob(f"{constants.CNI_CONFIGURATIONS}/*.conf*"))),
         "swap": bool(settings.active_swaps(read_text("/proc/swaps") or "")),
         "selinux": (read_text("/sys/fs/selinux/enforce") or "").strip() == "1",
+        "additions": preparation.additions(),
         "hosts_entries": settings.HOSTS_BEGIN in (read_text("/etc/hosts") or ""),
     }
 

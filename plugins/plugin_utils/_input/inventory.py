@@ -32,6 +32,7 @@ from . import (
     entries,
     etcd_settings,
     forms,
+    host_additions,
     installation,
     kubeadm_input,
     limits,
@@ -243,7 +244,9 @@ class Inventory:
                 others = (one for one in self.groups["control_plane"] if (self.value(one, name) or []) != listed)
                 self._problems += [security.other_files(one, name, host) for one in others]
         for host in self.with_kubelet:
-            self._problems += cluster_input.check_repositories(host, self.values(host))
+            values = self.values(host)
+            self._problems += cluster_input.check_repositories(host, values)
+            self._problems += host_additions.check(host, values)
         never_empty = [name for name, variable in variables.VARIABLES.items() if not variable.can_be_empty]
         self._problems += [*self.hidden(never_empty), *self._unused()]
         for host in self.places():
@@ -516,6 +519,8 @@ class Inventory:
 
     def _lost_values(self) -> Iterator[Problem]:
         yield from lost_values.in_patches(self._by_host("cluster_patches", self.with_kubelet))
+        if self._is_of_role("preflight_sysctls"):
+            yield from host_additions.without_forwarding(self._by_host("preflight_sysctls", self.with_kubelet))
         if self.cluster[_CHARTS] and self.charts:
             unchanged = self.charts_of({**self.cluster, _CHARTS: []})
             yield from lost_values.in_charts(self.cluster[_CHARTS], self.charts, unchanged)

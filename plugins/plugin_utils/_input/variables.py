@@ -118,6 +118,7 @@ class Variable:
 
 
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
+_WITH_KUBELET = ("control_plane", "workers", "etcd")
 VARIABLES: dict[str, Variable] = {
     "cluster_approved_plan": Variable(str, form=DIGEST, shared=True),
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
@@ -178,12 +179,15 @@ VARIABLES: dict[str, Variable] = {
     "cluster_helm_version": Variable(str, "v4.2.0", form=_HELM, shared=True),
     "cluster_hook_after_node": Variable(str),
     "cluster_hook_before_drain": Variable(str),
+    "cluster_host_packages": Variable(list, groups=_WITH_KUBELET),
+    "cluster_host_services": Variable(list, groups=_WITH_KUBELET),
     "cluster_hosts_entries": Variable(bool, False),
     "cluster_image_repository": Variable(str, form=TYPES["images"], shared=True),
     "cluster_init_configuration": Variable(dict, groups=_CONTROL_PLANE),
     "cluster_install_method": Variable(str, "binaries", installation.METHODS),
     "cluster_iptables": Variable(str, None, ("legacy", "nft", "keep")),
     "cluster_join_configuration": Variable(dict),
+    "cluster_kernel_modules": Variable(list, groups=_WITH_KUBELET),
     "cluster_kube_proxy_configuration": Variable(dict, groups=_CONTROL_PLANE),
     "cluster_kubeadm_ignore_preflight_errors": Variable(list, form=_NAMES),
     "cluster_kubeadm_skip_phases": Variable(list, form=_NAMES, groups=_CONTROL_PLANE),
@@ -224,6 +228,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
     "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
     "cluster_storage": Variable(str, "none", ("none", "local-path"), shared=True),
+    "cluster_sysctls": Variable(dict, form=forms.OF_ROLES["preflight_sysctls"], groups=_WITH_KUBELET),
     "cluster_users": Variable(list, shared=True),
     "cluster_virtual_ip": Variable(str, shared=True),
     "cluster_virtual_ip_interface": Variable(str, form=forms.INTERFACE),

@@ -42,10 +42,11 @@ argument_specs:
         type: dict
         default:
           br_netfilter: /proc/sys/net/bridge
+          nf_conntrack: /proc/sys/net/netfilter/nf_conntrack_max
           overlay: overlay
       preflight_sysctls:
         description:
-          - Kernel parameters by name.
+          - Kernel parameters by name. To add to the defaults, set C(cluster_sysctls) instead.
           - Defaults to IP forwarding, and iptables for bridged packets. With IPv6 in C(cluster_pod_subnet), also to
             IPv6 forwarding.
         type: dict

@@ -56,6 +56,7 @@ def make(sources: Mapping[str, hosts.Source]) -> Export:
         if host in made.groups.get("etcd", ()):
             machines.etcd_host(made, host, found)
         if host in nodes or host in made.groups.get("etcd", ()):
+            made.set(host, **found.get("additions", {}))
             machines.programs(made, host, found)
             machines.runtime(made, host, found, api["nodes"].get(found["identity"], {}).get("runtime") or "")
         if host in made.hosts:

@@ -24,6 +24,7 @@ LATER = "python3-cryptography"
 
 _PREFLIGHT = Path(__file__).resolve().parents[4] / "roles/preflight/vars/main.yml"
 _TOOLS = yaml.safe_load(_PREFLIGHT.read_text(encoding="utf-8"))["__preflight_tools"]
+_OF_KUBERNETES = ("kubeadm", "kubelet", "kubectl")
 _KUBERNETES = "https://pkgs.k8s.io/core:/stable:/v1.{}/{}/"
 _CRIO = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.{}/{}/"
 
@@ -110,6 +111,8 @@ def packages(inventory: Inventory, host: str, platform: Platform, version: Versi
         found |= dict.fromkeys(
             [one[manager] for one in _TOOLS if one["last"] >= version.minor] if tools is None else tools, ""
         )
+        found |= dict.fromkeys(setting(inventory, host, "preflight_more_packages") or (), "")
+        found |= dict.fromkeys(inventory.value(host, "cluster_host_packages") or (), "")
         runtime = inventory.runtime(host)
         of_cluster = f"cluster_{runtime}_repository" if runtime in (CONTAINERD, CRIO) else ""
         repository = setting(inventory, host, "container_runtime_repository", of_cluster)
@@ -121,8 +124,8 @@ def packages(inventory: Inventory, host: str, platform: Platform, version: Versi
             given = setting(inventory, host, "kubernetes_packages_repository", "cluster_package_repository") or ""
             target = inventory.cluster["cluster_kubernetes_version"].split(".")[1]
             url = given.replace(f"/v1.{target}/", f"/v1.{version.minor}/") or _KUBERNETES.format(version.minor, form)
-            found |= dict.fromkeys(("kubeadm", "kubelet", "kubectl"), url)
+            found |= dict.fromkeys(_OF_KUBERNETES, url)
     return [
-        Artifact(PACKAGE, name, str(version) * name.startswith("kube"), platform.architecture, platform.system, url)
+        Artifact(PACKAGE, name, str(version) * (name in _OF_KUBERNETES), platform.architecture, platform.system, url)
         for name, url in found.items()
     ]

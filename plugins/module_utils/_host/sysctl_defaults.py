@@ -1,0 +1,49 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Higher defaults for limits of the kernel, which give way to each setting of the host's owner."""
+
+from __future__ import annotations
+
+import functools
+import glob
+import os
+from collections.abc import Collection, Iterator, Mapping
+from pathlib import Path
+
+from .._common.changes import Change, file_change
+from .._common.files import read_text
+from . import settings
+
+# systemd reads it first, so it also gives way to a file that someone adds later.
+FILE = "/etc/sysctl.d/00-kubeadm-ha-defaults.conf"
+
+
+def changes(defaults: Mapping[str, int], wanted: Collection[str]) -> Iterator[Change]:
+    """``wanted`` has the names of the sysctls that this run sets to other values."""
+    chosen = _set_by_other_files() | {settings.sysctl_path(name) for name in wanted}
+    written = _set_by(FILE) | _set_by(settings.SYSCTL_CONF)
+    at_boot, raised = {}, []
+    for name, default in defaults.items():
+        path = settings.sysctl_path(name)
+        # An unprivileged container has the limits of its host, and cannot change them.
+        if path in chosen or not os.access(path, os.W_OK):
+            continue
+        running = int(read_text(path) or 0)
+        if running < default or path in written:
+            at_boot[name] = default
+        if running < default:
+            write = functools.partial(Path(path).write_text, f"{default}\n")
+            raised.append(Change(f"sysctl {name}", str(running), str(default), write))
+    if at_boot:
+        yield from file_change(FILE, settings.sysctl_conf(at_boot), 0o644)
+    yield from raised
+
+
+def _set_by_other_files() -> set[str]:
+    files = settings.sysctl_order(path for folder in settings.SYSCTL_FOLDERS for path in glob.glob(f"{folder}/*.conf"))
+    return {path for file in files if file not in (FILE, settings.SYSCTL_CONF) for path in _set_by(file)}
+
+
+def _set_by(file: str) -> set[str]:
+    return set(settings.sysctl_settings(read_text(file) or ""))

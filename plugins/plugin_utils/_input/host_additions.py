@@ -1,0 +1,80 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks of the sysctls, kernel modules, packages and services that users add to their hosts. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.settings import same_value, sysctl_path
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
+
+SYSCTLS, PACKAGES = "cluster_sysctls", "cluster_host_packages"
+
+_NAMES = {
+    "cluster_kernel_modules": (r"\w[\w-]*", "the name of one kernel module, such as iscsi_tcp"),
+    PACKAGES: (r"\w[\w.+-]*(?<!-)", "the name of one package without a version, such as open-iscsi"),
+    "cluster_host_services": (r"\w[\w.@:-]*", "the name of one systemd unit, such as iscsid"),
+}
+_FOR_PODS = {
+    "net.ipv4.ip_forward": 1,
+    "net.ipv4.conf.all.forwarding": 1,
+    "net.ipv4.conf.default.forwarding": 1,
+    "net.bridge.bridge-nf-call-iptables": 1,
+}
+_FOR_IPV6_PODS = {
+    "net.ipv6.conf.all.forwarding": 1,
+    "net.ipv6.conf.default.forwarding": 1,
+    "net.ipv6.conf.all.disable_ipv6": 0,
+    "net.ipv6.conf.default.disable_ipv6": 0,
+    "net.bridge.bridge-nf-call-ip6tables": 1,
+}
+# From setupKernelTunables in the kubelet's container manager.
+_OF_KUBELET = {
+    "vm.overcommit_memory": 1,
+    "vm.panic_on_oom": 0,
+    "kernel.panic": 10,
+    "kernel.panic_on_oops": 1,
+    "kernel.keys.root_maxkeys": 1000000,
+    "kernel.keys.root_maxbytes": 25000000,
+}
+
+
+def check(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
+    """The values are the host's ``cluster_`` variables that have the right type."""
+    yield from _sysctls(host, values.get(SYSCTLS) or {}, has_ipv6=":" in (values.get("cluster_pod_subnet") or ""))
+    for variable, (pattern, expected) in _NAMES.items():
+        for name in values.get(variable) or ():
+            if not isinstance(name, str) or not re.fullmatch(pattern, name, re.ASCII):
+                action = "Write each name as an item of the list."
+                yield Problem(host, variable, show(name), expected, action, "InvalidVariable")
+            elif variable == PACKAGES and name in ("kubeadm", "kubelet", "kubectl"):
+                action = "Remove it. The run installs it with the version of the cluster."
+                yield Problem(host, variable, name, "no program of Kubernetes", action, "InvalidVariable")
+
+
+def _sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> Iterator[Problem]:
+    given = {sysctl_path(str(name)): value for name, value in sysctls.items()}
+    for needed, reason in (
+        (_FOR_PODS, "Pods would lose their network."),
+        (_FOR_IPV6_PODS if has_ipv6 else {}, "Pods would lose their IPv6 network."),
+        (_OF_KUBELET, "The kubelet sets it at each start, or does not start with protectKernelDefaults."),
+    ):
+        for name, expected in needed.items():
+            found = given.get(sysctl_path(name), expected)
+            if not same_value(found, expected):
+                action = f"Remove this entry. {reason}"
+                yield Problem(host, f"{SYSCTLS}[{name}]", show(found), str(expected), action, "InvalidVariable")
+
+
+def without_forwarding(replaced: Mapping[str, Any]) -> Iterator[Problem]:
+    """Warn of the hosts whose ``preflight_sysctls`` drops the default that pods need most."""
+    name = "net.ipv4.ip_forward"
+    hosts = sorted(host for host, sysctls in replaced.items() if isinstance(sysctls, Mapping) and name not in sysctls)
+    if hosts:
+        action = f"This variable replaces all defaults. To add to them, rename it to {SYSCTLS}."
+        yield Problem(some(hosts), "preflight_sysctls", f"no {name}", "it with the value 1", action, "DoubtfulValue")

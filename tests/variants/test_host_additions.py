@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A running cluster gets sysctls, packages and a service from its inventory."""
+
+import pytest
+import yaml
+from restores import Cluster
+from support import host, succeed
+
+pytestmark = pytest.mark.state("empty")
+
+# The lab's hosts share all sysctls but those of the network. tests/kernel has the others, and kernel modules.
+ADDED = {
+    "cluster_sysctls": {"net.core.somaxconn": 5000},
+    "cluster_host_packages": ["rsync", "cron"],
+    "cluster_host_services": ["cron"],
+}
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    built = Cluster(tmp_path_factory.mktemp("additions"), {"control_plane": ["cp1"]}).empty()
+    succeed(built.run("site"))
+    return built
+
+
+def test_plan_refuses_a_harmful_sysctl(cluster):
+    refused = cluster.run("site", cluster_sysctls={"net.ipv4.ip_forward": 0})
+    assert "cluster_sysctls[net.ipv4.ip_forward]" in str(refused.failures), refused.output
+    assert refused.changes == set()
+
+
+def test_misspelt_package_is_named(cluster):
+    refused = cluster.run("site", cluster_host_packages=["open-iscis"])
+    assert "open-iscis" in str(refused.failures), refused.output
+    assert refused.changes == set()
+
+
+def test_additions_restart_nothing_and_are_exported(cluster, tmp_path):
+    node = host("cp1")
+    containers = node.check_output("crictl ps --quiet")
+    cluster.variables |= ADDED | {"preflight_more_packages": ["tree"]}
+    assert "cluster_sysctls" in succeed(cluster.run("site", "--check")).output
+    assert not node.package("cron").is_installed
+
+    succeed(cluster.run("site"))
+    assert node.sysctl("net.core.somaxconn") == 5000
+    assert node.file("/etc/sysctl.d/99-zz-kubeadm-ha.conf").contains("net.ipv4.ip_forward = 1")
+    assert all(node.package(name).is_installed for name in ("rsync", "tree"))
+    assert node.service("cron").is_running
+    assert node.check_output("crictl ps --quiet") == containers
+    assert succeed(cluster.run("site")).changes == set()
+
+    succeed(cluster.run("export", export_path=str(tmp_path / "export")))
+    exported = yaml.safe_load((tmp_path / "export/group_vars/all.yml").read_text())
+    assert {name: exported.get(name) for name in ADDED} == ADDED
+
+
+def test_stopped_service_starts(cluster):
+    unit = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
+    host("cp1").check_output("echo %s > /etc/systemd/system/storage.service", unit)
+    succeed(cluster.run("site", cluster_host_services=["storage"]))
+    assert host("cp1").service("storage").is_running
+    assert host("cp1").service("storage").is_enabled
