@@ -8,6 +8,7 @@ import datetime
 import json
 import os
 import secrets
+import stat
 import subprocess
 import sys
 import textwrap
@@ -318,6 +319,17 @@ def test_lists_cluster_files_that_other_users_can_access(canary: Canary, disk: P
     for name in ("pki/ca.key: found mode 0640", "admin.conf: found mode 0644", "manifests: found mode 0777"):
         assert f"cp1: upper/etc/kubernetes/{name}" in wrong
     assert wrong.count("\n") == 2
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can create devices")
+def test_file_that_a_host_has_deleted_does_not_end_the_search(tmp_path):
+    etc = tmp_path / "hosts/cp1/upper/etc"
+    etc.mkdir(parents=True)
+    os.mknod(etc / "debian_version", stat.S_IFCHR)
+    key, known = stored(ec.generate_private_key(ec.SECP256R1())), Known()
+    known.private_key("key", key)
+    (etc / "motd").write_bytes(key)
+    assert list(search.files(known, search.disks(tmp_path))) == [f"{etc}/motd: key"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")

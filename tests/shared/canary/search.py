@@ -96,7 +96,7 @@ def _without(folder: Path, out: set[Path]) -> Iterator[Path]:
     for path in folder.iterdir() if folder.is_dir() else ():
         if any(path in one.parents for one in out):
             yield from _without(path, out)
-        elif path not in out:
+        elif path not in out and not path.is_char_device():  # an overlay marks a deleted file with such a device
             yield path
 
 
