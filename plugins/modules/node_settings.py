@@ -115,6 +115,8 @@ SELINUX_ENFORCE = "/sys/fs/selinux/enforce"
 SELINUX_BOOLEANS = "/sys/fs/selinux/booleans"
 # setsebool -P writes this file.
 SELINUX_KEPT = "/var/lib/selinux/*/active/booleans.local"
+# No kernel module adds a sysctl to these folders.
+WITHOUT_MODULES = ("/proc/sys/vm/", "/proc/sys/fs/inotify/", "/proc/sys/net/core/")
 TOOLS = ("iptables", "ip6tables", "arptables", "ebtables")
 # Services that turn swap on without a swap unit: Debian's zram-tools, Ubuntu's zram-config, and dphys-swapfile.
 SWAP_SERVICES = ("zramswap.service", "zram-config.service", "dphys-swapfile.service")
@@ -176,7 +178,9 @@ class Settings:
             if code == 0 and self._run("modprobe", "--dry-run", "--first-time", name)[0] != 0:
                 continue  # it is built in, or loaded under another name
             # Check mode has not installed the package with the modules.
-            if code != 0 and not (self._module.check_mode and platforms.kernel_packages()):
+            if code != 0 and self._module.check_mode and not given:
+                self._module.warn(f"kernel module {name}: the run fails unless a new package has it [KernelModule].")
+            elif code != 0 and not (self._module.check_mode and platforms.kernel_packages()):
                 self.problems.append(
                     f"kernel module {name}: found neither it nor {witness} ({text}), expected one of them "
                     "[KernelModule]. Install the package with the kernel's modules, or another kernel."
@@ -215,7 +219,7 @@ class Settings:
             path = settings.sysctl_path(name)
             found = read_text(path)
             # br_netfilter adds the settings of the bridge. The module may load it in this run.
-            if found is None and not self._loads:
+            if found is None and (not self._loads or path.startswith(WITHOUT_MODULES)):
                 self.problems.append(
                     f"sysctl {name}: found no {path}, expected {value} [UnknownSysctl]. Correct the name, or load its "
                     "kernel module."

@@ -55,9 +55,8 @@ def test_additions_restart_nothing_and_are_exported(cluster, tmp_path):
     assert {name: exported.get(name) for name in ADDED} == ADDED
 
 
-def test_stopped_service_starts(cluster):
-    unit = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
-    host("cp1").check_output("echo %s > /etc/systemd/system/storage.service", unit)
-    succeed(cluster.run("site", cluster_host_services=["storage"]))
-    assert host("cp1").service("storage").is_running
-    assert host("cp1").service("storage").is_enabled
+def test_next_run_starts_a_service_that_somebody_has_stopped(cluster):
+    host("cp1").check_output("systemctl disable --now cron")
+    succeed(cluster.run("site"))
+    assert host("cp1").service("cron").is_running
+    assert host("cp1").service("cron").is_enabled

@@ -69,7 +69,7 @@ def compare(wanted: str, record: str = RECORD) -> dict[str, Any] | None:
     try:
         kept = json.loads(read_text(record) or "")
         before = {**kept["state"], **kept["settings"]}
-        now = {**state(), **_digests(wanted, kept["salt"])}
+        now = {**state(), **_added_units(kept.get("additions", {})), **_digests(wanted, kept["salt"])}
         # Records of release 1.0 have other names for sysctls, and no values. The file of the sysctls is compared, too.
         names = {name for name in before.keys() ^ now.keys() if not name.startswith("sysctl ")} | (before.keys() & now)
         changed = sorted(name for name in names if before.get(name) != now.get(name))
@@ -92,8 +92,9 @@ def look(wanted: str, record: str = RECORD) -> dict[str, Any] | None:
 def write(wanted: str, plan: list[str], record: str = RECORD) -> None:
     """Record that this host was prepared with these settings and this plan."""
     salt = secrets.token_hex(16)
-    kept = {"plan": plan, "salt": salt, "settings": _digests(wanted, salt), "state": state()}
+    kept: dict[str, Any] = {"plan": plan, "salt": salt, "settings": _digests(wanted, salt), "state": state()}
     kept["additions"] = {name: value for name, value in json.loads(wanted).items() if name in _ADDITIONS}
+    kept["state"] |= _added_units(kept["additions"])
     os.makedirs(os.path.dirname(record), mode=0o700, exist_ok=True)
     write_atomic(record, json.dumps(kept, indent=1, sort_keys=True).encode(), 0o600)
 
@@ -144,10 +145,18 @@ def _sysctls() -> dict[str, str]:
     }
 
 
+def _added_units(added: dict[str, Any]) -> dict[str, str]:
+    names = added.get("cluster_host_services") or ()
+    return _units([name if "." in name else f"{name}.service" for name in names]) if names else {}
+
+
 def _services() -> dict[str, str]:
+    return _units([*_SERVICES, *(f"{name}.service" for name in local_proxy.installed())])
+
+
+def _units(services: list[str]) -> dict[str, str]:
     """Whether each service runs, starts at boot and has read its files."""
     properties = "--property=ActiveState,UnitFileState,NeedDaemonReload"
-    services = [*_SERVICES, *(f"{name}.service" for name in local_proxy.installed())]
     command = ["systemctl", "show", properties, *services]
     # pylint: disable-next=ansible-bad-function  # run_command needs the module, which the facts do not have
     blocks = subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip().split("\n\n")

@@ -13,13 +13,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.settings import same_value, sysctl_path
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 
-SYSCTLS, PACKAGES = "cluster_sysctls", "cluster_host_packages"
+SYSCTLS, PACKAGES, SERVICES = "cluster_sysctls", "cluster_host_packages", "cluster_host_services"
 
 _NAMES = {
     "cluster_kernel_modules": (r"\w[\w-]*", "the name of one kernel module, such as iscsi_tcp"),
     PACKAGES: (r"\w[\w.+-]*(?<!-)", "the name of one package without a version, such as open-iscsi"),
-    "cluster_host_services": (r"\w[\w.@:-]*", "the name of one systemd unit, such as iscsid"),
+    SERVICES: (r"\w[\w.@:-]*", "the name of one systemd unit, such as iscsid"),
 }
+_FIREWALLS = ("firewalld", "ufw", "nftables", "iptables", "ip6tables", "netfilter-persistent")
 _FOR_PODS = {
     "net.ipv4.ip_forward": 1,
     "net.ipv4.conf.all.forwarding": 1,
@@ -55,6 +56,9 @@ def check(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
             elif variable == PACKAGES and name in ("kubeadm", "kubelet", "kubectl"):
                 action = "Remove it. The run installs it with the version of the cluster."
                 yield Problem(host, variable, name, "no program of Kubernetes", action, "InvalidVariable")
+            elif variable == SERVICES and name.removesuffix(".service") in _FIREWALLS:
+                action = "It could cut off all these hosts at once. Start it yourself, with the cluster's ports open."
+                yield Problem(host, variable, name, "no firewall", action, "InvalidVariable")
 
 
 def _sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> Iterator[Problem]:

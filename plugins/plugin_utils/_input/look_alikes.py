@@ -54,6 +54,7 @@ _OF_KUBESPRAY = {
     "crio_registries",
     "cluster_service_subnet": "kube_service_addresses kube_service_addresses_ipv6 service_cidr",
     "cluster_storage": "local_path_provisioner_enabled",
+    "cluster_sysctls": "additional_sysctl",
     "cluster_virtual_ip": "kube_vip_address vip",
     "cluster_virtual_ip_interface": "kube_vip_interface",
     "cluster_virtual_ip_provider": "kube_vip_enabled",

@@ -23,6 +23,7 @@ from .artifacts import Platform
 # Variables of roles that change what a run installs, or from where.
 _OF_ROLES = (
     "preflight_packages",
+    "preflight_more_packages",
     *(f"container_runtime_{name}" for name in ("packages", "repository")),
     *(f"kubernetes_packages_{name}" for name in ("method", "repository", "bin_dir", "cni_bin_dir")),
     *(f"kubernetes_packages_{name}_url" for name in ("release", "crictl", "cni_plugins")),

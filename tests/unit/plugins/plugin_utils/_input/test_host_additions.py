@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import host_addi
         ({"cluster_host_packages": ["containerd-"]}, True),  # apt would remove it
         ({"cluster_host_packages": ["kubelet"]}, True),
         ({"cluster_host_packages": ["open-iscsi nfs-common"]}, True),
+        ({"cluster_host_services": ["firewalld.service"]}, True),
         ({"cluster_kernel_modules": ["--remove"]}, True),
         ({"cluster_host_services": [{"name": "iscsid"}]}, True),
     ],
