@@ -200,7 +200,7 @@ def answer(
         "skipped_hosts": sorted(made.skipped_hosts),
         "kept": sorted(made.kept),
         "places": places(wanted, seen),
-        "groups": groups(wanted, made, ask, apply=apply),
+        "groups": groups(wanted, made, ask, apply=apply, with_calico=restore_report.hosts_with_calico(seen)),
         "refusals": [str(problem) for problem in sorted(set(made.refusals))],
         "warnings_found": [str(problem) for problem in sorted(set(made.warnings))],
     }
@@ -222,7 +222,14 @@ def _config_maps(
     }
 
 
-def groups(wanted: recover.Wanted, made: recover.Recovery, ask: recover.Ask, *, apply: bool) -> dict[str, list[str]]:
+def groups(
+    wanted: recover.Wanted,
+    made: recover.Recovery,
+    ask: recover.Ask,
+    *,
+    apply: bool,
+    with_calico: frozenset[str] = frozenset(),
+) -> dict[str, list[str]]:
     """The groups of each host, by which plays select it. Without ``apply``, no play contacts a host."""
     everyone = wanted.control_plane | wanted.workers | wanted.load_balancers | wanted.etcd
     found: dict[str, set[str]] = {host: set() for host in sorted(everyone)}
@@ -240,7 +247,7 @@ def groups(wanted: recover.Wanted, made: recover.Recovery, ask: recover.Ask, *, 
         for group, members in {
             "recover_stop_api_server": wanted.control_plane,
             "recover_kubelets": wanted.control_plane | wanted.workers,
-            "recover_pod_addresses": set() if wanted.network == "bridge" else wanted.control_plane | wanted.workers,
+            "recover_pod_addresses": with_calico & (wanted.control_plane | wanted.workers),
             "recover_start_api_server": wanted.control_plane - recover.member_hosts(wanted),
         }.items():
             for host in hosts & members:

@@ -84,9 +84,13 @@ def steps(made: Restore) -> list[str]:
     return [step for step, is_needed in found.items() if is_needed]
 
 
+def hosts_with_calico(seen: Mapping[str, Observation | None]) -> frozenset[str]:
+    networks = {host: look.health.pod_network.name for host, look in seen.items() if look and look.health}
+    return frozenset(host for host, name in networks.items() if name == descriptions.CALICO.name)
+
+
 def _keeping_calico_pods(made: Restore) -> set[str]:
-    networks = {host: look.health.pod_network.name for host, look in made.looks.items() if look.health}
-    return {host for host in made.nodes.keys() - made.losing.keys() if networks.get(host) == descriptions.CALICO.name}
+    return (made.nodes.keys() - made.losing.keys()) & hosts_with_calico(made.looks)
 
 
 def of_host(wanted: Wanted, host: str, look: Observation) -> dict[str, Any]:

@@ -70,6 +70,12 @@ def test_groups_of_a_restore() -> None:
     }
 
 
+def test_restore_in_place_checks_the_addresses_of_pods_with_calico():
+    planned = made(Action(recover.RESTORE, "cp3", "", "cp3"), skipped_hosts={"cp1"}, restores="cp3")
+    groups = recover_plan.groups(WANTED, planned, recover.Ask(), apply=True, with_calico=frozenset({"cp1", "w1"}))
+    assert [host for host, names in groups.items() if "recover_pod_addresses" in names] == ["w1"]
+
+
 @pytest.mark.parametrize("private_key", [True, False])
 def test_encrypted_snapshot_is_opened_on_the_host_of_the_restore(private_key: bool) -> None:
     ask = recover.Ask(snapshot=True, private_key=private_key)

@@ -38,7 +38,7 @@ def test_installed_runtime_is_recognized_by_its_program(runtime: str, programs: 
 def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool, upstream: bool) -> None:
     """Debian's containerd would remove the containerd.io of Docker, and its containers would stop."""
     roles = [role for play in yaml.safe_load(SITE.read_text()) for role in play.get("roles", ())]
-    (packages,) = [role["preflight_more_packages"] for role in roles if "preflight_more_packages" in role]
+    (packages,) = [role["vars"]["__preflight_planned_packages"] for role in roles if role["role"].endswith("preflight")]
     host = {
         "packages": ["keepalived"],
         "kernel_packages": ["m"],
