@@ -70,7 +70,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._networks import reserv
 
 
 def pods_by_uid() -> dict[str, Document]:
-    return {pod["metadata"]["uid"]: pod for pod in pods.on_node(probes.as_kubelet(10), own_node.identity())}
+    return {pod["metadata"]["uid"]: pod for pod in pods.on_node(probes.as_kubelet(10), own_node.identity() or "")}
 
 
 def stale(runtime: Sandboxes) -> list[Sandbox]:
@@ -103,7 +103,7 @@ def restart(runtime: Sandboxes, sandbox: Sandbox, seconds: int) -> bool:
 def not_back(sandbox: Sandbox) -> Problem:
     found = "that it is not Ready after its restart for a new address"
     action = "The run restarts no further pod. Repair this one first, and then run recover.yml without a snapshot."
-    return Problem(own_node.identity(), f"pod {sandbox.pod}", found, "a Ready pod", action, reservations.CODE)
+    return Problem(own_node.identity() or "", f"pod {sandbox.pod}", found, "a Ready pod", action, reservations.CODE)
 
 
 def main() -> None:

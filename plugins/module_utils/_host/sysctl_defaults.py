@@ -33,11 +33,15 @@ def changes(defaults: Mapping[str, int], wanted: Collection[str]) -> Iterator[Ch
         if running < default or path in written:
             at_boot[name] = default
         if running < default:
-            write = functools.partial(Path(path).write_text, f"{default}\n")
+            write = functools.partial(_write, path, default)
             raised.append(Change(f"sysctl {name}", str(running), str(default), write))
     if at_boot:
         yield from file_change(FILE, settings.sysctl_conf(at_boot), 0o644)
     yield from raised
+
+
+def _write(path: str, value: int) -> None:
+    Path(path).write_text(f"{value}\n", encoding="ascii")
 
 
 def _set_by_other_files() -> set[str]:

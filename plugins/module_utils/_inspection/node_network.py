@@ -59,7 +59,7 @@ def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork
 
 def _stale_pods(timeout: float) -> list[str]:
     try:
-        return reservations.stale_pods(pods.on_node(probes.as_kubelet(timeout), own_node.identity()))
+        return reservations.stale_pods(pods.on_node(probes.as_kubelet(timeout), own_node.identity() or ""))
     except (RequestFailed, ValueError):
         return []  # the probes report an API that does not answer
 
