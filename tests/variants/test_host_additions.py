@@ -19,6 +19,7 @@ ADDED = {
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     built = Cluster(tmp_path_factory.mktemp("additions"), {"control_plane": ["cp1"]}).empty()
+    host("cp1").check_output("rm -r /var/lib/apt/lists/* && apt-get update")  # the lab has shortened the lists
     succeed(built.run("site"))
     return built
 
