@@ -38,7 +38,7 @@ def test_misspelt_package_is_named(cluster):
 
 def test_additions_restart_nothing_and_are_exported(cluster, tmp_path):
     node = host("cp1")
-    containers = node.check_output("crictl ps --quiet")
+    containers = set(node.check_output("crictl ps --quiet").split())
     cluster.variables |= ADDED | {"preflight_more_packages": ["tree"]}
     assert "cluster_sysctls" in succeed(cluster.run("site", "--check")).output
     assert not node.package("cron").is_installed
@@ -48,7 +48,7 @@ def test_additions_restart_nothing_and_are_exported(cluster, tmp_path):
     assert node.file("/etc/sysctl.d/99-zz-kubeadm-ha.conf").contains("net.ipv4.ip_forward = 1")
     assert all(node.package(name).is_installed for name in ("rsync", "tree"))
     assert node.service("cron").is_running
-    assert node.check_output("crictl ps --quiet") == containers
+    assert set(node.check_output("crictl ps --quiet").split()) == containers
     assert succeed(cluster.run("site")).changes == set()
 
     succeed(cluster.run("export", export_path=str(tmp_path / "export")))
