@@ -4,6 +4,9 @@
   gather_facts: false
   serial: 1
   max_fail_percentage: 0
+  vars:
+    # Otherwise the run is a restore, which has reached its aim even if this play fails.
+    __recover_is_planned: "{{ 'restart pods' in recover_made.actions | map(attribute='kind') }}"
   tasks:
     - name: End a run that has lost a host or its lease
       kubeadm.ha.operation:
@@ -13,16 +16,16 @@
       kubeadm.ha.pod_addresses:
         cri_socket: "{{ __cluster_plan_observation.cri_socket | default(omit, true) }}"
       register: __recover_restarted
+      ignore_errors: "{{ not __recover_is_planned | bool }}" # noqa: ignore-errors
 
-    # A restore has reached its aim without this play, so it only warns.
     - name: Fail if a planned repair is not complete
       ansible.builtin.fail:
         msg: >-
           {{ inventory_hostname }}: pod {{ __recover_restarted.pods | last }}: found that it is not Ready after its restart,
           expected a Ready pod [StalePodAddress]. Repair it, and run the same command again.
-      when: not __recover_restarted.complete and 'restart pods' in recover_made.actions | map(attribute='kind')
+      when: __recover_is_planned | bool and not __recover_restarted.complete
 
     # The next node may have the last working pod of the same application.
     - name: Leave the other nodes alone if a pod has not come back
       ansible.builtin.meta: end_play
-      when: not __recover_restarted.complete
+      when: __recover_restarted is failed or not __recover_restarted.complete

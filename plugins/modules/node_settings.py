@@ -177,6 +177,9 @@ class Settings:
             code, text = self._run("modprobe", "--dry-run", name)
             if code == 0 and self._run("modprobe", "--dry-run", "--first-time", name)[0] != 0:
                 continue  # it is built in, or loaded under another name
+            if code != 0 and name == "nf_conntrack":  # etcd hosts and some pod networks work without it
+                self._module.warn(f"kernel module {name}: found none ({text}), but kube-proxy needs it [KernelModule].")
+                continue
             # Check mode has not installed the package with the modules.
             if code != 0 and self._module.check_mode and not given:
                 self._module.warn(f"kernel module {name}: the run fails unless a new package has it [KernelModule].")

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -22,3 +23,12 @@ def test_boolean_is_on_now_and_after_a_reboot(
     if now:
         (tmp_path / "b").write_text(now)
     assert len([*node_settings.Settings(None).selinux_booleans(["b"])]) == changes
+
+
+@pytest.mark.parametrize(("name", "is_refused"), [("nf_conntrack", False), ("br_netfilter", True)])
+def test_kernel_without_conntrack_gets_only_a_warning(name, is_refused, monkeypatch):
+    monkeypatch.setattr(node_settings.os.path, "isdir", lambda _path: False)
+    module = Mock(check_mode=False, run_command=Mock(return_value=(1, "", "not found")))
+    host = node_settings.Settings(module)
+    assert f"kernel module {name}" not in [change.subject for change in host.modules({name: "/missing"})]
+    assert (bool(host.problems), module.warn.called) == (is_refused, not is_refused)
