@@ -217,8 +217,10 @@ class Change:
         packed = self._options.get("packed_text")
         text = base64.b64decode(packed).decode() if packed else json.dumps(self._values, ensure_ascii=False)
         more: dict[str, Any] = {"data": text} if "--values=-" in argv else {}
+        # Helm repeats no request, and the endpoint is away for a moment when a build restarts kube-vip.
+        access = [f"--kubeconfig={constants.ADMIN_CONF}", f"--kube-apiserver={self._api.server}"]
         code, output, error = self._module.run_command(
-            [self._options["helm"], *argv, f"--namespace={self._namespace}", f"--kubeconfig={constants.ADMIN_CONF}"],
+            [self._options["helm"], *argv, f"--namespace={self._namespace}", *access],
             environ_update={**folders, "HELM_DRIVER": "secret", "KUBECACHEDIR": self._module.tmpdir, **without_proxy()},
             pass_fds=() if self._lock is None else (self._lock,),
             expand_user_and_vars=False,

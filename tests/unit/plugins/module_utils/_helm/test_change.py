@@ -35,7 +35,7 @@ def make(monkeypatch, tmp_path):
         metadata = {"name": "routes", "managedFields": [{"manager": owner, "fieldsV1": {"f:spec": {}}}]}
         resources = [{"kind": KIND, "name": "customresourcedefinitions", "namespaced": False}]
         found = {"kind": KIND, "metadata": metadata, "resources": resources, "gitVersion": "v1.34.3"}
-        api = Mock(request=request, find=lambda _path: found, get=lambda _path: found)
+        api = Mock(server="https://192.0.2.21:6443", request=request, find=lambda _path: found, get=lambda _path: found)
         last = {
             "creationTimestamp": "2020-01-01T00:00:00Z",
             "labels": {"version": "1", "status": "deployed", **(labels or {})},
@@ -87,3 +87,8 @@ def test_definitions_and_the_wait_can_be_left_out(make):
 
 def test_adopt_moves_a_release_of_helm_3_to_server_side_apply(make):
     assert "--server-side=true" in make(labels={}, adopt=True)[2]
+
+
+def test_helm_does_not_depend_on_the_control_plane_endpoint(make):
+    _written, _module, arguments = make()
+    assert "--kube-apiserver=https://192.0.2.21:6443" in arguments
