@@ -130,7 +130,7 @@
   hosts: plan_node_endpoint:&plan_kube_vip
   gather_facts: false
   serial: 1 # an image that fails on one host is not tried on the next
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Add the kube-vip pod
       ansible.builtin.import_role:
