@@ -32,6 +32,12 @@ options:
         It can be empty.
     type: dict
     default: {}
+  optional_modules:
+    description: Further kernel modules. If the kernel lacks one, the module only warns.
+    type: list
+    version_added: 1.2.0
+    elements: str
+    default: []
   sysctls:
     description:
       - Kernel settings. The module writes them to a file in C(/etc/sysctl.d) that systemd-sysctl reads late. If an even
@@ -99,15 +105,16 @@ changes:
   sample: [swap /dev/sda2]
 """
 
+import functools
 import glob
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed, file_change
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms, settings, sysctl_defaults
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms, settings, sysctl_defaults, sysctls
 
 MODULES_CONF = "/etc/modules-load.d/kubeadm-ha.conf"
 SELINUX_CONF = "/etc/selinux/config"
@@ -166,8 +173,9 @@ class Settings:
     def _load(self, name: str) -> None:
         self._must_run("modprobe", name)
 
-    def modules(self, wanted: dict[str, str]) -> Iterator[Change]:
+    def modules(self, needed: dict[str, str], optional: Sequence[str] = ()) -> Iterator[Change]:
         """Load the modules of missing kernel features, now and after a reboot."""
+        wanted = {**dict.fromkeys(optional, ""), **needed}
         filesystems = (read_text("/proc/filesystems") or "").split()
         for name, given in sorted(wanted.items()):
             folder = f"/sys/module/{name.replace('-', '_')}"
@@ -177,8 +185,11 @@ class Settings:
             code, text = self._run("modprobe", "--dry-run", name)
             if code == 0 and self._run("modprobe", "--dry-run", "--first-time", name)[0] != 0:
                 continue  # it is built in, or loaded under another name
-            if code != 0 and name == "nf_conntrack":  # etcd hosts and some pod networks work without it
-                self._module.warn(f"kernel module {name}: found none ({text}), but kube-proxy needs it [KernelModule].")
+            if code != 0 and name not in needed:
+                self._module.warn(
+                    f"kernel module {name}: found none ({text}), expected it on a node [KernelModule]. "
+                    "Install the package with the kernel's modules."
+                )
                 continue
             # Check mode has not installed the package with the modules.
             if code != 0 and self._module.check_mode and not given:
@@ -204,13 +215,9 @@ class Settings:
             return
         first = self._advertisements(wanted)
         wanted = {**first, **wanted}
-        ordered = settings.sysctl_order(
-            [
-                settings.SYSCTL_CONF,
-                *(path for folder in settings.SYSCTL_FOLDERS for path in glob.glob(f"{folder}/*.conf")),
-            ]
-        )
-        later = {path: read_text(path) or "" for path in ordered[ordered.index(settings.SYSCTL_CONF) + 1 :]}
+        files = sysctls.files(settings.SYSCTL_CONF)
+        ordered = list(files)
+        later = {path: files[path] for path in ordered[ordered.index(settings.SYSCTL_CONF) + 1 :]}
         for name, value, path in settings.undone_sysctls(wanted, later):
             self.problems.append(
                 f"sysctl {name}: found {value} in {path}, which systemd reads last, expected {wanted[name]} "
@@ -229,7 +236,8 @@ class Settings:
                 )
             elif found is None or not settings.same_value(found, value):
                 before = "absent" if found is None else found.strip()
-                yield Change(f"sysctl {name}", before, str(value), lambda p=path, v=value: self._write(p, v))
+                apply = functools.partial(self._set_sysctl, path, value, files[settings.SYSCTL_CONF])
+                yield Change(f"sysctl {name}", before, str(value), apply)
 
     @staticmethod
     def _advertisements(wanted: dict[str, object]) -> dict[str, object]:
@@ -245,15 +253,13 @@ class Settings:
         return dict.fromkeys(names, 2)
 
     @staticmethod
-    def _write(path: str, value: object) -> None:
+    def _set_sysctl(path: str, value: object, former_file: str) -> None:
         try:
-            with open(path, "w", encoding="utf-8") as stream:
-                stream.write(f"{value}\n")
-        except OSError as error:
-            raise ChangeFailed(
-                f"{path}: found an error for the value {value} ({error.strerror}), expected none [CommandFailed]. "
-                "Correct the name or the value, and run again."
-            ) from error
+            sysctls.write(path, value)
+        except ChangeFailed:
+            # With this value in the file, systemd-sysctl would fail at each boot.
+            write_atomic(settings.SYSCTL_CONF, former_file.encode(), 0o644)
+            raise
 
     def iptables(self, variant: str) -> Iterator[Change]:
         """Let the plain names of the tools run this variant."""
@@ -277,7 +283,7 @@ class Settings:
         if config is not None:
             yield from file_change(SELINUX_CONF, settings.permissive_selinux(config), _mode(SELINUX_CONF))
         if (read_text(SELINUX_ENFORCE) or "").strip() == "1":
-            yield Change("SELinux", "enforcing", "permissive", lambda: self._write(SELINUX_ENFORCE, 0))
+            yield Change("SELinux", "enforcing", "permissive", lambda: sysctls.write(SELINUX_ENFORCE, 0))
 
     def selinux_booleans(self, names: list[str]) -> Iterator[Change]:
         """Turn booleans on, now and after a reboot."""
@@ -314,6 +320,7 @@ def main() -> None:
         argument_spec={
             "swap": {"type": "bool", "default": True},
             "modules": {"type": "dict", "default": {}},
+            "optional_modules": {"type": "list", "elements": "str", "default": []},
             "sysctls": {"type": "dict", "default": {}},
             "sysctl_defaults": {"type": "dict", "default": {}},
             "iptables": {"type": "str", "choices": ["legacy", "nft", "keep"], "default": "keep"},
@@ -333,7 +340,7 @@ def main() -> None:
         wanted = [
             *([] if options["swap"] else host.swap()),
             # Modules come before sysctls, because br_netfilter adds the settings of the bridge.
-            *host.modules(options["modules"]),
+            *host.modules(options["modules"], options["optional_modules"]),
             *host.sysctls(options["sysctls"]),
             *sysctl_defaults.changes(limits, options["sysctls"]),
             *([] if options["iptables"] == "keep" else host.iptables(options["iptables"])),

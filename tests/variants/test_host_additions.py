@@ -30,9 +30,24 @@ def test_plan_refuses_a_harmful_sysctl(cluster):
     assert refused.changes == set()
 
 
-def test_misspelt_package_is_named(cluster):
-    refused = cluster.run("site", cluster_host_packages=["open-iscis"])
-    assert "open-iscis" in str(refused.failures), refused.output
+def test_plan_refuses_to_add_to_a_text(cluster):
+    refused = cluster.run("site", preflight_sysctls="net.ipv4.ip_forward=1", **ADDED)
+    assert "so that cluster_sysctls can add to it" in str(refused.failures), refused.output
+    assert refused.changes == set()
+
+
+def test_value_that_the_kernel_rejects_is_not_kept_for_the_next_boot(cluster):
+    at_boot = host("cp1").file("/etc/sysctl.d/99-zz-kubeadm-ha.conf")
+    before = at_boot.content_string
+    refused = cluster.run("site", cluster_sysctls={"net.core.somaxconn": "many"})
+    assert "found an error for the value many" in str(refused.failures), refused.output
+    assert at_boot.content_string == before
+
+
+@pytest.mark.parametrize("name", ["open-iscis", "libz-dev"], ids=["misspelt", "virtual"])
+def test_package_that_cannot_be_installed_is_named(cluster, name):
+    refused = cluster.run("site", cluster_host_packages=[name])
+    assert name in str(refused.failures), refused.output
     assert refused.changes == set()
 
 

@@ -6,14 +6,12 @@
 from __future__ import annotations
 
 import functools
-import glob
 import os
 from collections.abc import Collection, Iterator, Mapping
-from pathlib import Path
 
 from .._common.changes import Change, file_change
 from .._common.files import read_text
-from . import settings
+from . import settings, sysctls
 
 # systemd reads it first, so it also gives way to a file that someone adds later.
 FILE = "/etc/sysctl.d/00-kubeadm-ha-defaults.conf"
@@ -33,20 +31,16 @@ def changes(defaults: Mapping[str, int], wanted: Collection[str]) -> Iterator[Ch
         if running < default or path in written:
             at_boot[name] = default
         if running < default:
-            write = functools.partial(_write, path, default)
+            write = functools.partial(sysctls.write, path, default)
             raised.append(Change(f"sysctl {name}", str(running), str(default), write))
     if at_boot:
         yield from file_change(FILE, settings.sysctl_conf(at_boot), 0o644)
     yield from raised
 
 
-def _write(path: str, value: int) -> None:
-    Path(path).write_text(f"{value}\n", encoding="ascii")
-
-
 def _set_by_other_files() -> set[str]:
-    files = settings.sysctl_order(path for folder in settings.SYSCTL_FOLDERS for path in glob.glob(f"{folder}/*.conf"))
-    return {path for file in files if file not in (FILE, settings.SYSCTL_CONF) for path in _set_by(file)}
+    others = sysctls.files().keys() - {FILE, settings.SYSCTL_CONF}
+    return {path for file in others for path in _set_by(file)}
 
 
 def _set_by(file: str) -> set[str]:

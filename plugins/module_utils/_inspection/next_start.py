@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, kube_vip, settings, static_pods, virtual_ip_probe
+from .._host import commands, kube_vip, settings, static_pods, sysctls, virtual_ip_probe
 from . import kubelet_start
 
 _FILES = {
@@ -114,9 +114,8 @@ def _kube_vip() -> Iterator[Problem]:
 
 
 def _at_boot() -> Iterator[Problem]:
-    paths = settings.sysctl_order(path for folder in settings.SYSCTL_FOLDERS for path in glob.glob(f"{folder}/*.conf"))
     on = {name: 1 for name in _SYSCTLS if read_text(settings.sysctl_path(name)) == "1\n"}
-    for name, value, path in settings.undone_sysctls(on, {path: read_text(path) or "" for path in paths}):
+    for name, value, path in settings.undone_sysctls(on, sysctls.files()):
         action = "Pods lose their network after a reboot. Remove it from this file."
         yield Problem("", f"sysctl {name}", f"{value} in {path}", "1, as now", action, "SysctlOverride")
     fstab = re.sub(r"(?m)^.*\bnoauto\b.*$", "", read_text("/etc/fstab") or "")

@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.settings import s
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 
 SYSCTLS, PACKAGES, SERVICES = "cluster_sysctls", "cluster_host_packages", "cluster_host_services"
+ADDS_TO = {"preflight_sysctls": SYSCTLS, "preflight_kernel_modules": "cluster_kernel_modules"}
 
 _NAMES = {
     "cluster_kernel_modules": (r"\w[\w-]*", "the name of one kernel module, such as iscsi_tcp"),
@@ -82,3 +83,11 @@ def without_forwarding(replaced: Mapping[str, Any]) -> Iterator[Problem]:
     if hosts:
         action = f"This variable replaces all defaults. To add to them, rename it to {SYSCTLS}."
         yield Problem(some(hosts), "preflight_sysctls", f"no {name}", "it with the value 1", action, "DoubtfulValue")
+
+
+def unmergeable(variable: str, by_host: Mapping[str, Any]) -> Iterator[Problem]:
+    """Ansible accepts text such as ``a=1`` for a mapping, but cannot add to it."""
+    for host, value in by_host.items():
+        if isinstance(value, str):
+            action = f"Write it as name: value, so that {ADDS_TO[variable]} can add to it."
+            yield Problem(host, variable, f"the text {show(value)}", "a mapping", action, "InvalidVariable")

@@ -247,6 +247,10 @@ class Inventory:
             values = self.values(host)
             self._problems += cluster_input.check_repositories(host, values)
             self._problems += host_additions.check(host, values)
+        for name, addition in host_additions.ADDS_TO.items():
+            if self._is_of_role(name):
+                with_addition = self._by_host(addition, self.with_kubelet)
+                self._problems += host_additions.unmergeable(name, self._by_host(name, with_addition))
         never_empty = [name for name, variable in variables.VARIABLES.items() if not variable.can_be_empty]
         self._problems += [*self.hidden(never_empty), *self._unused()]
         for host in self.places():

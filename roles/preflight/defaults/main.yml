@@ -7,7 +7,6 @@ preflight_more_packages: []
 preflight_swap: false
 preflight_kernel_modules:
   br_netfilter: /proc/sys/net/bridge
-  nf_conntrack: /proc/sys/net/netfilter/nf_conntrack_max
   overlay: overlay
 preflight_sysctls: >-
   {{ {

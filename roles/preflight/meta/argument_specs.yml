@@ -42,7 +42,6 @@ argument_specs:
         type: dict
         default:
           br_netfilter: /proc/sys/net/bridge
-          nf_conntrack: /proc/sys/net/netfilter/nf_conntrack_max
           overlay: overlay
       preflight_sysctls:
         description:

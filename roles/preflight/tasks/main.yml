@@ -11,6 +11,7 @@
   kubeadm.ha.node_settings:
     swap: "{{ preflight_swap }}"
     modules: "{{ __preflight_modules }}"
+    optional_modules: [nf_conntrack] # kube-proxy needs it, but etcd hosts and some pod networks do not
     sysctls: "{{ preflight_sysctls | combine(cluster_sysctls) if cluster_sysctls | default({}, true) else preflight_sysctls }}"
     sysctl_defaults: "{{ __preflight_sysctl_defaults }}"
     iptables: "{{ preflight_iptables }}"

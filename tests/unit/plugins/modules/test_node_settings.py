@@ -25,10 +25,9 @@ def test_boolean_is_on_now_and_after_a_reboot(
     assert len([*node_settings.Settings(None).selinux_booleans(["b"])]) == changes
 
 
-@pytest.mark.parametrize(("name", "is_refused"), [("nf_conntrack", False), ("br_netfilter", True)])
-def test_kernel_without_conntrack_gets_only_a_warning(name, is_refused, monkeypatch):
-    monkeypatch.setattr(node_settings.os.path, "isdir", lambda _path: False)
+@pytest.mark.parametrize(("needed", "is_refused"), [({}, False), ({"absent": "/missing"}, True)])
+def test_missing_optional_module_is_a_warning_unless_it_is_also_needed(needed, is_refused):
     module = Mock(check_mode=False, run_command=Mock(return_value=(1, "", "not found")))
     host = node_settings.Settings(module)
-    assert f"kernel module {name}" not in [change.subject for change in host.modules({name: "/missing"})]
+    assert "kernel module absent" not in [change.subject for change in host.modules(needed, ["absent"])]
     assert (bool(host.problems), module.warn.called) == (is_refused, not is_refused)
