@@ -16,7 +16,7 @@
       kubeadm.ha.pod_addresses:
         cri_socket: "{{ __cluster_plan_observation.cri_socket | default(omit, true) }}"
       register: __recover_restarted
-      ignore_errors: "{{ not __recover_is_planned | bool }}" # noqa: ignore-errors
+      ignore_errors: "{{ not __recover_is_planned | bool }}" # a restore has reached its aim # noqa: ignore-errors
 
     - name: Fail if a planned repair is not complete
       ansible.builtin.fail:

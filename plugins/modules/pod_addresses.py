@@ -111,7 +111,7 @@ def main() -> None:
         argument_spec={"cri_socket": {"type": "str"}, "timeout_seconds": {"type": "int", "default": 300}},
         supports_check_mode=True,
     )
-    runtime = Sandboxes(module, module.params["cri_socket"], reservations.CODE)
+    runtime = Sandboxes(module, module.params["cri_socket"])
     restarted, complete = [], True
     with reported(module):
         for sandbox in stale(runtime):

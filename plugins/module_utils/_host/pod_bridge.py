@@ -15,6 +15,7 @@ from .._common import constants, wait
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
 from . import machine
+from .commands import output_of
 from .sandboxes import Sandbox, Sandboxes
 
 NAME = "cni0"
@@ -27,11 +28,11 @@ _GRACE_SECONDS = 30
 
 
 class PodBridge:
-    """Each method raises ``Refusal`` if a command fails."""
+    """Each method raises ``ChangeFailed`` if a command fails."""
 
     def __init__(self, module: AnsibleModule, cri_socket: str | None) -> None:
         self._module = module
-        self._sandboxes = Sandboxes(module, cri_socket, _CODE)
+        self._sandboxes = Sandboxes(module, cri_socket)
 
     def ranges(self) -> list[str]:
         if not os.path.exists(f"/sys/class/net/{NAME}"):
@@ -64,8 +65,4 @@ class PodBridge:
             raise Refusal([Problem("", _CONFIGURATION, "another range", pod_range, action, _CODE)])
 
     def _run(self, *argv: str) -> str:
-        code, output, error = self._module.run_command(list(argv))
-        if code != 0:
-            found, action = f"an error ({error.strip()})", "Run again, or reboot this host."
-            raise Refusal([Problem("", " ".join(argv), found, "success", action, _CODE)])
-        return str(output)
+        return output_of(self._module.run_command, *argv)

@@ -10,8 +10,9 @@ from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._common.problems import Problem, Refusal
+from .._common.changes import ChangeFailed
 from . import container_runtimes, programs
+from .commands import output_of
 
 
 class Sandbox(NamedTuple):
@@ -24,11 +25,10 @@ class Sandbox(NamedTuple):
 
 
 class Sandboxes:
-    """Each method raises a ``Refusal`` with this code if crictl fails."""
+    """Each method raises ``ChangeFailed`` if crictl fails."""
 
-    def __init__(self, module: AnsibleModule, cri_socket: str | None, code: str) -> None:
+    def __init__(self, module: AnsibleModule, cri_socket: str | None) -> None:
         self._module = module
-        self._code = code
         self._command = [programs.find("crictl") or "crictl", "--timeout=60s"]
         if cri_socket:
             self._command.append(f"--runtime-endpoint=unix://{container_runtimes.socket_path(cri_socket)}")
@@ -38,7 +38,7 @@ class Sandboxes:
         for sandbox_id in self._running():
             try:
                 status = json.loads(self._crictl("inspectp", sandbox_id))["status"]
-            except Refusal:
+            except ChangeFailed:
                 if sandbox_id in self._running():
                     raise
                 continue
@@ -58,8 +58,4 @@ class Sandboxes:
         return self._crictl("pods", "--quiet", "--state=ready").split()
 
     def _crictl(self, *arguments: str) -> str:
-        code, output, error = self._module.run_command([*self._command, *arguments])
-        if code != 0:
-            found, action = f"an error ({error.strip()})", "Run again, or reboot this host."
-            raise Refusal([Problem("", f"crictl {' '.join(arguments)}", found, "success", action, self._code)])
-        return str(output)
+        return output_of(self._module.run_command, *self._command, *arguments)
