@@ -17,6 +17,7 @@ action_groups:
     - cluster_dns
     - cluster_endpoint
     - cluster_health
+    - cluster_manifests
     - cluster_node
     - cluster_plan
     - cluster_restore

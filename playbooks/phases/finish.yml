@@ -25,6 +25,22 @@
       run_once: true
       when: __site_charts is failed and cluster_plan_made.charts[__site_charts.results | length - 1 :] | selectattr('is_network') is truthy
 
+- name: Apply the manifests
+  hosts: plan_manifests
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Apply and remove the objects of cluster_manifests
+      kubeadm.ha.cluster_manifests:
+        planned: "{{ cluster_plan_made.manifests }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      register: __site_manifests
+      vars:
+        ansible_pipelining: true # otherwise Ansible writes the objects to a temporary file on the host
+      when: __site_charts | default({}) is not failed
+      ignore_errors: true # the run completes the cluster, and fails at its end # noqa: ignore-errors
+
 - name: Spread cluster DNS over several nodes
   hosts: plan_dns
   gather_facts: false
@@ -70,7 +86,9 @@
         files: "{{ cluster_plan_made.hosts[inventory_hostname].images }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
         exclusive: true
-      when: __site_charts | default({}) is not failed
+      when:
+        - __site_charts | default({}) is not failed
+        - not groups.get('plan_manifests') or hostvars[groups.plan_manifests[0]].__site_manifests | default({}) is not failed
 
 # After the charts, because a pod network can use the endpoint.
 - name: Stop serving the former endpoint
@@ -187,3 +205,14 @@
       ansible.builtin.fail: *chart_failure
       run_once: true
       when: __site_charts is failed
+
+- name: Report a manifest that has failed
+  hosts: plan_manifests
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Fail with the error of the manifest
+      ansible.builtin.fail:
+        msg: "{{ __site_manifests.msg }}"
+      run_once: true
+      when: __site_manifests is failed

@@ -102,7 +102,8 @@ class ActionModule(PlanAction):
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         if alone:
-            notes.add(steps=[*map(vars, of_site(made))], charts=[one["digest"] for one in made.charts])
+            digests = [step["digest"] for step in (*made.charts, *made.manifests.get("steps", ()))]
+            notes.add(steps=[*map(vars, of_site(made))], charts=digests)
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
         if recorded.get("paused"):  # only upgrade.yml goes on with a release that may have failed
             network["paused"] = True

@@ -93,6 +93,11 @@ releases:
   type: list
   version_added: 1.1.0
   elements: str
+manifests:
+  description: The option C(planned) for M(kubeadm.ha.cluster_manifests). It is empty if that has nothing to do.
+  returned: when a plan was made
+  type: dict
+  version_added: 1.2.0
 charts:
   description: The releases that change, in this order. Each has a C(name), C(namespace), C(version) and C(action).
   returned: when a plan was made

@@ -360,6 +360,11 @@ releases:
   returned: success
   type: dict
   version_added: 1.1.0
+manifests:
+  description: What the cluster has recorded for C(cluster_manifests). Its form may change.
+  returned: success
+  type: dict
+  version_added: 1.2.0
 backup:
   description: The state of the timer for C(cluster_backup), and the outcome of its last run. Its form may change.
   returned: success
@@ -424,6 +429,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
@@ -485,6 +491,9 @@ def main() -> None:
         answers = bool(found["api"] and found["api"]["answers"])
         found["security"] = security.look(
             module.run_command, options["security"], options["timeout_seconds"], api_answers=answers
+        )
+        found["manifests"] = (
+            manifest_record.observe(kube_api.local_admin(options["timeout_seconds"])) if answers else {}
         )
         found["releases"] = {}
         if answers and (options["releases"] or options["health"]):

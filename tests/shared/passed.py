@@ -24,7 +24,7 @@ ALSO_READ = {
     "e2e": ("README.md",),
     "integration": ("docs/site.md", "tests/bench/"),
     "kernel": ("molecule/", ".config/molecule/"),
-    "production": ("docs/applications.md",),
+    "production": ("docs/applications.md", "docs/manifests.md"),
     "scenarios": ("molecule/", ".config/molecule/"),
     "variants": ("tests/unit/fixtures/haproxy/", "tests/unit/fixtures/kube_vip/"),
     "virtual_ip": ("tests/unit/fixtures/keepalived/",),

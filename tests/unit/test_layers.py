@@ -24,6 +24,7 @@ LAYERS = (
     "_workloads",
     "_inspection",
     "_security",
+    "_manifests",
     "_helm",
     "_offline",
     "_packages",

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from .._common import changes, wait
 from .._common.https_json import Document, RequestFailed
 from . import client as kube_api
+from .discovery import Discovery
 
 MANAGER = "kubeadm.ha"
 APPLY = f"fieldManager={MANAGER}&force=true"
@@ -48,7 +49,7 @@ class Objects:
     ) -> None:
         self._query = query
         self._api, self._check_mode = api, check_mode
-        self._resources: dict[str, list[Document]] = {}
+        self._discovery = Discovery(api)
         self._wanted = in_order(wanted)
         self._kinds = {kind for document in self._wanted for kind in _kinds_of(document)}
         self._namespaces = {d["metadata"]["name"] for d in self._wanted if d["kind"] == "Namespace"}
@@ -84,7 +85,7 @@ class Objects:
     def _keep(self, wanted: Document) -> None:
         # In check mode, the namespace or the definition of the object may not exist yet.
         unasked = self._check_mode and self._waits_for_others(wanted)
-        before = None if unasked else self._api.find(self._path(wanted))
+        before = None if unasked else self._api.find(self._discovery.path(wanted))
         query = self._query(before)
         try:
             after = wanted if unasked else self._apply(wanted, query, dry_run=True)
@@ -104,51 +105,34 @@ class Objects:
 
     def _apply(self, wanted: Document, query: str, *, dry_run: bool) -> Document:
         """The object after the change."""
-        path = f"{self._path(wanted)}?{query}" + ("&dryRun=All" if dry_run else "")
-        return self._api.request("PATCH", path, _sent(wanted), "application/apply-patch+yaml")
+        path = f"{self._discovery.path(wanted)}?{query}" + ("&dryRun=All" if dry_run else "")
+        return self._api.request("PATCH", path, sent(wanted), "application/apply-patch+yaml")
 
     def _waits_for_others(self, wanted: Document) -> bool:
         """Whether its kind or its namespace is one of the objects, and does not exist yet."""
         namespace = wanted["metadata"].get("namespace")
         if namespace in self._namespaces and not self._api.find(f"/api/v1/namespaces/{namespace}"):
             return True
-        return (wanted["apiVersion"], wanted["kind"]) in self._kinds and self._resource(wanted) is None
+        return (wanted["apiVersion"], wanted["kind"]) in self._kinds and self._discovery.resource(wanted) is None
 
     def _wait_until_established(self, definition: Document) -> None:
-        path = self._path(definition)
+        path = self._discovery.path(definition)
         kinds = [{"apiVersion": version, "kind": kind} for version, kind in _kinds_of(definition)]
 
         def is_served() -> bool:
-            return _is_established(self._api.get(path)) and None not in map(self._resource, kinds)
+            return _is_established(self._api.get(path)) and None not in map(self._discovery.resource, kinds)
 
         if not wait.result(is_served, ESTABLISHED_SECONDS, 0.2):
             raise RequestFailed(f"not Established after {ESTABLISHED_SECONDS:.0f} s", 404)
 
-    def _path(self, wanted: Document) -> str:
-        """The path of an object.
-
-        Raises:
-            RequestFailed: the server has no such kind.
-        """
-        resource = self._resource(wanted)
-        if resource is None:
-            kind = f"{wanted['apiVersion']} {wanted['kind']}"
-            raise RequestFailed(f"the server has no kind {kind}", 404)
-        namespace = f"/namespaces/{wanted['metadata'].get('namespace', 'default')}" if resource["namespaced"] else ""
-        return f"{_root(wanted)}{namespace}/{resource['name']}/{wanted['metadata']['name']}"
-
-    def _resource(self, wanted: Document) -> Document | None:
-        """The server's resource for a kind, or None. Each group is read once, and again if the kind is missing."""
-        group = wanted["apiVersion"]
-        if not any(entry["kind"] == wanted["kind"] for entry in self._resources.get(group, ())):
-            self._resources[group] = (self._api.find(_root(wanted)) or {}).get("resources", [])
-        kinds = (entry for entry in self._resources[group] if "/" not in entry["name"])
-        return next((entry for entry in kinds if entry["kind"] == wanted["kind"]), None)
-
 
 def in_order(objects: Iterable[Document]) -> list[Document]:
     """Namespaces first, then definitions of kinds, then the others in their order."""
-    return sorted(objects, key=lambda wanted: _FIRST.index(wanted["kind"]) if wanted["kind"] in _FIRST else len(_FIRST))
+    return sorted(objects, key=rank)
+
+
+def rank(wanted: Document) -> int:
+    return _FIRST.index(wanted["kind"]) if wanted["kind"] in _FIRST else len(_FIRST)
 
 
 def title(wanted: Document) -> str:
@@ -191,15 +175,10 @@ def shown(found: Document | None, before: Document | None = None) -> Document | 
     return {**found, **hidden, "metadata": metadata}
 
 
-def _sent(wanted: Document) -> Document:
+def sent(wanted: Document) -> Document:
     """An object without fields that only the server can set. Generated manifests have them."""
     metadata = {key: value for key, value in wanted["metadata"].items() if key != "creationTimestamp"}
     return {**{key: value for key, value in wanted.items() if key != "status"}, "metadata": metadata}
-
-
-def _root(wanted: Document) -> str:
-    group = wanted["apiVersion"]
-    return f"/apis/{group}" if "/" in group else f"/api/{group}"
 
 
 def _kinds_of(document: Document) -> list[tuple[str, str]]:

@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import D
 
 from .._input.release import ABSENT
 from .._subjects import chart_steps as steps
+from .._subjects.manifest_steps import is_chart_handed_over
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
 _CODE = "ReleaseFailed"
@@ -21,7 +22,9 @@ _CODE = "ReleaseFailed"
 def releases(state: State) -> Iterator[Finding]:
     if error := state.api.releases.get("error"):
         raise NotObserved(error)
-    found, ours = steps.installed(state.api), {one.key: one for one in state.wanted.charts if one.state != ABSENT}
+    found = steps.installed(state.api)
+    present = (release for release in state.wanted.charts if release.state != ABSENT)
+    ours = {release.key: release for release in present if not is_chart_handed_over(release, state.api)}
     for key in sorted(ours.keys() - found.keys()):
         yield Finding(WARN, Problem(CLUSTER, f"release {key}", "none", "that of the inventory", "Run site.yml.", _CODE))
     for key, last in found.items():

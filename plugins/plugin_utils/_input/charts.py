@@ -25,11 +25,11 @@ _LABEL = "[a-zA-Z0-9]([a-zA-Z0-9._-]{0,61}[a-zA-Z0-9])?"
 _URL = r"(https?|oci)://[^\s@?#]+"
 
 
-def _like(pattern: str) -> Callable[[Any], bool]:
+def like(pattern: str) -> Callable[[Any], bool]:
     return lambda value: isinstance(value, str) and re.fullmatch(pattern, value) is not None
 
 
-def _is_json(value: Any) -> bool:
+def is_json(value: Any) -> bool:
     try:
         return isinstance(value, Mapping) and bool(json.dumps(value, allow_nan=False, sort_keys=True))
     except (TypeError, ValueError):
@@ -37,30 +37,30 @@ def _is_json(value: Any) -> bool:
 
 
 # By field: what it accepts, and its description.
-_FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
-    "name": (_like(_NAME % 51), "at most 53 lower-case letters, digits and hyphens"),
-    "namespace": (_like(_NAME % 61), "at most 63 lower-case letters, digits and hyphens"),
-    "chart": (_like(rf"{_URL}|(?!-|.*://)[^\x00-\x1f]+"), "a name, a path, or an address without a password"),
-    "repository": (_like(_URL), "a URL without a password, with https://, http:// or oci://"),
-    "version": (_like(r"v?\d+\.\d+\.\d+([-+][\w.+-]+)?"), "one exact version, such as 1.2.3"),
-    "checksum": (_like("sha256:[0-9a-f]{64}"), "sha256: and 64 hexadecimal digits in lower case"),
-    "values": (_is_json, "a mapping, in which dates with a time are in quotes"),
+FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
+    "name": (like(_NAME % 51), "at most 53 lower-case letters, digits and hyphens"),
+    "namespace": (like(_NAME % 61), "at most 63 lower-case letters, digits and hyphens"),
+    "chart": (like(rf"{_URL}|(?!-|.*://)[^\x00-\x1f]+"), "a name, a path, or an address without a password"),
+    "repository": (like(_URL), "a URL without a password, with https://, http:// or oci://"),
+    "version": (like(r"v?\d+\.\d+\.\d+([-+][\w.+-]+)?"), "one exact version, such as 1.2.3"),
+    "checksum": (like("sha256:[0-9a-f]{64}"), "sha256: and 64 hexadecimal digits in lower case"),
+    "values": (is_json, "a mapping, in which dates with a time are in quotes"),
     "values_files": (lambda value: isinstance(value, list), "a list of paths"),
-    "state": (_like("present|absent"), "present or absent"),
+    "state": (like("present|absent"), "present or absent"),
     "namespace_labels": (
         lambda value: (
             isinstance(value, Mapping)
-            and all(map(_like(rf"([a-z0-9.-]{{1,253}}/)?{_LABEL}"), value))
-            and all(map(_like(f"({_LABEL})?"), value.values()))
+            and all(map(like(rf"([a-z0-9.-]{{1,253}}/)?{_LABEL}"), value))
+            and all(map(like(f"({_LABEL})?"), value.values()))
         ),
         "a mapping of labels, whose values are texts",
     ),
-    **dict.fromkeys(("adopt", "skip_crds", "wait"), (lambda value: isinstance(value, bool), "true or false")),
+    **dict.fromkeys(("adopt", "once", "skip_crds", "wait"), (lambda value: isinstance(value, bool), "true or false")),
     "timeout_seconds": (
         lambda value: isinstance(value, int) and not isinstance(value, bool) and 0 < value <= 86400,
         "a whole number from 1 to 86400",
     ),
-    "ca": (_like(r"(?s)(?!.*PRIVATE KEY).*-----BEGIN CERTIFICATE-----.*"), "PEM certificates, without a key"),
+    "ca": (like(r"(?s)(?!.*PRIVATE KEY).*-----BEGIN CERTIFICATE-----.*"), "PEM certificates, without a key"),
 }
 # Fields of helmfile, of Helm's command line, and of kubernetes.core.helm.
 _OF_OTHERS = {
@@ -90,8 +90,9 @@ def entries(variable: str, listed: list[Any]) -> Iterator[Problem]:
         if not isinstance(entry, Mapping) or entry.get("name") is None:
             yield _wrong(here, "no name", "a mapping with name and chart", "See the example in docs/charts.md.")
             continue
-        yield from security.unknown_keys(here, entry, _FIELDS, _OF_OTHERS)
-        for name, (accepts, expected) in _FIELDS.items():
+        yield from security.unknown_keys(here, entry, FIELDS, _OF_OTHERS)
+        yield from empty_once(here, entry)
+        for name, (accepts, expected) in FIELDS.items():
             if entry.get(name) is None or accepts(entry[name]):
                 continue
             if name == "values":
@@ -102,8 +103,14 @@ def entries(variable: str, listed: list[Any]) -> Iterator[Problem]:
             else:
                 found = "another form" if name in ("values_files", "ca") else show(entry[name])
                 yield _wrong(f"{here}.{name}", found, expected)
-        if entry.get("repository") and entry.get("chart") and not _like(r"\w[\w.-]*")(entry["chart"]):
+        if entry.get("repository") and entry.get("chart") and not like(r"\w[\w.-]*")(entry["chart"]):
             yield _wrong(f"{here}.chart", show(entry["chart"]), "only the name, because the entry has a repository")
+
+
+def empty_once(subject: str, entry: Mapping[str, Any]) -> Iterator[Problem]:
+    """As the default, it would overwrite what another tool has taken over."""
+    if entry.get("once", False) is None:
+        yield _wrong(f"{subject}.once", "no value", "true or false")
 
 
 def address_range(text: Any) -> tuple[Address, Address]:

@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from . import documents, limits, variables
 
-_TYPES = {"adopt": bool, "skip_crds": bool, "wait": bool, "secret": bool, "timeout_seconds": int}
+_TYPES = {"adopt": bool, "once": bool, "skip_crds": bool, "wait": bool, "secret": bool, "timeout_seconds": int}
 _ENCRYPTED_PARTS = re.compile(r"!vault +\|-?\s+\$ANSIBLE_VAULT;|(?m:^sops:)(?s:.*)\bmac: ENC\[")
 _NOT_OF_ANSIBLE = "Correct the file. Only Helm reads it: put {{ in quotes, and remove !unsafe."
 
@@ -37,7 +37,7 @@ class Reader:
         """In the result, each of ``values_files`` is a mapping with its ``text`` and its ``documents``."""
         entry, paths = _typed(given), given.get("values_files")
         if "values" in entry:
-            entry["values"] = _as_json(entry["values"])
+            entry["values"] = as_json(entry["values"])
         if isinstance(entry.get("ca"), str):
             entry["ca"] = entry["ca"].replace("\ufeff", "")
         if isinstance(paths, list):
@@ -50,13 +50,20 @@ class Reader:
         if (path := entry.pop("src", None)) is not None:
             if entry.get("content") is not None:
                 raise self._wrong(here, "src and content", "only one of them", "Remove the other.")
-            entry["content"] = self._text(f"{here}.src", path)
+            entry["content"] = self.text(f"{here}.src", path)
             if not entry["content"]:
                 raise self._wrong(f"{here}.src", f"nothing in {path}", "text", "Correct the file.")
         return entry
 
+    def manifest(self, _here: str, given: Mapping[str, Any]) -> dict[str, Any]:
+        """Its files are read later, and only by the runs that need them."""
+        return dict(as_json(_typed(given)))
+
+    def place(self, path: str) -> str:
+        return os.path.join(self.folder, os.path.expanduser(path))
+
     def _values(self, here: str, path: Any) -> dict[str, Any]:
-        text = self._text(here, path)
+        text = self.text(here, path)
         try:
             found = documents.load(text, limits.VARIABLE)
         except limits.TooLarge as error:
@@ -69,15 +76,15 @@ class Reader:
             raise self._wrong(here, f"no mapping in {path}", "the values of a chart", "Correct the file.")
         return {"text": text, "documents": found}
 
-    def _text(self, here: str, path: Any) -> str:
+    def text(self, here: str, path: Any, limit: limits.Limits = limits.VARIABLE) -> str:
         action = "Correct it. A relative path starts in the inventory's folder."
         if not isinstance(path, str) or not path.isprintable():
             raise self._wrong(here, "another value", "a path on the controller", action)
-        place = os.path.join(self.folder, os.path.expanduser(path))
+        place = self.place(path)
         try:
             with open(place, "rb") as stream:
-                content = stream.read(limits.VARIABLE.size + 1)
-            limits.VARIABLE.check(len(content))
+                content = stream.read(limit.size + 1)
+            limit.check(len(content))
             if (text := documents.decoded(content)).lstrip().startswith("$ANSIBLE_VAULT;"):
                 text = documents.decoded(self.decrypt(text.lstrip().encode()))
         except limits.TooLarge as error:
@@ -104,15 +111,15 @@ def _typed(entry: Mapping[str, Any]) -> dict[str, Any]:
     return {**entry, **{name: value for name, value in converted.items() if value is not None}}
 
 
-def _as_json(value: Any) -> Any:
+def as_json(value: Any) -> Any:
     """Helm reads dates and all names as text. The form in which a time was written is lost, so that stays an error."""
     if isinstance(value, Mapping):
-        found = {_as_json(name): _as_json(inner) for name, inner in value.items()}
+        found = {as_json(name): as_json(inner) for name, inner in value.items()}
         with contextlib.suppress(TypeError):
             sorted(found)
             return found  # the digest of a release depends on the order of numbers
         return {json.dumps(name) if isinstance(name, (int, float)) else name: inner for name, inner in found.items()}
     if isinstance(value, list):
-        return [*map(_as_json, value)]
+        return [*map(as_json, value)]
     is_day = isinstance(value, datetime.date) and not isinstance(value, datetime.datetime)
     return value.isoformat() if is_day else value

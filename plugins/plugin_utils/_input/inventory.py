@@ -19,7 +19,7 @@ from ansible import constants, errors, template
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 
 from . import (
@@ -47,6 +47,7 @@ from . import (
     variables,
     virtual_ip,
 )
+from .manifests.entry import Entry
 from .parts import VARIABLES as PARTS
 from .parts import Profile
 from .release import Release
@@ -62,7 +63,7 @@ _CONNECTION = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAP
 _OF_PLUGINS = ("ansible_ssh_", "ansible_sudo_", "ansible_become_")
 
 GROUPS = ("control_plane", "workers", "load_balancers", "etcd")
-_FILES, _CHARTS = "cluster_control_plane_files", "cluster_charts"
+_FILES, _CHARTS, _MANIFESTS = _WITH_ENTRIES = ("cluster_control_plane_files", "cluster_charts", "cluster_manifests")
 _YAML_FILE = re.compile(r"""(lookup\( *['"][\w.]*\b(?:file|template|unvault)['"][^|{}]*\))\s*\|\s*[\w.]*from_yaml""")
 _ONLY_FOR = {"etcd_": "etcd", "load_balancer_": "load_balancers"}
 
@@ -178,7 +179,7 @@ class Inventory:
                 self._omitted(host, name)
                 return None
             value = variables.convert(host, name, value) if name in variables.VARIABLES else value
-            self._shared[source] = self._entries(host, name, value) if name in (_FILES, _CHARTS) and value else value
+            self._shared[source] = self._entries(host, name, value) if name in _WITH_ENTRIES and value else value
             return self._shared[source]
         except Omitted:
             self._omitted(host, name)
@@ -195,26 +196,29 @@ class Inventory:
         try:
             return _within_limits(templar, value)
         except errors.AnsibleError:
-            if name not in (_FILES, _CHARTS):  # roles resolve the others again, and would not find the file
+            if name not in _WITH_ENTRIES:  # roles resolve the others again, and would not find the file
                 raise
         beside = {**templar.available_variables, "ansible_search_path": [self.folder]}
         return _within_limits(templar.copy_with_new_env(available_variables=beside), value)
 
     def _failing_entry(self, templar: Templar, name: str) -> str:
         listed = templar.available_variables[name]
-        for index, entry in enumerate(listed if name in (_FILES, _CHARTS) and isinstance(listed, list) else ()):
+        for index, entry in enumerate(listed if name in _WITH_ENTRIES and isinstance(listed, list) else ()):
             try:
                 self._templated(templar, name, [entry])
             except (errors.AnsibleError, limits.TooLarge):
                 return f" in {name}[{index}]"
         return ""
 
-    def _entries(self, host: str, name: str, listed: list[Any]) -> list[Any]:
+    def reader(self, host: str = CLUSTER) -> entries.Reader:
         def decrypt(content: bytes) -> bytes:
             return bytes(self._hostvars._loader._vault.decrypt(content))
 
-        reader = entries.Reader(host, self.folder, decrypt)
-        read = reader.chart if name == _CHARTS else reader.file
+        return entries.Reader(host, self.folder, decrypt)
+
+    def _entries(self, host: str, name: str, listed: list[Any]) -> list[Any]:
+        reader = self.reader(host)
+        read = {_CHARTS: reader.chart, _FILES: reader.file, _MANIFESTS: reader.manifest}[name]
         return [read(f"{name}[{index}]", one) if isinstance(one, Mapping) else one for index, one in enumerate(listed)]
 
     def _omitted(self, host: str, name: str) -> None:
@@ -238,7 +242,7 @@ class Inventory:
                 elif name.startswith(variables.LATER_ROLES) and name not in self._of_play:
                     self._problems += self._content(host, name)
         for host in self._first_control_plane():
-            for name in (_FILES, _CHARTS, "cluster_backup"):
+            for name in (*_WITH_ENTRIES, "cluster_backup"):
                 self._problems += self._content(host, name)
                 listed = self.value(host, name) or []
                 others = (one for one in self.groups["control_plane"] if (self.value(one, name) or []) != listed)
@@ -416,6 +420,12 @@ class Inventory:
         """The releases of Helm, with the presets. None with wrong entries, which do not concern certificates.yml."""
         names = (_CHARTS, "cluster_metallb_addresses")
         return () if any(contents.check(name, self.cluster[name]) for name in names) else self.charts_of(self.cluster)
+
+    @cached_property
+    def manifests(self) -> list[Entry]:
+        """Like ``charts``, it is empty if an entry is wrong."""
+        listed = [given for host in self._first_control_plane() for given in self.value(host, _MANIFESTS) or ()]
+        return [] if contents.check(_MANIFESTS, listed) else [Entry.of(given) for given in listed]
 
     def charts_of(self, cluster: Mapping[str, Any]) -> tuple[Release, ...]:
         """The same with other variables. Dead hosts count, so that a repair changes no preset."""

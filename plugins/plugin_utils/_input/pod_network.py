@@ -252,8 +252,8 @@ def prepare(
     problems: list[Problem] = []
     seen: dict[str, str] = {}
     for place, documents in read:
-        for number, document in enumerate(_flat(documents), start=1):
-            if not _is_object(document):
+        for number, document in enumerate(flat(documents), start=1):
+            if not is_object(document):
                 # Only the names of its fields: the values may be secret.
                 fields = ", ".join(map(str, document)) if isinstance(document, Mapping) else type(document).__name__
                 found, expected = f"document {number}: {fields or 'nothing'}", "apiVersion, kind and metadata.name"
@@ -382,19 +382,19 @@ def check_taken_over(host: str, network: str, found: Iterable[str]) -> list[Prob
 
 def has_objects(documents: Iterable[Any]) -> bool:
     """Whether a manifest has more than comments and empty lists."""
-    return any(True for _document in _flat(documents))
+    return any(True for _document in flat(documents))
 
 
-def _flat(documents: Iterable[Any]) -> Iterator[Any]:
+def flat(documents: Iterable[Any]) -> Iterator[Any]:
     """All documents that are not empty, with the items of each List in its place."""
     for document in documents:
         if str(find(document, "kind")).endswith("List") and isinstance(document.get("items"), list):
-            yield from _flat(document["items"])
+            yield from flat(document["items"])
         elif document is not None:
             yield document
 
 
-def _is_object(document: Any) -> bool:
+def is_object(document: Any) -> bool:
     return (
         isinstance(document, Mapping)
         and all(isinstance(document.get(key), str) for key in ("apiVersion", "kind"))

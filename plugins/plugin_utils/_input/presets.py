@@ -255,6 +255,10 @@ def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Pro
             yield Problem(
                 CLUSTER, one.subject, "state: absent for the pod network", "that it stays", action, "FixedSetting"
             )
+        elif one.once and (one.preset or one.is_network):
+            off = "Set cluster_network to none" if one.is_network else "Remove the variable of the preset"
+            action = f"{off}, and give the entry its chart, version, namespace and values."
+            yield _wrong(one, "once for a release that follows the cluster's settings", "your own chart", action)
         elif one.state != ABSENT and not one.chart:
             action = _WITHOUT_VARIABLE if one.name in PRESETS else "Add it."
             yield _wrong(one, "no chart", "a name, an address or a path", action)

@@ -52,6 +52,7 @@ class Release:
     is_network: bool = False
     preset: str = ""
     follows: bool = False
+    once: bool = False
 
     @property
     def key(self) -> str:

@@ -41,7 +41,7 @@ _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "
 _URL = re.compile(r"[a-z]+://[^\s@]+")
 _LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
 _NOTHING = ("None", "null", "~")
-_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts|cluster_backup")
+_SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts|cluster_manifests|cluster_backup")
 _UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
 _SERVER = Type(
     "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
@@ -202,6 +202,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
     "cluster_load_balancer_monitor_port": Variable(int, 8405, form=TYPES["port"], groups=_BALANCERS),
     "cluster_load_balancer_port": Variable(int, form=TYPES["port"], groups=_BALANCERS),
+    "cluster_manifests": Variable(list, secret=True, groups=_CONTROL_PLANE),
     "cluster_metallb_addresses": Variable(list, shared=True),
     "cluster_metrics_server": Variable(bool, False, shared=True),
     "cluster_name": Variable(str, "kubernetes", form=_NAME, shared=True),

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The part of plans that reads files and servers: charts, and the bundle. It follows the decisions on hosts."""
+"""The part of plans that reads files and servers: charts, manifests and the bundle."""
 
 from __future__ import annotations
 
@@ -14,12 +14,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 
 from .._input import pod_network, presets, variables
 from .._input.inventory import Inventory
+from .._input.manifests import reading
 from .._input.release import ABSENT, Release
 from .._input.wanted import Wanted
 from .._state import unfinished
 from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
-from .._subjects import add_ons
+from .._subjects import add_ons, manifest_steps
 from .._subjects import chart_steps as steps
 from .._subjects.bundle import artifacts, helm, needs, verification
 from .._subjects.bundle.store import Store
@@ -36,6 +37,7 @@ class Supplies:
 
     Attributes:
         charts: the return value with this name.
+        manifests: the return value with this name.
         images: by host, the archives of its images.
         lasting: the same without those that only the steps of an upgrade need.
         groups: by host, without the prefix of the playbook.
@@ -45,6 +47,7 @@ class Supplies:
     errors: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
     charts: list[dict[str, Any]] = field(default_factory=list)
+    manifests: dict[str, Any] = field(default_factory=dict)
     images: dict[str, list[str]] = field(default_factory=dict)
     lasting: dict[str, list[str]] = field(default_factory=dict)
     groups: dict[str, list[str]] = field(default_factory=dict)
@@ -73,14 +76,19 @@ def add_to_site(
     """Complete a plan of site.yml. A run that ``restores`` changes charts, unless one of them would stop it."""
     made = of_site(inventory, wanted, seen, plan, repairs=repairs and not restores)
     if restores and made.errors:
-        plan.warnings += [replace(one, action=f"{one.action} The charts wait for site.yml.") for one in made.errors]
+        plan.warnings += [
+            replace(one, action=f"{one.action} Charts and manifests wait for site.yml.") for one in made.errors
+        ]
         made = of_site(inventory, wanted, seen, plan, repairs=True)
     plan.refusals += made.errors
     plan.warnings += made.warnings
     plan.charts, plan.images, plan.supply_lines = made.charts, made.images, made.lines
+    plan.manifests = made.manifests
     for host, groups in plan.groups.items():
         is_node = plan.steps[host].role in (build.CONTROL_PLANE, build.WORKER)
         groups += [f"plan_{name}" for name in (*made.groups.get(host, ()), *["charts"] * bool(made.charts and is_node))]
+        if made.manifests and plan.steps[host].role == build.CONTROL_PLANE:
+            groups.append("plan_manifests")
 
 
 def of_site(
@@ -95,15 +103,18 @@ def of_site(
     if plan.api_host and not source.api_answers and not repairs:
         made.warnings += proxy_move.new_calico(wanted, inventory.cluster)
     changing = [host for host, step in plan.steps.items() if not step.prepared]
+    needs_store = releases or inventory.manifests or inventory.cluster["cluster_bundle"]
     try:
-        store = Store.of(inventory.cluster) if releases or inventory.cluster["cluster_bundle"] else None
+        store = Store.of(inventory.cluster) if needs_store else None
     except Refusal as refusal:
         return Supplies(refusal.problems)
     waiting = repairs
     if store and plan.api_host and not repairs:
         made.errors += steps.pool_conflicts(inventory.cluster["cluster_metallb_addresses"], wanted, plan.addresses)
         made.add(add_ons.taken_ports(wanted, seen), wanted)
-        waiting = _charts(made, inventory, wanted, source, releases, store)
+        managed = [release for release in releases if not manifest_steps.is_chart_handed_over(release, source)]
+        waiting = _charts(made, inventory, wanted, source, managed, store)
+        waiting |= _manifests(made, inventory, wanted, source, store)
     if store and not store.online:
         # The images of a postponed chart may differ from those that run.
         _bundle(
@@ -130,10 +141,8 @@ def _charts(
     if unfinished.network_upgrade(source):  # only upgrade.yml goes on with a release that may have failed
         readable = [one for one in readable if not one.is_network]
     decided = [*steps.decide(readable, digests, steps.installed(source), add_ons.missing(readable, source))]
-    # Nodes that the run leaves out would not get the images of a bundle.
-    nodes = wanted.control_plane | wanted.workers
-    if source.api_answers and not (wanted.scope & wanted.control_plane if store.online else wanted.scope >= nodes):
-        made.warnings += steps.postponed(decided, "a control plane" if store.online else "all nodes")
+    if needed := _left_out(wanted, source, store):
+        made.warnings += steps.postponed("charts", [step.release.key for step in decided], needed)
         return bool(decided)
     made.errors += steps.errors(decided, source)
     made.warnings += [*steps.warnings(decided, source), *steps.namesakes(releases, steps.installed(source))]
@@ -143,6 +152,50 @@ def _charts(
     decided = [add_ons.beside_others(step, source, rendered) for step in decided]
     made.charts = [{**step.as_dict(), "is_new_cluster": not source.api_answers} for step in decided]
     made.lines += steps.lines(decided)
+    return False
+
+
+def _left_out(wanted: Wanted, source: Observation, store: Store) -> str:
+    """Return the hosts that a run with --limit lacks for charts and manifests, as text."""
+    if not source.api_answers:
+        return ""
+    if store.online:
+        return "" if wanted.scope & wanted.control_plane else "a control plane"
+    # Nodes that the run leaves out would not get the images of a bundle.
+    return "" if wanted.scope >= wanted.control_plane | wanted.workers else "all nodes"
+
+
+def _manifests(made: Supplies, inventory: Inventory, wanted: Wanted, source: Observation, store: Store) -> bool:
+    """Add the steps. Return whether they have to wait for another run."""
+    once = [release for release in wanted.charts if release.once and release.state != ABSENT]
+    handed_over = [release.subject for release in once if manifest_steps.is_chart_handed_over(release, source)]
+    if inventory.manifests or once:
+        made.errors += manifest_steps.unreadable_record(source)
+    manifests = []
+    for entry in inventory.manifests:
+        if manifest_steps.is_handed_over(entry, source):
+            handed_over.append(f"manifest {entry.name}")
+            continue
+        try:
+            manifests.append(reading.read(entry, inventory.reader(), store.manifest))
+        except Refusal as refusal:
+            made.errors += refusal.problems
+    made.errors += manifest_steps.duplicates(manifests, wanted.network_objects)
+    decided = list(manifest_steps.decide(manifests, source))
+    if needed := _left_out(wanted, source, store):
+        changing = [step.name for step in decided if step.action != manifest_steps.COMPARE]
+        made.warnings += steps.postponed("manifests", changing, needed)
+        return bool(changing)
+    made.lines += manifest_steps.lines(decided, handed_over)
+    recorded = set(source.manifests.get("charts", ()))
+    charts = (recorded - {release.key for release in wanted.charts}) | {release.key for release in once}
+    if decided or charts != recorded:
+        made.manifests = {
+            "steps": [vars(step) for step in decided],
+            "charts": sorted(charts),
+            "changes_charts": charts != recorded,
+            "is_new_cluster": not source.api_answers,
+        }
     return False
 
 

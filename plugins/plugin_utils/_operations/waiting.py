@@ -25,6 +25,7 @@ AWAITED = {
     "cluster_health": "Ready nodes, healthy etcd members, leaders, cluster DNS and evicted workloads",
     "bundle_images": "the copy and the import of images",
     "bundle_packages": _PACKAGES,
+    "cluster_manifests": "the kinds and webhooks that objects need, and finalizers",
     "cluster_node": "an API server",
     "cluster_snapshot": "etcd's database, and its encryption",
     "control_plane_pods": "the kubelet, which stops or starts the control plane",

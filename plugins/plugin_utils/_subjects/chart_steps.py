@@ -139,10 +139,10 @@ def namesakes(wanted: Sequence[Release], found: Mapping[str, Revision]) -> Itera
             yield Problem(CLUSTER, one.subject, f"none, but {some(same)}", "this one", action, "AmbiguousName")
 
 
-def postponed(steps: Sequence[Step], needed: str) -> list[Problem]:
-    """The warning that a run with --limit leaves these steps out."""
-    found, action = f"changes for {some([step.release.key for step in steps])}", "They wait for a run without --limit."
-    return [Problem(CLUSTER, "charts", found, f"{needed} in the run", action, "HostLeftOut")] * bool(steps)
+def postponed(subject: str, names: Sequence[str], needed: str) -> list[Problem]:
+    """The warning that a run with --limit leaves these charts or manifests out."""
+    found, action = f"changes for {some(names)}", "They wait for a run without --limit."
+    return [Problem(CLUSTER, subject, found, f"{needed} in the run", action, "HostLeftOut")] * bool(names)
 
 
 def pool_conflicts(pool: Iterable[str], wanted: Wanted, hosts: Mapping[str, str]) -> Iterator[Problem]:

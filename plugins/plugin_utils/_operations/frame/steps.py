@@ -11,6 +11,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 
+from ..._subjects.manifest_steps import COMPARE
 from .. import recover
 from ..site import build
 from .approval import Step
@@ -69,6 +70,10 @@ def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
         yield Step(CLUSTER, "apply the objects of the pod network where they differ", is_routine=is_routine)
     yield from (Step(CLUSTER, line) for line in plan.settings.lines())
     yield from (Step(CLUSTER, "{action} the chart {namespace}/{name} {version}".format(**one)) for one in plan.charts)
+    if plan.manifests.get("changes_charts"):
+        yield Step(CLUSTER, "record which charts are installed only once")
+    for manifest in plan.manifests.get("steps", ()):
+        yield Step(CLUSTER, "{action} the manifest {name}".format(**manifest), is_routine=manifest["action"] == COMPARE)
 
 
 def of_repair(made: recover.Recovery) -> Iterator[Step]:

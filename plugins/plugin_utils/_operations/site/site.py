@@ -302,6 +302,7 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
         "settings": {name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
         "security": plan.security,
         "charts": plan.charts,
+        "manifests": plan.manifests,
         "changed_settings": plan.settings.lines(),
         "warnings_found": [str(problem) for problem in plan.warnings],
         "hosts": {host: _host(wanted, seen, plan, host) for host in plan.steps},

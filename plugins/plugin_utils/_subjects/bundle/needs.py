@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restor
 
 from ..._input import documents, limits, pod_network, variables, virtual_ip
 from ..._input.inventory import Inventory
+from ..._input.manifests import reading
 from ..._input.release import ABSENT, Release
 from . import artifacts, later_images, manifests, software, tools
 from .artifacts import IMAGE, Artifact, Platform, Reference
@@ -162,6 +163,13 @@ def _objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> Sequ
         )
         objects += [one for _place, found in read for one in rendered.objects(found)]
         needs.problems += problems
+    for entry in inventory.manifests:
+        if entry.is_url and entry.state != ABSENT:
+            needs.hosts[CLUSTER].add(artifacts.manifest(entry.source, entry.checksum))
+        try:
+            objects += reading.read(entry, inventory.reader(), store.manifest).objects
+        except Refusal as refusal:
+            needs.problems += refusal.problems
     helm = Helm(cluster, store)
     for release in (one for one in ask.releases if one.state != ABSENT):
         needs.hosts[CLUSTER] |= {

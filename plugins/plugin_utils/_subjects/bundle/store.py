@@ -30,7 +30,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     without_secrets,
 )
 
-from . import tools
+from . import artifacts, tools
 from .artifacts import PROGRAM, Artifact
 
 FORMAT = 1
@@ -164,6 +164,9 @@ class Store:
             fetch = fetch or (lambda target: download(artifact.source, target))
             self.add(artifact.path, fetch, artifact.source, expected)
         return self.place(artifact.path)
+
+    def manifest(self, url: str, checksum: str) -> str:
+        return os.path.abspath(self.file(artifacts.manifest(url, checksum)))
 
     def add(self, path: str, fetch: Fetch, source: str = "", expected: str = "") -> None:
         """Fetch a file, and record it. After an interruption, the index has only whole files."""

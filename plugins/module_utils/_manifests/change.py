@@ -1,0 +1,165 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Applies and removes the entries of ``cluster_manifests``."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+
+from .._common import wait
+from .._common.https_json import Document, RequestFailed
+from .._common.problems import CLUSTER, Problem, Refusal
+from .._kubernetes import apply
+from .._kubernetes.client import KubeApi
+from .._kubernetes.discovery import Discovery
+from . import redaction
+from .record import Applied, Record, with_version
+
+CODE = "ManifestFailed"
+
+# With the manager of the collection's own objects, a partial object would drop their other fields.
+_QUERY = f"fieldManager={apply.MANAGER}-manifests&force=true"
+_NAMESPACES = "/api/v1/namespaces"
+# With these, Kubernetes would delete other objects or the data of volumes.
+_NEVER_DELETED = ("Namespace", "CustomResourceDefinition", "PersistentVolume", "PersistentVolumeClaim")
+
+
+@dataclass(frozen=True)
+class Manifest:
+    """An entry with its objects. docs/manifests.md explains the fields."""
+
+    name: str
+    namespace: str
+    once: bool
+    timeout_seconds: int
+    digest: str
+    objects: Sequence[Document] = field(repr=False)
+
+
+class Change:
+    """Its methods stop at the first object that fails, and raise ``Refusal``."""
+
+    def __init__(self, api: KubeApi, *, check_mode: bool) -> None:
+        self._api = api
+        self._check_mode = check_mode
+        self._discovery = Discovery(api)
+        self._record = Record(api)
+        self.objects: list[str] = []
+        self.diffs: list[dict[str, str]] = []
+        self.changes_record = False
+
+    def hand_over(self, charts: Collection[str]) -> None:
+        if sorted(charts) != self._record.charts:
+            self.changes_record = True
+            if not self._check_mode:
+                self._record.hand_over(charts)
+
+    def apply(self, manifests: Sequence[Manifest]) -> None:
+        """The namespaces and definitions of all entries come first."""
+        queue = [(manifest, wanted) for manifest in manifests for wanted in manifest.objects]
+        remaining = Counter(manifest.name for manifest, _wanted in queue)
+        for manifest, wanted in sorted(queue, key=lambda pair: apply.rank(pair[1])):
+            self._apply_when_possible(manifest, wanted)
+            remaining[manifest.name] -= 1
+            if not remaining[manifest.name]:
+                self._complete(manifest)
+
+    def remove(self, manifest: Manifest) -> None:
+        """Delete in reverse order, so that a controller still runs when its objects need their finalizers."""
+        if manifest.name not in self._record.entries:
+            return
+        self.changes_record = True
+        if not self._check_mode:  # after an interruption, the entry does not count as applied
+            self._record.complete(manifest.name, "")
+        for created in reversed(self._record.entries[manifest.name].created):
+            for path in self._served_paths(created):
+                if found := self._api.find(path):
+                    self._delete(manifest, path, found)
+                    break
+        if not self._check_mode:
+            self._record.forget(manifest.name)
+
+    def _apply_when_possible(self, manifest: Manifest, wanted: Document) -> None:
+        seconds = 0 if self._check_mode else manifest.timeout_seconds
+        try:
+            wait.result(lambda: self._apply(manifest, wanted), seconds, 1, done=lambda _none: True, repeats=_may_pass)
+        except RequestFailed as error:
+            if self._check_mode and error.status == 404:  # a chart or an earlier object may bring what is missing
+                self._note(None, wanted)
+                return
+            found = f'the error "{redaction.without_values(error.reason, wanted)}"'
+            action = "Correct the object, and run again. The later objects are not applied."
+            if _may_pass(error):
+                action = "Check the object's kind and namespace, and the chart or operator that it needs. Run again."
+            raise _refusal(manifest, wanted, found, "that the API server accepts it", action) from None
+
+    def _apply(self, manifest: Manifest, wanted: Document) -> None:
+        path = self._discovery.path(wanted, manifest.namespace)
+        before = self._api.find(path)
+        if before is None and f"/namespaces/{manifest.namespace}/" in path:
+            self._create_namespace(manifest.namespace)
+        after = before if before and manifest.once else self._send(f"{path}?{_QUERY}&dryRun=All", wanted)
+        if not self._check_mode and wanted["kind"] not in _NEVER_DELETED:
+            self._record.claim(manifest.name, path, is_new=before is None)
+        if apply.normalized(before) == apply.normalized(after):
+            return
+        # A controller may have written to the object between the read and the dry run.
+        if before and apply.normalized(self._api.find(path)) == apply.normalized(after):
+            return
+        if not self._check_mode:
+            self._send(f"{path}?{_QUERY}", wanted)
+        self._note(before, after)
+
+    def _send(self, path: str, wanted: Document) -> Document:
+        return self._api.request("PATCH", path, apply.sent(wanted), "application/apply-patch+yaml")
+
+    def _create_namespace(self, name: str) -> None:
+        if not self._check_mode and not self._api.find(f"{_NAMESPACES}/{name}"):
+            self._note(None, self._api.create(_NAMESPACES, {"metadata": {"name": name}}))
+
+    def _complete(self, manifest: Manifest) -> None:
+        if self._record.entries.get(manifest.name, Applied()).digest != manifest.digest:
+            self.changes_record = True
+            if not self._check_mode:
+                self._record.complete(manifest.name, manifest.digest)
+
+    def _served_paths(self, path: str) -> list[str]:
+        """An upgrade may have removed the version in which the object was created."""
+        if not path.startswith("/apis/"):
+            return [path]
+        group = self._api.find(f"/apis/{path.split('/')[2]}") or {}
+        return [with_version(path, served["version"]) for served in group.get("versions", ())]
+
+    def _delete(self, manifest: Manifest, path: str, found: Document) -> None:
+        def is_gone() -> bool:
+            now = self._api.find(path)
+            return now is None or now["metadata"]["uid"] != found["metadata"]["uid"]
+
+        self._note(found, None)
+        if self._check_mode:
+            return
+        self._api.delete(f"{path}?propagationPolicy=Background")
+        if not wait.until(is_gone, manifest.timeout_seconds):
+            finalizers = ", ".join(found["metadata"].get("finalizers") or ["none"])
+            action = f"Check the controllers of its finalizers ({finalizers}), and run again."
+            raise _refusal(manifest, found, f"it after {manifest.timeout_seconds} s", "its deletion", action)
+
+    def _note(self, before: Document | None, after: Document | None) -> None:
+        title = apply.title(after or before or {})
+        self.objects.append(title)
+        self.diffs.append(redaction.difference(title, before, after))
+
+
+def _may_pass(error: RequestFailed) -> bool:
+    """An operator that has just started can still define a kind, create a namespace, or open its webhook."""
+    if error.status in (0, 404, 405, 429, 503, 504):
+        return True
+    return any(sign in error.reason for sign in ("failed calling webhook", "error looking up service account"))
+
+
+def _refusal(manifest: Manifest, described: Document, found: str, expected: str, action: str) -> Refusal:
+    subject = f"manifest {manifest.name}, {apply.title(described)}"
+    return Refusal([Problem(CLUSTER, subject, found, expected, action, CODE)])

@@ -1,0 +1,92 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An entry of ``cluster_manifests``, and the check of its form. No message shows a value."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+
+from .. import charts, security
+from ..release import ABSENT, PRESENT
+
+_FIELDS = {
+    **{name: charts.FIELDS[name] for name in ("name", "namespace", "checksum", "once", "state", "timeout_seconds")},
+    "source": (charts.like(r"https?://[^\s@?#]+|(?!.*://)[^\x00-\x1f]+"), "a path, or a URL without login and query"),
+    "objects": (
+        lambda value: isinstance(value, list) and charts.is_json({"objects": value}),
+        "a list of objects, in which dates with a time are in quotes",
+    ),
+}
+_OF_OTHER_TOOLS = {
+    **dict.fromkeys(("src", "path", "file", "url"), "Did you mean source?"),
+    **dict.fromkeys(("definition", "content", "contents"), "Did you mean objects?"),
+}
+
+
+@dataclass(frozen=True)
+class Entry:
+    """docs/manifests.md explains the fields."""
+
+    name: str
+    source: str = ""
+    checksum: str = ""
+    objects: Sequence[Any] = field(default=(), repr=False)
+    namespace: str = "default"
+    once: bool = False
+    state: str = PRESENT
+    timeout_seconds: int = 120
+
+    @classmethod
+    def of(cls, given: Mapping[str, Any]) -> Entry:
+        return cls(**{name: value for name, value in given.items() if value is not None})
+
+    @property
+    def is_url(self) -> bool:
+        return "://" in self.source
+
+
+def check(variable: str, listed: list[Any]) -> Iterator[Problem]:
+    names = set()
+    for index, given in enumerate(listed):
+        subject = f"{variable}[{index}]"
+        if problems := list(_wrong_fields(subject, given)):
+            yield from problems
+            continue
+        entry = Entry.of(given)
+        if entry.name in names:
+            yield _wrong(subject, f"a second entry {entry.name}", "each name once", "Rename it.")
+        names.add(entry.name)
+        if entry.state != ABSENT:
+            yield from _wrong_source(subject, entry)
+
+
+def _wrong_fields(subject: str, given: Any) -> Iterator[Problem]:
+    if not isinstance(given, Mapping) or given.get("name") is None:
+        yield _wrong(subject, "no name", "a mapping with name, and source or objects", "See docs/manifests.md.")
+        return
+    yield from security.unknown_keys(subject, given, _FIELDS, _OF_OTHER_TOOLS)
+    for name, (accepts, expected) in _FIELDS.items():
+        if given.get(name) is not None and not accepts(given[name]):
+            yield _wrong(f"{subject}.{name}", "another form", expected, "Correct it.")
+    yield from charts.empty_once(subject, given)
+
+
+def _wrong_source(subject: str, entry: Entry) -> Iterator[Problem]:
+    if entry.source and entry.objects:
+        yield _wrong(subject, "source and objects", "only one of them", "Write two entries.")
+    elif not entry.source and not entry.objects:
+        yield _wrong(subject, "neither source nor objects", "one of them", "Add it.")
+    elif entry.is_url and not entry.checksum:
+        action = "Download and read the file. Then add checksum, with sha256: and the output of sha256sum."
+        yield _wrong(subject, "a URL without a checksum", "one, so that each run applies the same", action)
+    elif entry.checksum and not entry.is_url:
+        yield _wrong(subject, "a checksum without a URL", "none", "Remove checksum, or set source to the URL.")
+
+
+def _wrong(subject: str, found: str, expected: str, action: str) -> Problem:
+    return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")

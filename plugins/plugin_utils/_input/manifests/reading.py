@@ -1,0 +1,120 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the objects of an entry of ``cluster_manifests``. All functions raise ``Refusal``."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Manifest
+
+from .. import charts, documents, limits, pod_network
+from ..entries import Reader, as_json
+from ..release import ABSENT
+from .entry import Entry
+
+Download = Callable[[str, str], str]
+"""Takes a URL and its checksum, and returns the path of the file."""
+
+_SUFFIXES = (".yaml", ".yml", ".json")
+_API_VERSION = re.compile(r"([a-z0-9.-]+/)?[a-z0-9-]+")
+# The output of kubectl get has these, and the API server would refuse them.
+_OF_SERVER = ("managedFields", "resourceVersion", "uid", "generation", "selfLink")
+_RENDER_FIRST = "Write the output of `kubectl kustomize` to a file, and name that file."
+
+
+def read(entry: Entry, reader: Reader, download: Download) -> Manifest:
+    objects = [] if entry.state == ABSENT else list(_objects(entry, reader, download))
+    if not objects and entry.state != ABSENT:
+        action = f"Correct it. Of a folder, the run reads the files {', '.join(_SUFFIXES)}."
+        raise _invalid(f"manifest {entry.name}", "no object", "at least one", action)
+    digest = releases.digest(entry.name, [entry.namespace, objects])
+    return Manifest(entry.name, entry.namespace, entry.once, entry.timeout_seconds, digest, objects)
+
+
+def _objects(entry: Entry, reader: Reader, download: Download) -> Iterator[Document]:
+    subject = f"manifest {entry.name}"
+    if entry.is_url:
+        yield from _of_file(f"{subject}, {entry.source}", download(entry.source, entry.checksum), reader)
+    elif entry.source:
+        for path in _files(subject, os.path.abspath(reader.place(entry.source))):
+            yield from _of_file(f"{subject}, {path}", path, reader)
+    else:
+        yield from _checked(subject, entry.objects)
+
+
+def _files(subject: str, path: str) -> Iterator[str]:
+    if not os.path.isdir(path):
+        yield path
+        return
+    try:
+        names = sorted(name for name in os.listdir(path) if not name.startswith("."))
+    except OSError as error:
+        raise _invalid(subject, f"{path} ({error.strerror})", "a readable folder", "Correct it.") from None
+    for name in names:
+        inner = os.path.join(path, name)
+        if name in ("kustomization.yaml", "kustomization.yml", "Kustomization"):
+            raise _invalid(subject, inner, "plain manifests", _RENDER_FIRST)
+        if name.lower().endswith(_SUFFIXES) or os.path.isdir(inner):
+            yield from _files(subject, inner)
+
+
+def _of_file(subject: str, path: str, reader: Reader) -> Iterator[Document]:
+    text = reader.text(subject, path, limits.MANIFEST)
+    try:
+        loaded = documents.load(text, limits.MANIFEST, documents.ObjectLoader)
+    except limits.TooLarge as error:
+        raise Refusal([error.problem(CLUSTER, subject)]) from None
+    except ValueError as error:  # it can quote a password that begins with * or !
+        line = "".join(re.findall(r" in line \d+$", str(error)))
+        action = "Correct the file. Objects need --- between them, and Ansible resolves no template in it."
+        raise _invalid(subject, f"a mistake{line}", "YAML or JSON", action) from None
+    return _checked(subject, loaded)
+
+
+def _checked(subject: str, loaded: Sequence[Any]) -> Iterator[Document]:
+    # The copy has only the types of JSON, and shares no part with another object through an alias.
+    plain = json.loads(json.dumps(as_json(list(loaded))))
+    for number, document in enumerate(pod_network.flat(plain), start=1):
+        here = f"{subject}, object {number}"
+        _check_identity(here, document)
+        for name in _OF_SERVER:
+            document["metadata"].pop(name, None)
+        if (document["apiVersion"], document["kind"]) == ("v1", "Secret"):
+            _encode_string_data(here, document)
+        yield document
+
+
+def _check_identity(subject: str, document: Any) -> None:
+    if isinstance(document, dict) and str(document.get("apiVersion")).startswith("kustomize.config.k8s.io/"):
+        raise _invalid(subject, "a file of Kustomize", "plain manifests", _RENDER_FIRST)
+    if not pod_network.is_object(document) or not document["metadata"]["name"]:
+        raise _invalid(subject, "another form", "a mapping with apiVersion, kind and metadata.name", "Correct it.")
+    if not _API_VERSION.fullmatch(document["apiVersion"]):
+        raise _invalid(subject, "another apiVersion", "one such as v1 or apps/v1", "Correct it.")
+    accepts, expected = charts.FIELDS["namespace"]
+    if not accepts(document["metadata"].get("namespace") or "default"):
+        raise _invalid(subject, "another metadata.namespace", expected, "Correct it.")
+
+
+def _encode_string_data(subject: str, secret: Document) -> None:
+    """Server-side apply does not remove a key that has left ``stringData``."""
+    texts, data = secret.pop("stringData", None) or {}, secret.get("data") or {}
+    for values in (texts, data):
+        if not isinstance(values, dict) or not all(isinstance(value, str) for value in values.values()):
+            raise _invalid(subject, "other data in the Secret", "a mapping of texts", "Put numbers in quotes.")
+    if texts:
+        secret["data"] = {**data, **{key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}}
+
+
+def _invalid(subject: str, found: str, expected: str, action: str) -> Refusal:
+    return Refusal([Problem(CLUSTER, subject, found, expected, action, "InvalidManifest")])

@@ -1,0 +1,101 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a run does with each entry of ``cluster_manifests``, and which charts it leaves to another tool. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import DEPLOYED
+from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record
+from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Manifest
+
+from .._input import pod_network
+from .._input.manifests.entry import Entry
+from .._input.release import ABSENT, Release
+from .._state.observation import Observation
+from . import chart_steps
+
+APPLY, COMPARE, REMOVE = "apply", "compare", "remove"
+
+
+@dataclass(frozen=True)
+class Step:
+    """``COMPARE`` also applies the objects, but finds a difference only if somebody has changed them."""
+
+    name: str
+    action: str
+    reason: str
+    digest: str
+
+
+def is_handed_over(entry: Entry, cluster: Observation) -> bool:
+    return entry.once and entry.state != ABSENT and bool(cluster.manifests.get("digests", {}).get(entry.name))
+
+
+def is_chart_handed_over(release: Release, cluster: Observation) -> bool:
+    """The record counts even without a release, because Argo CD needs no Secrets of Helm."""
+    if not release.once or release.state == ABSENT:
+        return False
+    if release.key in cluster.manifests.get("charts", ()):
+        return True
+    revision = chart_steps.installed(cluster).get(release.key)
+    return revision is not None and revision.status == DEPLOYED
+
+
+def decide(manifests: Iterable[Manifest], cluster: Observation) -> Iterator[Step]:
+    """A manifest without objects is one with ``state: absent``."""
+    for manifest in manifests:
+        recorded = cluster.manifests.get("digests", {}).get(manifest.name)
+        if not manifest.objects and recorded is None:
+            continue
+        if not manifest.objects:
+            action, reason = REMOVE, "its entry has state: absent"
+        elif recorded is None:
+            action, reason = APPLY, "not in the cluster yet"
+        elif not recorded:
+            action, reason = APPLY, "an earlier run has not completed it"
+        elif recorded != manifest.digest:
+            action, reason = APPLY, "its objects have changed"
+        else:
+            action, reason = COMPARE, "the run undoes changes that were made by hand"
+        yield Step(manifest.name, action, reason, manifest.digest)
+
+
+def duplicates(manifests: Iterable[Manifest], of_network: Collection[str]) -> Iterator[Problem]:
+    """Two sources of one object would undo each other's fields in each run."""
+    sources = dict.fromkeys(of_network, "the pod network")
+    for manifest in manifests:
+        subject = f"manifest {manifest.name}"
+        for wanted in manifest.objects:
+            namespace = wanted["metadata"].get("namespace") or manifest.namespace
+            if _has_no_namespace(wanted["kind"]):
+                namespace = ""
+            name = pod_network.name({**wanted, "metadata": {**wanted["metadata"], "namespace": namespace}})
+            if name in sources:
+                found, action = f"{name}, also in {sources[name]}", "Remove one of them."
+                yield Problem(CLUSTER, subject, found, "each object once", action, "InvalidManifest")
+            sources[name] = subject
+
+
+def _has_no_namespace(kind: str) -> bool:
+    """These are the usual ones. Only a cluster knows the scope of every kind."""
+    return kind in ("Namespace", "CustomResourceDefinition", "ClusterRole", "ClusterRoleBinding", "StorageClass")
+
+
+def unreadable_record(cluster: Observation) -> Iterator[Problem]:
+    if error := cluster.manifests.get("error"):
+        subject, action = f"ConfigMap kube-system/{record.NAME}", "Run health.yml. Undo any change made by hand."
+        yield Problem(CLUSTER, subject, f"an error ({error})", "the record of earlier runs", action, "ManifestFailed")
+
+
+def lines(steps: Sequence[Step], handed_over: Sequence[str]) -> Iterator[str]:
+    if steps:
+        yield "Manifests:"
+        width = max(len(step.name) for step in steps)
+        yield from (f"  {step.name:<{width}}  {step.action:<7}  {step.reason}" for step in steps)
+    if handed_over:
+        yield f"Not applied again, because of once: {', '.join(handed_over)}"
