@@ -54,6 +54,7 @@ options:
     description:
       - More C(extraArgs) and C(extraVolumes) below C(apiServer), C(controllerManager) and C(scheduler), and more fields
         below C(kubelet). O(cluster) and O(kubelet) have precedence. Also more C(apiServer.certSANs).
+      - In the same way, more C(etcd.local.extraArgs), and more fields below C(kube_proxy).
     type: dict
     version_added: 1.1.0
     default: {}
@@ -202,7 +203,8 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     added = options["additions"]
     kubelet = {**added.get("kubelet", {}), **options["kubelet"]}
     cluster = {**control_plane.extended(options["cluster"], added), **added.get("cluster", {})}
-    options = {**options, "cluster": cluster, "kubelet": kubelet}
+    kube_proxy = {**added.get("kube_proxy", {}), **options["kube_proxy"]}
+    options = {**options, "cluster": cluster, "kubelet": kubelet, "kube_proxy": kube_proxy}
     options = {**options, "node": patches.named_in(options["node"], options["patches"] or options["kubelet_patch"])}
     description = kubeadm_config.Description.from_options(options)
     module.no_log_values.update(kubeadm_config.secrets([description.node]))

@@ -3,10 +3,12 @@
 
 import hashlib
 import json
+import socket
 
 import pytest
 import sites
 from charts import PASSWORD, kubectl, sample
+from kubelab.settings import HOSTS
 from release import older_release, upgrade_target
 from restores import Cluster
 from support import findings, served, succeed
@@ -24,6 +26,7 @@ def cluster(tmp_path_factory):
         folder,
         {"control_plane": ["cp1"]},
         cluster_control_plane_schedulable=True,
+        cluster_expose_metrics=True,
         cluster_bundle=str(folder / "bundle"),
         cluster_charts=[sample({"image": older_release().image("pause")}, once=True)],
     ).empty()
@@ -53,8 +56,14 @@ def has_secret():
     return bool(kubectl("cp1", "get secret/login --namespace shop --ignore-not-found"))
 
 
+def expect_exposed_metrics():
+    for port in (2381, 10249, 10257, 10259):
+        socket.create_connection((HOSTS["cp1"].address, port), 10).close()
+
+
 def test_build_applies_all_sources_and_a_second_run_changes_nothing(cluster):
     assert (text("configmap/download"), text("greeting/root"), has_secret()) == ("{{ text }}", "first", True)
+    expect_exposed_metrics()
     assert succeed(cluster.run("site")).changes == set()
 
 
@@ -76,6 +85,7 @@ def test_refused_object_fails_the_run(cluster):
 def test_restore_applies_the_inventory_and_remembers_the_handover(cluster):
     kubectl("cp1", "delete configmap/download greeting/root --ignore-not-found")
     cluster.restore(**cluster.snapshot())
+    expect_exposed_metrics()
     assert (text("configmap/download"), text("greeting/root")) == ("{{ text }}", "")
 
 
@@ -83,6 +93,7 @@ def test_entry_is_removed_after_an_upgrade(cluster):
     cluster.variables["cluster_manifests"] = [{"name": "login", "state": "absent"}]
     cluster.variables |= {"cluster_kubernetes_version": upgrade_target(), "cluster_bundle": ""}
     succeed(cluster.run("upgrade"))
+    expect_exposed_metrics()
     assert has_secret()
     assert "login  remove" in succeed(cluster.run("site")).output
     assert (text("configmap/download"), has_secret()) == ("{{ text }}", False)

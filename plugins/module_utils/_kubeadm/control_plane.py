@@ -110,15 +110,24 @@ def extended(cluster: Mapping[str, Any], added: Mapping[str, Any]) -> dict[str, 
     """A ClusterConfiguration with the flags, volumes and names of another one. Its own flags have precedence."""
     result = dict(cluster)
     for section in added.keys() & {*SECTIONS.values()}:
-        own = result[section] = dict(cluster.get(section) or {})
-        given = arguments(own.get("extraArgs"))
-        if more := [pair for pair in arguments(added[section].get("extraArgs")) if pair[0] not in dict(given)]:
-            own["extraArgs"] = [{"name": name, "value": value} for name, value in (*given, *more)]
+        own = result[section] = _with_flags(cluster.get(section) or {}, added[section])
         if added[section].get("extraVolumes"):
             own["extraVolumes"] = [*(own.get("extraVolumes") or ()), *added[section]["extraVolumes"]]
         if added[section].get("certSANs"):
             own["certSANs"] = [*(own.get("certSANs") or ()), *missing_names(added, own.get("certSANs") or ())]
+    if of_etcd := find(added, "etcd.local"):
+        result["etcd"] = {
+            **(cluster.get("etcd") or {}),
+            "local": _with_flags(find(cluster, "etcd.local") or {}, of_etcd),
+        }
     return result
+
+
+def _with_flags(section: Mapping[str, Any], added: Mapping[str, Any]) -> dict[str, Any]:
+    given = arguments(section.get("extraArgs"))
+    if more := [pair for pair in arguments(added.get("extraArgs")) if pair[0] not in dict(given)]:
+        return {**section, "extraArgs": [{"name": name, "value": value} for name, value in (*given, *more)]}
+    return dict(section)
 
 
 def flags_of_user(cluster: Mapping[str, Any], host: Mapping[str, Any], pod: str) -> list[str]:

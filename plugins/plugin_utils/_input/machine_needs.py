@@ -37,6 +37,7 @@ class Needs:
         ignored: codes of the problems that the user ignores, in lower case.
         metallb: the nodes run MetalLB.
         calico_mode: the value of ``cluster_calico_mode``, or empty.
+        exposes_metrics: the value of ``cluster_expose_metrics``.
     """
 
     node_ports: tuple[int, int] = constants.NODE_PORTS
@@ -50,6 +51,7 @@ class Needs:
     ignored: frozenset[str] = frozenset()
     metallb: bool = False
     calico_mode: str = ""
+    exposes_metrics: bool | None = None
 
     @classmethod
     def of(cls, variables: Mapping[str, Any], *, external_etcd: bool) -> Needs:
@@ -68,6 +70,7 @@ class Needs:
             ignored=frozenset(str(name).lower() for name in variables.get(IGNORE_VARIABLE) or ()),
             metallb=bool(variables.get("cluster_metallb_addresses")),
             calico_mode=variables.get("cluster_calico_mode") or "",
+            exposes_metrics=variables.get("cluster_expose_metrics"),
         )
 
     def ignores(self, code: str) -> bool:

@@ -172,6 +172,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_etcd_local": Variable(dict, groups=_ETCD),
     "cluster_etcd_peer_port": Variable(int, 2380, form=TYPES["port"], groups=_ETCD),
     "cluster_etcd_topology": Variable(str, "stacked", ("stacked", "external"), shared=True),
+    "cluster_expose_metrics": Variable(bool, shared=True),
     "cluster_external_endpoint": Variable(str, shared=True),
     "cluster_firewall": Variable(str, "keep", ("keep", "open")),
     "cluster_gateway": Variable(str, "none", ("none", "traefik"), shared=True),

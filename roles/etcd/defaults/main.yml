@@ -24,7 +24,7 @@ etcd_local: "{{ cluster_etcd_local | default({}, true) }}"
 etcd_cluster: >-
   {{ {
     'clusterName': cluster_name | default('kubernetes', true),
-    'etcd': {'local': {'extraArgs': etcd_extra_args | combine(__etcd_tempo)} | combine(etcd_local, recursive=true)},
+    'etcd': {'local': {'extraArgs': __etcd_metrics | combine(etcd_extra_args, __etcd_tempo)} | combine(etcd_local, recursive=true)},
   }
   | combine({'imageRepository': cluster_image_repository} if cluster_image_repository | default('', true) else {}) }}
 

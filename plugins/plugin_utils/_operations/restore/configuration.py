@@ -139,7 +139,7 @@ class Configuration:
         is_same = source.version == version and source.configuration.get("imageRepository") == repository
         is_same = is_same and (source.kube_proxy_image or f":v{version}").endswith(f":v{version}")
         has = {"addon/coredns": source.has_dns, "addon/kube-proxy": source.kube_proxy_image is not None}
-        named = self.given.details.applied["cluster_kube_proxy_configuration"]
+        named = self._effective.applied["cluster_kube_proxy_configuration"]
         return {
             "additions": {
                 **control_plane.extended(added, self._kept),

@@ -31,7 +31,7 @@ from ..._input.parts import (
 )
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
-from ..._subjects.control_plane import settings
+from ..._subjects.control_plane import metrics, settings
 from . import build
 
 
@@ -147,8 +147,13 @@ class Effective:
         for pod, section in SECTIONS.items():
             taken = {one["mountPath"] for one in find(self.given, f"{section}.extraVolumes") or ()}
             flags = {name: value for part in parts for name, value in part.flags.get(pod, {}).items()}
+            flags |= metrics.flags(self.wanted, pod, self.recorded, self.planes.values())
             volumes = [volume for pods, volume in mounted if pod in pods and volume["mountPath"] not in taken]
             found |= {section: {"extraArgs": flags, "extraVolumes": volumes}} if flags or volumes else {}
+        if of_etcd := metrics.flags(self.wanted, "etcd", self.recorded, self.planes.values()):
+            found["etcd"] = {"local": {"extraArgs": of_etcd}}
+        if of_kube_proxy := metrics.kube_proxy_fields(self.wanted, self.source):
+            found["kube_proxy"] = of_kube_proxy
         if self.wanted.external_endpoint:
             names = {split_endpoint(self.wanted.external_endpoint)[0]}
             names |= {self.wanted.virtual_ip.address} if self.wanted.virtual_ip else set()
@@ -162,7 +167,12 @@ class Effective:
         given = self.wanted.details.applied
         kubelet = {**self.additions.get("kubelet", {}), **given["cluster_kubelet_configuration"]}
         cluster = extended(self.given, self.additions)
-        return {**given, "cluster_configuration": cluster, "cluster_kubelet_configuration": kubelet}
+        kube_proxy = {**self.additions.get("kube_proxy", {}), **given["cluster_kube_proxy_configuration"]}
+        return {
+            "cluster_configuration": cluster,
+            "cluster_kubelet_configuration": kubelet,
+            "cluster_kube_proxy_configuration": kube_proxy,
+        }
 
     @cached_property
     def removed(self) -> settings.Removed:

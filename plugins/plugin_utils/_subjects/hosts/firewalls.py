@@ -45,6 +45,7 @@ class Duties(NamedTuple):
         vrrp: it shares a virtual IP with another load balancer.
         metallb: it has a speaker of MetalLB, which announces every address if it sees no other one.
         calico_mode: the value of ``cluster_calico_mode``, or empty.
+        metrics: other hosts read the metrics of its components.
     """
 
     api_server: bool = False
@@ -56,6 +57,7 @@ class Duties(NamedTuple):
     vrrp: bool = False
     metallb: bool = False
     calico_mode: str = ""
+    metrics: bool = False
 
 
 def needed(duties: Duties) -> dict[str, int]:
@@ -70,6 +72,8 @@ def needed(duties: Duties) -> dict[str, int]:
         found[POD_TRAFFIC] = ESSENTIAL if duties.network == pod_network.BRIDGE else USEFUL
         node_ports = "-".join(map(str, sorted({max(port, 1) for port in duties.node_ports})))
         found |= {f"{node_ports}/{protocol}": UNCHECKED for protocol in ("tcp", "udp")}
+    if duties.metrics:
+        found |= dict.fromkeys(_of_metrics(duties), UNCHECKED)
     if duties.metallb:
         found |= dict.fromkeys(_OF_METALLB, USEFUL)
     if duties.balancer_port:
@@ -77,6 +81,15 @@ def needed(duties: Duties) -> dict[str, int]:
     if duties.vrrp:
         found[VRRP] = ESSENTIAL
     return found
+
+
+def _of_metrics(duties: Duties) -> Iterator[str]:
+    if duties.etcd_ports:
+        yield "2381/tcp"
+    if duties.api_server:
+        yield from ("10257/tcp", "10259/tcp")  # the controller manager and the scheduler
+    if duties.network:
+        yield "10249/tcp"  # kube-proxy
 
 
 def _of_network(duties: Duties) -> dict[str, int]:

@@ -66,7 +66,7 @@ def _of_kubelet(wanted: Wanted, host: str, look: Observation) -> dict[str, int]:
     duties = machine_checks.duties(candidate(wanted, host, look), wanted.needs)
     # With --limit, the hosts of the run may not have the configuration of the control planes.
     node_ports = machine_needs.Needs.of(wanted.details.applied, external_etcd=wanted.external_etcd).node_ports
-    return firewalls.needed(duties._replace(node_ports=node_ports))
+    return firewalls.needed(duties._replace(node_ports=node_ports, metrics=bool(wanted.needs.exposes_metrics)))
 
 
 def _of_balancer(wanted: Wanted, seen: Seen, host: str) -> dict[str, int]:
