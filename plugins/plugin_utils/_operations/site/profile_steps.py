@@ -223,11 +223,10 @@ def _contradictions(effective: Effective, plan: build.Plan) -> Iterator[Problem]
         found, action = f"your own --{encryption.FLAG}", "Remove cluster_encryption. Your configuration stays."
         yield Problem(CLUSTER, ENCRYPTION, found, "no such flag beside cluster_encryption", action, "OwnEncryption")
     joining = {host for host in build.joining(plan) if plan.steps[host].role == build.CONTROL_PLANE}
-    if effective.source.control_plane and any(not effective.nodes[host].control_plane for host in joining):
-        after = settings.combined(
-            effective.recorded, control_plane.extended({}, effective.applied["cluster_configuration"])
-        )
-        by_hand = control_plane.added_by_hand(after, effective.source.control_plane) if effective.recorded else []
+    has_new_control_plane = any(not effective.nodes[host].control_plane for host in joining)
+    if effective.recorded and effective.source.control_plane and has_new_control_plane:
+        after = settings.with_sections(effective.recorded, effective.applied["cluster_configuration"])
+        by_hand = control_plane.added_by_hand(after, effective.source.control_plane)
         yield from settings.lost_encryption(plan.api_host or CLUSTER, by_hand)
     for host, look in effective.nodes.items():
         for path in (file.path for file in profile.files if look.security.kinds.get(file.path) == "folder"):

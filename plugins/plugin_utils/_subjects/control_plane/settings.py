@@ -219,7 +219,7 @@ def _control_planes(
     etcd = etcd_fields(configuration) if find(before, "etcd.local") else {}
     if not before or not (named or etcd or any((*removed.flags.values(), *removed.volumes.values()))):
         return
-    after = combined(removed.applied(before), _converted(before, named))
+    after = with_sections(removed.applied(before), configuration)
     after = combined(after, {"etcd": _converted(before, etcd["etcd"])}) if etcd else after
     if etcd_endpoints and find(after, "etcd.external"):
         # An earlier step of this run may have changed them.
@@ -359,6 +359,11 @@ def lost_encryption(host: str, removed: Iterable[Difference]) -> list[Problem]:
         for one in removed
         if one.setting.endswith(_ENCRYPTION) and one.wanted in (NONE, "")
     ]
+
+
+def with_sections(recorded: Mapping[str, Any], configuration: Mapping[str, Any]) -> Document:
+    """Return the cluster's ClusterConfiguration with the inventory's settings for the pods of Kubernetes."""
+    return combined(recorded, _converted(recorded, _sections(configuration)))
 
 
 def _sections(configuration: Mapping[str, Any]) -> Document:

@@ -196,6 +196,15 @@ def test_no_control_plane_joins_without_an_encryption_flag_that_only_manifests_h
     assert Planned(wanted(), seen, joining=["cp2"]).errors == ["ChangedByHand"]
 
 
+def test_control_plane_joins_a_cluster_whose_flags_are_a_mapping():
+    """kubeadm records them so up to Kubernetes 1.30."""
+    recorded = "apiVersion: kubeadm.k8s.io/v1beta3\napiServer: {extraArgs: {profiling: 'false'}}"
+    seen = cluster()
+    seen["cp1"] = replace(seen["cp1"], settings={**seen["cp1"].settings, "cluster": recorded})
+    seen["cp2"] = Observation("cp2", "192.0.2.2")
+    assert Planned(wanted(cluster_cis_benchmark=True), seen, joining=["cp2"]).errors == []
+
+
 def test_health_fails_for_a_server_that_lacks_the_key_of_another():
     asked = wanted(cluster_encryption="secretbox")
     seen = Planned(asked, cluster()).applied()
