@@ -57,6 +57,7 @@ import json
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply, client
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import redaction
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Change, Manifest
@@ -86,6 +87,10 @@ def main() -> None:
         for step in reversed(planned["steps"]):
             if step["action"] == "remove":
                 change.remove(entries[step["name"]])
+    if change.untouched:
+        action = "They stay as they are, because their entry has once. Check that they have the fields that you need."
+        found = f"that {some(change.untouched)} existed already"
+        module.warn(str(Problem(CLUSTER, "cluster_manifests", found, "new objects", action, "UnappliedChange")))
     changed = bool(change.objects) or change.changes_record
     module.exit_json(changed=changed, changed_objects=change.objects, diff=change.diffs)
 

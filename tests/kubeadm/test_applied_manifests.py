@@ -160,3 +160,40 @@ def test_removal_names_a_finalizer_and_continues_in_the_next_run(space):
         space.remove()
     space.edit("configmaps/held", metadata={"finalizers": None})
     assert space.remove().objects == ["ConfigMap operator"]
+
+
+def test_partial_object_keeps_the_fields_of_an_earlier_entry(space):
+    space.apply(space.entry(config_map("a", first="1"), once=True))
+    space.apply(space.entry(config_map("a", second="2"), suffix="-patch"))
+    assert space.find("configmaps/a")["data"] == {"first": "1", "second": "2"}
+
+
+def test_removal_keeps_an_object_that_somebody_else_has_created_again(space):
+    space.apply(space.entry(config_map("a")))
+    space.api.delete(space.path("configmaps/a"))
+    space.api.create(space.path("configmaps"), config_map("a"))
+    assert space.remove().objects == []
+
+
+def test_check_mode_knows_that_a_renamed_entry_keeps_its_objects(space):
+    space.apply(space.entry(config_map("a")))
+    change = space.apply(space.entry(config_map("a"), suffix="-new"), check_mode=True)
+    change.remove(space.entry(state="absent"))
+    assert change.objects == []
+
+
+def test_check_mode_refuses_a_misspelt_kind_of_kubernetes(space):
+    with pytest.raises(Refusal, match="no such kind in v1"):
+        space.apply(space.entry(described("Configmap", "a")), check_mode=True)
+
+
+def test_failed_change_hides_the_former_value_and_leaves_the_entry_incomplete(space):
+    def pod(password):
+        container = {"name": "a", "image": "a", "env": [{"name": "A", "value": password}]}
+        return described("Pod", "a", spec={"containers": [container], "automountServiceAccountToken": False})
+
+    space.apply(space.entry(described("ServiceAccount", "default"), pod(PASSWORD)))
+    with pytest.raises(Refusal, match="pod updates may not change") as refused:
+        space.apply(space.entry(pod("another")))
+    assert "vogel" not in str(refused.value)
+    assert space.digest() == ""

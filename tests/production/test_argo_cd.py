@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run with the example of the manual builds a cluster on which Argo CD deploys an application from git."""
+"""One run with the example of the manual builds a cluster on which Argo CD deploys an application from git.
+
+The folder argo-cd in ADDONS has upstream's chart as chart.tgz, and its images of Argo CD and Redis as images.tar.
+"""
 
 import json
 import os
@@ -20,7 +23,7 @@ GIT_PORT = 19418
 
 pytestmark = [
     pytest.mark.state("empty"),
-    pytest.mark.skipif(not ARGO_CD.is_dir(), reason="needs argo-cd in ADDONS; see tests/lab/README.md"),
+    pytest.mark.skipif(not ARGO_CD.is_dir(), reason="needs argo-cd in ADDONS"),
 ]
 
 

@@ -84,6 +84,7 @@ def test_refused_object_fails_the_run(cluster):
 
 def test_restore_applies_the_inventory_and_remembers_the_handover(cluster):
     kubectl("cp1", "delete configmap/download greeting/root --ignore-not-found")
+    cluster.variables["cluster_manifests"][2]["source"] = "deleted-after-the-handover.yml"
     cluster.restore(**cluster.snapshot())
     expect_exposed_metrics()
     assert (text("configmap/download"), text("greeting/root")) == ("{{ text }}", "")

@@ -20,8 +20,6 @@ from .record import Applied, Record, with_version
 
 CODE = "ManifestFailed"
 
-# With the manager of the collection's own objects, a partial object would drop their other fields.
-_QUERY = f"fieldManager={apply.MANAGER}-manifests&force=true"
 _NAMESPACES = "/api/v1/namespaces"
 # With these, Kubernetes would delete other objects or the data of volumes.
 _NEVER_DELETED = ("Namespace", "CustomResourceDefinition", "PersistentVolume", "PersistentVolumeClaim")
@@ -40,57 +38,70 @@ class Manifest:
 
 
 class Change:
-    """Its methods stop at the first object that fails, and raise ``Refusal``."""
+    """Its methods stop at the first object that fails, and raise ``Refusal``.
+
+    Attributes:
+        objects: kind and name of the changed objects.
+        untouched: the same for those of entries with ``once`` that exist already.
+    """
 
     def __init__(self, api: KubeApi, *, check_mode: bool) -> None:
         self._api = api
         self._check_mode = check_mode
         self._discovery = Discovery(api)
-        self._record = Record(api)
+        self._record = Record(api, check_mode=check_mode)
+        self._changed_groups: set[str] = set()
+        self._last_read: Document | None = None
         self.objects: list[str] = []
         self.diffs: list[dict[str, str]] = []
+        self.untouched: list[str] = []
         self.changes_record = False
 
     def hand_over(self, charts: Collection[str]) -> None:
         if sorted(charts) != self._record.charts:
             self.changes_record = True
-            if not self._check_mode:
-                self._record.hand_over(charts)
+            self._record.hand_over(charts)
 
     def apply(self, manifests: Sequence[Manifest]) -> None:
         """The namespaces and definitions of all entries come first."""
         queue = [(manifest, wanted) for manifest in manifests for wanted in manifest.objects]
         remaining = Counter(manifest.name for manifest, _wanted in queue)
         for manifest, wanted in sorted(queue, key=lambda pair: apply.rank(pair[1])):
+            if self._digest(manifest) != manifest.digest:
+                self._set_digest(manifest, "")
             self._apply_when_possible(manifest, wanted)
             remaining[manifest.name] -= 1
             if not remaining[manifest.name]:
-                self._complete(manifest)
+                self._set_digest(manifest, manifest.digest)
 
     def remove(self, manifest: Manifest) -> None:
         """Delete in reverse order, so that a controller still runs when its objects need their finalizers."""
         if manifest.name not in self._record.entries:
             return
-        self.changes_record = True
-        if not self._check_mode:  # after an interruption, the entry does not count as applied
-            self._record.complete(manifest.name, "")
-        for created in reversed(self._record.entries[manifest.name].created):
+        self._set_digest(manifest, "")
+        for created, uid in reversed(self._record.entries[manifest.name].created.items()):
             for path in self._served_paths(created):
-                if found := self._api.find(path):
+                found = self._api.find(path)
+                if found and uid in ("", found["metadata"]["uid"]) and found["kind"] not in _NEVER_DELETED:
                     self._delete(manifest, path, found)
                     break
-        if not self._check_mode:
-            self._record.forget(manifest.name)
+        self._record.forget(manifest.name)
+        self.changes_record = True
 
     def _apply_when_possible(self, manifest: Manifest, wanted: Document) -> None:
+        group = wanted["apiVersion"].rpartition("/")[0]
+        if "." not in group and not self._discovery.resource(wanted):  # no add-on can extend such a group
+            found = f"no such kind in {wanted['apiVersion']}"
+            raise _refusal(manifest, wanted, found, "one of this Kubernetes", "Correct its kind or its apiVersion.")
         seconds = 0 if self._check_mode else manifest.timeout_seconds
         try:
             wait.result(lambda: self._apply(manifest, wanted), seconds, 1, done=lambda _none: True, repeats=_may_pass)
         except RequestFailed as error:
-            if self._check_mode and error.status == 404:  # a chart or an earlier object may bring what is missing
+            # Check mode has not made the earlier changes that the object may need.
+            if self._check_mode and (error.status == 404 or group in self._changed_groups):
                 self._note(None, wanted)
                 return
-            found = f'the error "{redaction.without_values(error.reason, wanted)}"'
+            found = f'the error "{redaction.without_values(error.reason, wanted, self._last_read)}"'
             action = "Correct the object, and run again. The later objects are not applied."
             if _may_pass(error):
                 action = "Check the object's kind and namespace, and the chart or operator that it needs. Run again."
@@ -98,33 +109,56 @@ class Change:
 
     def _apply(self, manifest: Manifest, wanted: Document) -> None:
         path = self._discovery.path(wanted, manifest.namespace)
-        before = self._api.find(path)
-        if before is None and f"/namespaces/{manifest.namespace}/" in path:
+        before = self._last_read = self._api.find(path)
+        self._record.move_to(manifest.name, path)
+        if before is None:
+            self._create(manifest, wanted, path)
+        elif before["metadata"].get("deletionTimestamp"):
+            raise RequestFailed("its deletion still waits for a finalizer", 503)
+        elif manifest.once:
+            self.untouched.append(apply.title(wanted))
+        else:
+            self._update(manifest, wanted, path, before)
+
+    def _create(self, manifest: Manifest, wanted: Document, path: str) -> None:
+        if f"/namespaces/{manifest.namespace}/" in path:
             self._create_namespace(manifest.namespace)
-        after = before if before and manifest.once else self._send(f"{path}?{_QUERY}&dryRun=All", wanted)
-        if not self._check_mode and wanted["kind"] not in _NEVER_DELETED:
-            self._record.claim(manifest.name, path, is_new=before is None)
+        self._send(manifest, wanted, path, dry_run=True)  # the record must not list an object that is refused
+        if not self._check_mode:
+            self._record.add(manifest.name, path)
+            created = self._send(manifest, wanted, path, dry_run=False)
+            self._record.add(manifest.name, path, created["metadata"]["uid"])
+        self._note(None, wanted)
+
+    def _update(self, manifest: Manifest, wanted: Document, path: str, before: Document) -> None:
+        after = self._send(manifest, wanted, path, dry_run=True)
         if apply.normalized(before) == apply.normalized(after):
             return
         # A controller may have written to the object between the read and the dry run.
-        if before and apply.normalized(self._api.find(path)) == apply.normalized(after):
+        if apply.normalized(self._api.find(path)) == apply.normalized(after):
             return
         if not self._check_mode:
-            self._send(f"{path}?{_QUERY}", wanted)
+            self._send(manifest, wanted, path, dry_run=False)
+        if wanted["kind"] == "CustomResourceDefinition":
+            self._changed_groups.add(after["spec"]["group"])
         self._note(before, after)
 
-    def _send(self, path: str, wanted: Document) -> Document:
-        return self._api.request("PATCH", path, apply.sent(wanted), "application/apply-patch+yaml")
+    def _send(self, manifest: Manifest, wanted: Document, path: str, *, dry_run: bool) -> Document:
+        # With a shared field manager, a partial object would drop the fields that another entry has set.
+        query = f"fieldManager={apply.MANAGER}-{manifest.name}&force=true" + ("&dryRun=All" if dry_run else "")
+        return self._api.request("PATCH", f"{path}?{query}", apply.sent(wanted), "application/apply-patch+yaml")
 
     def _create_namespace(self, name: str) -> None:
         if not self._check_mode and not self._api.find(f"{_NAMESPACES}/{name}"):
             self._note(None, self._api.create(_NAMESPACES, {"metadata": {"name": name}}))
 
-    def _complete(self, manifest: Manifest) -> None:
-        if self._record.entries.get(manifest.name, Applied()).digest != manifest.digest:
+    def _digest(self, manifest: Manifest) -> str:
+        return self._record.entries.get(manifest.name, Applied()).digest
+
+    def _set_digest(self, manifest: Manifest, digest: str) -> None:
+        if self._digest(manifest) != digest:
             self.changes_record = True
-            if not self._check_mode:
-                self._record.complete(manifest.name, manifest.digest)
+            self._record.set_digest(manifest.name, digest)
 
     def _served_paths(self, path: str) -> list[str]:
         """An upgrade may have removed the version in which the object was created."""

@@ -24,39 +24,40 @@ _VERSION = re.compile(r"^(/apis/[^/]+)/[^/]+")
 
 @dataclass
 class Applied:
-    """``digest`` is empty until all objects are applied. ``created`` has the API paths of those that were new."""
+    """``digest`` is empty until all objects are applied. ``created`` has the UIDs of the new ones, by API path."""
 
     digest: str = ""
-    created: list[str] = field(default_factory=list)
+    created: dict[str, str] = field(default_factory=dict)
 
 
 class Record:
     """Each change is saved at once, so that an interrupted run loses track of no object."""
 
-    def __init__(self, api: KubeApi) -> None:
+    def __init__(self, api: KubeApi, *, check_mode: bool = False) -> None:
         self._api = api
+        self._check_mode = check_mode
         found = api.find(f"{_CONFIGMAPS}/{NAME}")
         self._exists = found is not None
         data = dict((found or {}).get("data") or {})
         self.charts: list[str] = data.pop(_CHARTS, "").split()
         self.entries = {name: Applied(**json.loads(text)) for name, text in data.items()}
 
-    def claim(self, name: str, path: str, *, is_new: bool) -> None:
-        """Let a removal of this entry delete an object that is new, or that another entry has created."""
-        own = self.entries.setdefault(name, Applied())
+    def add(self, name: str, path: str, uid: str = "") -> None:
+        """Call it before the creation of an object, and again with its UID."""
+        self.entries.setdefault(name, Applied()).created[path] = uid
+        self._save(name)
+
+    def move_to(self, name: str, path: str) -> None:
+        """Take over an object that another entry has created, or that had another API version."""
+        own, identity = self.entries.setdefault(name, Applied()), with_version(path, "")
         if path in own.created:
             return
-        former_owners = []
-        for other, applied in self.entries.items():
-            kept = [known for known in applied.created if with_version(known, "") != with_version(path, "")]
-            if kept != applied.created:
-                applied.created = kept
-                former_owners.append(other)
-        if is_new or former_owners:
-            own.created.append(path)
-            self._save(name, *former_owners)
+        for owner, applied in self.entries.items():
+            for former in [known for known in applied.created if with_version(known, "") == identity]:
+                own.created[path] = applied.created.pop(former)
+                self._save(name, owner)
 
-    def complete(self, name: str, digest: str) -> None:
+    def set_digest(self, name: str, digest: str) -> None:
         self.entries.setdefault(name, Applied()).digest = digest
         self._save(name)
 
@@ -72,6 +73,8 @@ class Record:
         self._write({name: json.dumps(asdict(self.entries[name])) for name in names})
 
     def _write(self, data: dict[str, str | None]) -> None:
+        if self._check_mode:
+            return
         if self._exists:
             self._api.request("PATCH", f"{_CONFIGMAPS}/{NAME}", {"data": data}, "application/merge-patch+json")
         else:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import json
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -15,6 +16,10 @@ from .._common import changes
 from .._common.https_json import Document
 from .._helm import rendered
 from .._kubernetes import apply
+
+_WORD = re.compile("[A-Za-z0-9]+")
+# A longer value is hidden word by word. The pattern for a whole dashboard would take hundreds of megabytes.
+_LONGEST_PATTERN = 4096
 
 
 def difference(title: str, before: Document | None, after: Document | None) -> dict[str, str]:
@@ -28,16 +33,26 @@ def difference(title: str, before: Document | None, after: Document | None) -> d
     return changes.difference(title, "".join(removed), "".join(added))
 
 
-def without_values(message: str, wanted: Document) -> str:
-    """The API server and its webhooks quote the values that they refuse."""
+def without_values(message: str, wanted: Document, present: Document | None) -> str:
+    """The API server and its webhooks quote the values that they refuse, and those that cannot change."""
     metadata = wanted["metadata"]
-    public = (wanted["apiVersion"], wanted["kind"], metadata["name"], metadata.get("namespace"))
-    values = [value for _path, value in _fields(wanted) if value not in public]
-    if wanted["kind"] == "Secret":
-        for _path, value in _fields(wanted.get("data")):
-            with contextlib.suppress(ValueError, TypeError):
-                values.append(base64.b64decode(value).decode())
-    return rendered.hidden(message, {"password": values})
+    public = {wanted["apiVersion"], wanted["kind"], metadata["name"], metadata.get("namespace")}
+    parts = set()
+    for value in {*_values(wanted), *_values(present or {})} - public:
+        parts.update(_WORD.findall(value) if len(value) > _LONGEST_PATTERN else [value])
+    # No quoting changes letters and digits, so this only leaves out what the message does not have.
+    quoted = [part for part in parts if max(_WORD.findall(part), key=len, default="") in message]
+    return rendered.hidden(message, {"password": quoted})
+
+
+def _values(document: Document) -> Iterator[str]:
+    for path, value in _fields(document):
+        if path.startswith(".metadata.managedFields"):
+            continue
+        yield str(value)
+        if document.get("kind") == "Secret" and path.startswith(".data."):
+            with contextlib.suppress(ValueError):
+                yield base64.b64decode(value).decode()
 
 
 def _fields(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:

@@ -21,6 +21,23 @@ from . import chart_steps
 
 APPLY, COMPARE, REMOVE = "apply", "compare", "remove"
 
+# These are the usual ones without a namespace. Only a cluster knows the scope of every kind.
+_CLUSTER_KINDS = (
+    "APIService",
+    "CSIDriver",
+    "ClusterRole",
+    "ClusterRoleBinding",
+    "CustomResourceDefinition",
+    "IngressClass",
+    "MutatingWebhookConfiguration",
+    "Namespace",
+    "PersistentVolume",
+    "PriorityClass",
+    "RuntimeClass",
+    "StorageClass",
+    "ValidatingWebhookConfiguration",
+)
+
 
 @dataclass(frozen=True)
 class Step:
@@ -72,18 +89,13 @@ def duplicates(manifests: Iterable[Manifest], of_network: Collection[str]) -> It
         subject = f"manifest {manifest.name}"
         for wanted in manifest.objects:
             namespace = wanted["metadata"].get("namespace") or manifest.namespace
-            if _has_no_namespace(wanted["kind"]):
+            if wanted["kind"] in _CLUSTER_KINDS:
                 namespace = ""
             name = pod_network.name({**wanted, "metadata": {**wanted["metadata"], "namespace": namespace}})
             if name in sources:
                 found, action = f"{name}, also in {sources[name]}", "Remove one of them."
                 yield Problem(CLUSTER, subject, found, "each object once", action, "InvalidManifest")
             sources[name] = subject
-
-
-def _has_no_namespace(kind: str) -> bool:
-    """These are the usual ones. Only a cluster knows the scope of every kind."""
-    return kind in ("Namespace", "CustomResourceDefinition", "ClusterRole", "ClusterRoleBinding", "StorageClass")
 
 
 def unreadable_record(cluster: Observation) -> Iterator[Problem]:

@@ -64,6 +64,9 @@ def _files(subject: str, path: str) -> Iterator[str]:
         inner = os.path.join(path, name)
         if name in ("kustomization.yaml", "kustomization.yml", "Kustomization"):
             raise _invalid(subject, inner, "plain manifests", _RENDER_FIRST)
+        if name.endswith(".j2"):
+            action = "Move it out of the folder, and list it in objects with lookup('template', …) | from_yaml_all."
+            raise _invalid(subject, f"the template {inner}", "plain manifests", action)
         if name.lower().endswith(_SUFFIXES) or os.path.isdir(inner):
             yield from _files(subject, inner)
 
@@ -91,6 +94,8 @@ def _checked(subject: str, loaded: Sequence[Any]) -> Iterator[Document]:
             document["metadata"].pop(name, None)
         if (document["apiVersion"], document["kind"]) == ("v1", "Secret"):
             _encode_string_data(here, document)
+        if document["kind"] == "ClusterRole" and document.get("aggregationRule"):
+            document.pop("rules", None)  # a controller writes them, and each run would empty them again
         yield document
 
 

@@ -164,12 +164,14 @@ def _objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> Sequ
         objects += [one for _place, found in read for one in rendered.objects(found)]
         needs.problems += problems
     for entry in inventory.manifests:
-        if entry.is_url and entry.state != ABSENT:
-            needs.hosts[CLUSTER].add(artifacts.manifest(entry.source, entry.checksum))
         try:
             objects += reading.read(entry, inventory.reader(), store.manifest).objects
         except Refusal as refusal:
-            needs.problems += refusal.problems
+            # With a finished bundle, only a run that applies the entry refuses it. It must not stop a repair.
+            needs.problems += refusal.problems if store.online else ()
+            continue
+        if entry.is_url and entry.state != ABSENT:
+            needs.hosts[CLUSTER].add(artifacts.manifest(entry.source, entry.checksum))
     helm = Helm(cluster, store)
     for release in (one for one in ask.releases if one.state != ABSENT):
         needs.hosts[CLUSTER] |= {
