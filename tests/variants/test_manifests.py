@@ -72,11 +72,13 @@ def test_run_restores_only_what_is_not_handed_over(cluster):
     kubectl("cp1", "delete secrets --selector owner=helm --namespace demo")
     assert succeed(cluster.run("site", "--diff")).subjects == {("cp1", "ConfigMap download")}
     assert (text("configmap/download"), text("greeting/root")) == ("{{ text }}", "")
-    assert "ReleaseFailed" not in findings(succeed(cluster.run("health")))
+    assert not {"ReleaseFailed", "ManifestFailed"} & findings(succeed(cluster.run("health")))
 
 
 def test_refused_object_fails_the_run(cluster):
-    run = cluster.run("site", cluster_manifests=[{"name": "wrong", "objects": [{**SECRET, "immutable": PASSWORD}]}])
+    wrong = [{"name": "wrong", "objects": [{**SECRET, "immutable": PASSWORD}]}]
+    run = cluster.run("site", cluster_manifests=wrong)
+    assert "ManifestFailed" in findings(cluster.run("health", cluster_manifests=wrong))
     assert run.code != 0
     assert "manifest wrong, Secret login" in run.failures[-1]
     assert PASSWORD not in run.output + str(run.tasks)

@@ -37,7 +37,7 @@ def without_values(message: str, wanted: Document, present: Document | None) -> 
     """The API server and its webhooks quote the values that they refuse, and those that cannot change."""
     metadata = wanted["metadata"]
     public = {wanted["apiVersion"], wanted["kind"], metadata["name"], metadata.get("namespace")}
-    parts = set()
+    parts: set[str] = set()
     for value in {*_values(wanted), *_values(present or {})} - public:
         parts.update(_WORD.findall(value) if len(value) > _LONGEST_PATTERN else [value])
     # No quoting changes letters and digits, so this only leaves out what the message does not have.

@@ -122,6 +122,7 @@ class Wanted:
         node_names: node names from the inventory, by host.
         profile: the security profile, and the files of the control planes.
         charts: the releases of Helm.
+        manifests: the names of the entries of ``cluster_manifests`` that the cluster should have.
         details: see ``Inventory.details``. ``site.make`` needs them.
         local_proxy: the endpoint is a proxy on each node.
         external_endpoint: with these proxies, ``host:port`` for other clients; empty if there is none.
@@ -154,6 +155,7 @@ class Wanted:
     details: Details = field(default_factory=Details)
     local_proxy: bool = False
     external_endpoint: str = ""
+    manifests: tuple[str, ...] = ()
 
     @property
     def balanced_endpoint(self) -> str:

@@ -40,6 +40,7 @@ from .._input import (
     virtual_ip,
 )
 from .._input.inventory import GROUPS, Inventory
+from .._input.release import ABSENT
 from .._input.wanted import Details, Wanted
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
@@ -189,6 +190,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         virtual_ip=virtual_ip.of(cluster),
         profile=inventory.profile,
         charts=inventory.charts,
+        manifests=tuple(entry.name for entry in inventory.manifests if entry.state != ABSENT),
         details=Details(dead=inventory.dead, nodes=inventory.nodes),
     )
 

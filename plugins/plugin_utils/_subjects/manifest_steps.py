@@ -100,7 +100,7 @@ def duplicates(manifests: Iterable[Manifest], of_network: Collection[str]) -> It
 
 def unreadable_record(cluster: Observation) -> Iterator[Problem]:
     if error := cluster.manifests.get("error"):
-        subject, action = f"ConfigMap kube-system/{record.NAME}", "Run health.yml. Undo any change made by hand."
+        subject, action = f"ConfigMap kube-system/{record.NAME}", "Check the API, and undo any change by hand."
         yield Problem(CLUSTER, subject, f"an error ({error})", "the record of earlier runs", action, "ManifestFailed")
 
 

@@ -4,7 +4,9 @@ __etcd_tempo: >-
   {{ {}
   | combine({'heartbeat-interval': etcd_heartbeat_milliseconds | string} if etcd_heartbeat_milliseconds | int != 100 else {})
   | combine({'election-timeout': etcd_election_milliseconds | string} if etcd_election_milliseconds | int != 1000 else {}) }}
-__etcd_metrics: "{{ {'listen-metrics-urls': 'http://0.0.0.0:2381'} if cluster_expose_metrics | default(false, true) | bool else {} }}"
+__etcd_metrics: >-
+  {{ {'listen-metrics-urls': 'http://0.0.0.0:2381'}
+  if cluster_expose_metrics | default(none, true) and cluster_expose_metrics | bool else {} }}
 
 __etcd_kubelet_config: /etc/kubernetes/etcd-kubelet.yaml
 __etcd_kubelet_paths:
