@@ -18,7 +18,7 @@ COVERED = {
     "the action of a host": "initialise join join_control_plane receive copy_files kubespray_folder",
     "its preparation": "kubelet_start virtual_ip kube_vip",
     "settings and the profile": "cluster_settings files cryptography security kubelets_first",
-    "their own": "backup network charts",
+    "their own": "backup network charts manifests",
 }
 
 
@@ -58,3 +58,12 @@ def test_manifests_have_a_step_and_a_finished_command_can_still_be_repeated():
     approved = approval.digest("goal", "id", [step, approval.Step("w1", "join", rebuilds=True)])
     assert not approval.check(approved, approval.digest("goal", "id", [step]), [step], {})
     assert approval.check(approved, approval.digest("other manifests", "id", [step]), [step], {})
+
+
+def test_manifest_needs_an_approval_unless_it_is_only_compared():
+    planned = [{"name": "base", "action": action} for action in ("apply", "compare", "remove")]
+    found = steps.of_site(site.build.Plan(manifests={"steps": planned}))
+    assert [step.action for step in found if not step.is_routine] == [
+        "apply the manifest base",
+        "remove the manifest base",
+    ]
