@@ -39,8 +39,8 @@ def changes(defaults: Mapping[str, int], wanted: Collection[str]) -> Iterator[Ch
 
 
 def _set_by_other_files() -> set[str]:
-    others = sysctls.files().keys() - {FILE, settings.SYSCTL_CONF}
-    return {path for file in others for path in _set_by(file)}
+    others = [text for file, text in sysctls.files().items() if file not in (FILE, settings.SYSCTL_CONF)]
+    return {path for text in others for path in settings.sysctl_settings(text)}
 
 
 def _set_by(file: str) -> set[str]:
