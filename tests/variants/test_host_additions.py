@@ -42,6 +42,7 @@ def test_value_that_the_kernel_rejects_is_not_kept_for_the_next_boot(cluster):
     refused = cluster.run("site", cluster_sysctls={"net.core.somaxconn": "many"})
     assert "found an error for the value many" in str(refused.failures), refused.output
     assert at_boot.content_string == before
+    succeed(cluster.run("site"))  # otherwise the next plan names the rewritten file as a change
 
 
 @pytest.mark.parametrize("name", ["open-iscis", "libz-dev"], ids=["misspelt", "virtual"])
