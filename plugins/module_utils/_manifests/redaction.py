@@ -39,7 +39,9 @@ def without_values(message: str, wanted: Document, present: Document | None) -> 
     public = {wanted["apiVersion"], wanted["kind"], metadata["name"], metadata.get("namespace")}
     parts: set[str] = set()
     for value in {*_values(wanted), *_values(present or {})} - public:
-        parts.update(_WORD.findall(value) if len(value) > _LONGEST_PATTERN else [value])
+        parts.update(
+            _WORD.findall(value) if len(value) > _LONGEST_PATTERN else [value, *map(str.strip, value.splitlines())]
+        )
     # No quoting changes letters and digits, so this only leaves out what the message does not have.
     quoted = [part for part in parts if max(_WORD.findall(part), key=len, default="") in message]
     return rendered.hidden(message, {"password": quoted})
