@@ -28,6 +28,7 @@ action_groups:
     - control_plane_files
     - control_plane_pods
     - control_plane_settings
+    - coredns_settings
     - drain_plan
     - encryption_keys
     - encryption_plan

@@ -41,6 +41,18 @@
       when: __site_charts | default({}) is not failed
       ignore_errors: true # the run completes the cluster, and fails at its end # noqa: ignore-errors
 
+- name: Configure CoreDNS
+  hosts: plan_coredns
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Try the settings of cluster_coredns in a pod, and apply them
+      kubeadm.ha.coredns_settings:
+        settings: "{{ cluster_coredns | default({}, true) }}"
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      ignore_errors: "{{ recover_made is defined }}" # noqa: ignore-errors - CoreDNS keeps the settings of the snapshot
+
 - name: Spread cluster DNS over several nodes
   hosts: plan_dns
   gather_facts: false

@@ -360,6 +360,11 @@ releases:
   returned: success
   type: dict
   version_added: 1.1.0
+coredns:
+  description: The settings of CoreDNS that C(cluster_coredns) can change. Its form may change.
+  returned: success
+  type: dict
+  version_added: 1.2.0
 manifests:
   description: What the cluster has recorded for C(cluster_manifests). Its form may change.
   returned: success
@@ -411,6 +416,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installe
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, repeated, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
@@ -492,12 +498,11 @@ def main() -> None:
         found["security"] = security.look(
             module.run_command, options["security"], options["timeout_seconds"], api_answers=answers
         )
-        found["manifests"] = (
-            manifest_record.observe(kube_api.local_admin(options["timeout_seconds"])) if answers else {}
-        )
-        found["releases"] = {}
-        if answers and (options["releases"] or options["health"]):
+        found |= {"coredns": {}, "manifests": {}, "releases": {}}
+        if answers:
             api = kube_api.local_admin(options["timeout_seconds"])
+            found |= {"coredns": coredns.observe(api), "manifests": manifest_record.observe(api)}
+        if answers and (options["releases"] or options["health"]):
             found["releases"] = releases.look(api, options["releases"])
         patches = json.loads(options["patches"] or "{}")
         by_hand = beside.submit(rewrites.describe, api, patches) if answers and running else None

@@ -168,3 +168,7 @@ def grouped(values: Mapping[str, T]) -> list[tuple[str, T]]:
         (", ".join(same) if len(same) <= 3 else f"{same[0]} and {len(same) - 1} more", value)
         for value, same in hosts.items()
     ]
+
+
+def invalid_variable(subject: str, found: str, expected: str, action: str = "Correct it.") -> Problem:
+    return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")

@@ -16,6 +16,7 @@ from typing import Any
 from .._common import constants, versions
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
+from .._coredns import installed as coredns
 from .._host import (
     cluster_facts,
     facts,
@@ -32,6 +33,7 @@ from .._host import (
 from .._kubeadm import patches
 from .._kubernetes import client as kube_api
 from .._kubernetes import users
+from .._manifests import record as manifest_record
 from .._security import files, node
 from . import containerd
 from .secrecy import has_secret
@@ -91,11 +93,13 @@ def _is_idle(service: str) -> bool:
     return bool(configuration) and "bind" not in str(configuration)
 
 
-def _objects(timeout: float) -> dict[str, list[str]]:
-    """The workloads in kube-system, and the users of ``cluster_users``."""
-    found: dict[str, list[str]] = {"workloads": [], "users": []}
+def _objects(timeout: float) -> dict[str, Any]:
+    """The workloads in kube-system, the users of ``cluster_users``, CoreDNS, and the names of manifests."""
+    found: dict[str, Any] = {"workloads": [], "users": []}
     with contextlib.suppress(RequestFailed):
         api = kube_api.local_admin(timeout)
+        found["coredns"] = coredns.observe(api)
+        found["manifests"] = sorted(manifest_record.observe(api).get("digests", ()))
         for kind in ("DaemonSet", "Deployment", "StatefulSet"):
             listed = api.get(f"/apis/apps/v1/namespaces/kube-system/{kind.lower()}s")["items"]
             found["workloads"] += [f"{kind} {one['metadata']['name']}" for one in listed]

@@ -59,11 +59,15 @@ class Group:
     def start(self, number: int, node: str, spec: Document) -> str:
         """Start a pod, also on a cordoned or tainted node, and return its name."""
         name = f"{self.name}-{number}"
-        spec = {**spec, "nodeName": node, "tolerations": [{"operator": "Exists"}], "serviceAccountName": self.name}
+        spec = {"serviceAccountName": self.name, **spec, "nodeName": node, "tolerations": [{"operator": "Exists"}]}
         self._create(
             f"{NAMESPACE}/pods", name, spec={**spec, "terminationGracePeriodSeconds": 1, "enableServiceLinks": False}
         )
         return name
+
+    def add_config_map(self, data: Document) -> None:
+        """It has the name of the group."""
+        self._create(f"{NAMESPACE}/configmaps", self.name, data=data)
 
     def _create(self, path: str, name: str, **content: Document) -> Document:
         described = {"metadata": {**self._metadata, "name": name}, **content}

@@ -13,6 +13,7 @@ from .._state import unfinished
 from . import (
     add_ons,
     charts,
+    coredns,
     drift,
     manifests,
     next_upgrade,
@@ -94,6 +95,7 @@ def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
     """The findings of these checks, or of all that concern the inventory. The worst come first."""
     if checks is None:
         checks = [*ALL, *(one for one, name in add_ons.PRESETS.items() if state.wanted.preset(name))]
+        checks += [coredns.settings] if state.wanted.coredns else []
         checks += pod_networks.ALL if pod_networks.networks(state) else ()
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]

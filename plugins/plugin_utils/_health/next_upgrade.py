@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import settings as coredns_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.rewrites import TARGETS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
@@ -45,6 +46,9 @@ def rewritten(state: State) -> Iterator[Finding]:
         return
     known = {(one.problem.host, one.problem.subject) for one in drift.changed_by_hand(state)}
     known |= {(one.problem.host, one.problem.subject) for one in drift.missing_settings(state)}
+    # An upgrade sets these again, and the check of cluster_coredns compares them.
+    named = [f"coredns containers[coredns].{name}" for name in coredns_settings.of_variable(state.wanted.coredns)]
+    known |= {(host, subject) for host in state.hosts for subject in named}
     for host, shown in state.hosts.items():
         for name, change in shown.by_hand.items():
             if name in TARGETS and state.wanted.skips(f"addon/{name}"):

@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-from . import backup, charts, documents, limits, security
+from . import backup, charts, coredns, documents, limits, security
 from .manifests import entry as manifest_entry
 
 # Of ``kubeadm init --help``, also those that only some versions have.
@@ -204,6 +204,7 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     "cluster_bundle_images": charts.images,
     "cluster_bundle_skip_images": charts.images,
     "cluster_charts": charts.entries,
+    "cluster_coredns": coredns.check,
     "cluster_manifests": manifest_entry.check,
     "cluster_metallb_addresses": charts.addresses,
     "cluster_crio_settings": _tables,

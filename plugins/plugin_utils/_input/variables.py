@@ -150,6 +150,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_control_plane_endpoint": Variable(str, shared=True),
     "cluster_control_plane_files": Variable(list, secret=True, groups=_CONTROL_PLANE),
     "cluster_control_plane_schedulable": Variable(bool, False, groups=_CONTROL_PLANE),
+    "cluster_coredns": Variable(dict, shared=True),
     "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),
     "cluster_crictl_version": Variable(str, "v1.34.0", form=_RELEASE),
     "cluster_cri_socket": Variable(str, form=forms.SOCKET),

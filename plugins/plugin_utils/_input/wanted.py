@@ -122,6 +122,7 @@ class Wanted:
         node_names: node names from the inventory, by host.
         profile: the security profile, and the files of the control planes.
         charts: the releases of Helm.
+        coredns: ``cluster_coredns``.
         manifests: the names of the entries of ``cluster_manifests`` that the cluster should have.
         details: see ``Inventory.details``. ``site.make`` needs them.
         local_proxy: the endpoint is a proxy on each node.
@@ -156,6 +157,7 @@ class Wanted:
     local_proxy: bool = False
     external_endpoint: str = ""
     manifests: tuple[str, ...] = ()
+    coredns: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def balanced_endpoint(self) -> str:

@@ -27,6 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node
 
 from .._input import (
     cluster_input,
+    coredns,
     etcd_settings,
     installation,
     local_proxy,
@@ -151,6 +152,7 @@ def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]
         return found
     return [
         *profile_input.check(inventory.profile, kubernetes, inventory.applied),
+        *coredns.conflicts(cluster),
         *presets.check(cluster, inventory.charts),
     ]
 
@@ -191,6 +193,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         profile=inventory.profile,
         charts=inventory.charts,
         manifests=tuple(entry.name for entry in inventory.manifests if entry.state != ABSENT),
+        coredns=cluster[coredns.VARIABLE],
         details=Details(dead=inventory.dead, nodes=inventory.nodes),
     )
 

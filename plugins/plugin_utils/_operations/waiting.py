@@ -30,6 +30,7 @@ AWAITED = {
     "cluster_snapshot": "etcd's database, and its encryption",
     "control_plane_pods": "the kubelet, which stops or starts the control plane",
     "control_plane_settings": _OTHER_SERVERS,
+    "coredns_settings": "a pod that tries the settings, and the new pods of CoreDNS",
     "encryption_keys": "API servers to load their keys, which takes up to a minute, and Secrets to be written",
     "etcd_image": "the image, the quorum, and the restarted member",
     "etcd_maintenance": "the defragmentation, and healthy members",

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, invalid_variable
 
 from .. import charts, security
 from ..release import ABSENT, PRESENT
@@ -59,7 +59,7 @@ def check(variable: str, listed: list[Any]) -> Iterator[Problem]:
             continue
         entry = Entry.of(given)
         if entry.name in names:
-            yield _wrong(subject, f"a second entry {entry.name}", "each name once", "Rename it.")
+            yield invalid_variable(subject, f"a second entry {entry.name}", "each name once", "Rename it.")
         names.add(entry.name)
         if entry.state != ABSENT:
             yield from _wrong_source(subject, entry)
@@ -67,26 +67,26 @@ def check(variable: str, listed: list[Any]) -> Iterator[Problem]:
 
 def _wrong_fields(subject: str, given: Any) -> Iterator[Problem]:
     if not isinstance(given, Mapping) or given.get("name") is None:
-        yield _wrong(subject, "no name", "a mapping with name, and source or objects", "See docs/manifests.md.")
+        yield invalid_variable(
+            subject, "no name", "a mapping with name, and source or objects", "See docs/manifests.md."
+        )
         return
     yield from security.unknown_keys(subject, given, _FIELDS, _OF_OTHER_TOOLS)
     for name, (accepts, expected) in _FIELDS.items():
         if given.get(name) is not None and not accepts(given[name]):
-            yield _wrong(f"{subject}.{name}", "another form", expected, "Correct it.")
+            yield invalid_variable(f"{subject}.{name}", "another form", expected, "Correct it.")
     yield from charts.empty_once(subject, given)
 
 
 def _wrong_source(subject: str, entry: Entry) -> Iterator[Problem]:
     if entry.source and entry.objects:
-        yield _wrong(subject, "source and objects", "only one of them", "Write two entries.")
+        yield invalid_variable(subject, "source and objects", "only one of them", "Write two entries.")
     elif not entry.source and not entry.objects:
-        yield _wrong(subject, "neither source nor objects", "one of them", "Add it.")
+        yield invalid_variable(subject, "neither source nor objects", "one of them", "Add it.")
     elif entry.is_url and not entry.checksum:
         action = "Download and read the file. Then add checksum, with sha256: and the output of sha256sum."
-        yield _wrong(subject, "a URL without a checksum", "one, so that each run applies the same", action)
+        yield invalid_variable(subject, "a URL without a checksum", "one, so that each run applies the same", action)
     elif entry.checksum and not entry.is_url:
-        yield _wrong(subject, "a checksum without a URL", "none", "Remove checksum, or set source to the URL.")
-
-
-def _wrong(subject: str, found: str, expected: str, action: str) -> Problem:
-    return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")
+        yield invalid_variable(
+            subject, "a checksum without a URL", "none", "Remove checksum, or set source to the URL."
+        )

@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     by_value,
     some,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import settings as coredns_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import FILE_VARIABLES
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -143,6 +144,11 @@ def _objects(made: Export, recorded: Mapping[str, Any], api: Found) -> None:
     made.variables["cluster_kubeadm_skip_phases"] = [phase for phase in _ADDONS if phase not in managed]
     for name in sorted({*api["workloads"]} - {_ADDONS[phase] for phase in managed}):
         made.note(UNMANAGED, f"The {name} in kube-system")
+    coredns = api.get("coredns", {})
+    named = {name: value for name, value in coredns.get("present", {}).items() if name in coredns["original"]}
+    made.variables["cluster_coredns"] = coredns_settings.as_variable(named)
+    for name in api.get("manifests", ()):
+        made.note(SUPPLY, f"Add the entry {name} to cluster_manifests to manage it again. Its objects stay without it")
     if api["users"]:
         made.note(SUPPLY, "Set cluster_users. Otherwise site.yml removes the rights of these users", api["users"])
 

@@ -68,7 +68,7 @@ def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
         # Only the API server can compare manifests, so each run applies them. The goal of the digest has their content.
         is_routine = bool(plan.network) and "applied" not in plan.network
         yield Step(CLUSTER, "apply the objects of the pod network where they differ", is_routine=is_routine)
-    yield from (Step(CLUSTER, line) for line in plan.settings.lines())
+    yield from (Step(CLUSTER, line) for line in (*plan.settings.lines(), *plan.coredns))
     yield from (Step(CLUSTER, "{action} the chart {namespace}/{name} {version}".format(**one)) for one in plan.charts)
     if plan.manifests.get("changes_charts"):
         yield Step(CLUSTER, "record which charts are installed only once")

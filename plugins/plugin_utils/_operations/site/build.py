@@ -139,6 +139,7 @@ class Plan:
         security: the return value with this name.
         security_lines: what changes for the security profile, besides settings.
         charts: the return value with this name.
+        coredns: the lines for the settings of CoreDNS that change.
         manifests: the return value with this name.
         images: by host, the archives of its images in the bundle.
         network: the pod network that the cluster has; see ``cluster_facts.cluster_network``.
@@ -177,6 +178,7 @@ class Plan:
     security: dict[str, Any] = field(default_factory=dict)
     security_lines: list[str] = field(default_factory=list)
     charts: list[dict[str, Any]] = field(default_factory=list)
+    coredns: list[str] = field(default_factory=list)
     manifests: dict[str, Any] = field(default_factory=dict)
     images: dict[str, list[str]] = field(default_factory=dict)
     network: Mapping[str, Any] = field(default_factory=dict)

@@ -37,7 +37,7 @@ from ..._state.unfinished import cordoned, left_cordoned
 from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import certificates, etcd_hosts, settings
 from ..._subjects.hosts import host_changes, host_software, machine_checks, open_firewalls
-from ..._subjects.network import endpoint, endpoint_move, node_proxies, proxy_move, virtual_ip_placement
+from ..._subjects.network import coredns, endpoint, endpoint_move, node_proxies, proxy_move, virtual_ip_placement
 from ..export import kubespray
 from . import build, profile_steps
 from .effective import Effective
@@ -468,6 +468,13 @@ def _dns(run: Run) -> Found:
     return [], cluster_dns.unavailable(run.source.dns) + cluster_dns.crowding(run.source.dns)
 
 
+def _coredns(run: Run) -> Found:
+    if not run.plan.api_host:
+        return [], []
+    is_new = bool(run.doing(phases.INITIALISE, phases.RESUME))
+    return coredns.errors(run.wanted, run.source, is_new=is_new), coredns.postponed(run.wanted, run.source)
+
+
 def _endpoint_of_one_host(run: Run) -> Found:
     return [], endpoint.of_one_host(run.wanted, run.nodes)
 
@@ -646,6 +653,7 @@ OF_STEPS: tuple[Check, ...] = (
     _taken_over,
     _virtual_ip,
     _dns,
+    _coredns,
     _endpoint_of_one_host,
     _port_of_proxies,
     _interrupted_packages,

@@ -30,7 +30,7 @@ from ..._state.observation import Observation
 from ..._subjects import add_ons
 from ..._subjects.control_plane import certificates, settings
 from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls
-from ..._subjects.network import endpoint_move, proxy_move
+from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
 from ..export import kubespray
 from . import build, checks, profile_steps
@@ -86,6 +86,7 @@ def make(
     # A repair does not continue a change of the mode.
     movable = {} if wanted.details.recovers and not plan.settings.kube_proxy else build.joined(plan, run.nodes)
     plan.proxy_mode = proxy_move.decide(plan.settings.kube_proxy, wanted.version, run.source, movable)
+    plan.coredns = coredns.lines(wanted, run.source)
     plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
     if wanted.details.only_repairs:
         needed = {host for host in plan.labels if host in wanted.control_plane or not plan.steps[host].prepared}
@@ -206,7 +207,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
-        "plan_dns": is_node and plan.spreads_dns,
+        "plan_coredns": step.role == build.CONTROL_PLANE and plan.coredns,
+        "plan_dns": is_node and (plan.spreads_dns or plan.coredns),
         "plan_kube_vip" if in_pods else "plan_virtual_ip": wanted.virtual_ip and host in plan.virtual_ip_hosts,
         **dict.fromkeys(plan.settings.groups(host), True),
         **plan.move.groups(host),
@@ -267,7 +269,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         lines.append(
             f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
         )
-    lines += plan.supply_lines + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
+    lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 

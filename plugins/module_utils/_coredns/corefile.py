@@ -1,0 +1,105 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads and changes the forwarders and single zones of a Corefile. The rest of its text stays. Pure."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+ROOT = "."
+
+_TOKEN = re.compile(r'"(?:\\.|[^"\\])*"|#.*|[^\s#]+')
+_FORWARD = re.compile(r"^[ \t]*forward[ \t]+\.((?:[ \t]+[^\s{}#]+)+)", re.MULTILINE)
+
+
+@dataclass(frozen=True)
+class Block:
+    """A server block. ``whole`` and ``body`` are its places in the text."""
+
+    zones: tuple[str, ...]
+    whole: slice
+    body: slice
+
+
+def _tokens(text: str) -> Iterator[re.Match[str]]:
+    return (token for token in _TOKEN.finditer(text) if not token[0].startswith("#"))
+
+
+def words(text: str) -> list[str]:
+    """When kubeadm migrates a Corefile, it drops comments and needless quotes, and changes the indentation."""
+    return [token[0].strip('"') for token in _tokens(text)]
+
+
+def blocks(text: str) -> Iterator[Block]:
+    depth = opening = 0
+    keys: list[re.Match[str]] = []
+    for token in _tokens(text):
+        if token[0] == "{":
+            depth += 1
+            if depth == 1:
+                opening = token.end()
+        elif token[0] == "}":
+            depth -= 1
+            if depth == 0 and keys:
+                zones = tuple(_zone(key[0]) for key in keys)
+                yield Block(zones, slice(keys[0].start(), token.end()), slice(opening, token.start()))
+                keys = []
+        elif depth == 0:
+            if keys and "\n" in text[keys[-1].end() : token.start()] and not keys[-1][0].endswith(","):
+                keys = []  # the line before was an import
+            keys.append(token)
+
+
+def _zone(key: str) -> str:
+    return key.lower().rstrip(",").removeprefix("dns://").removesuffix(":53").rstrip(".") or ROOT
+
+
+def is_body(text: str) -> bool:
+    """Whether a text stays inside the braces that are put around it."""
+    whole = f"zone {{\n{text}\n}}"
+    has_open_quote = any(token[0].startswith('"') and not token[0][1:].endswith('"') for token in _tokens(text))
+    return not has_open_quote and [block.whole for block in blocks(whole)] == [slice(0, len(whole))]
+
+
+def zones(text: str) -> dict[str, str]:
+    """Return the bodies of the blocks that serve one zone each."""
+    return {
+        block.zones[0]: textwrap.dedent(text[block.body]).strip()
+        for block in blocks(text)
+        if len(block.zones) == 1 and block.zones != (ROOT,)
+    }
+
+
+def with_zone(text: str, zone: str, body: str | None) -> str:
+    """None removes the zone."""
+    new = "" if body is None else f"{zone}:53 {{\n{textwrap.indent(body.strip(), '    ')}\n}}\n"
+    for block in blocks(text):
+        if block.zones == (zone,):
+            return text[: block.whole.start] + new + text[block.whole.stop :].removeprefix("\n")
+    return text.removesuffix("\n") + "\n" + new
+
+
+def _forward(text: str) -> re.Match[str] | None:
+    for block in blocks(text):
+        if ROOT in block.zones:
+            return _FORWARD.search(text, block.body.start, block.body.stop)
+    return None
+
+
+def forwarders(text: str) -> list[str]:
+    line = _forward(text)
+    return list(dict.fromkeys(line[1].split())) if line else []
+
+
+def with_forwarders(text: str, addresses: Sequence[str]) -> str:
+    line = _forward(text)
+    if line is None:
+        return text
+    if len(addresses) == 1 and addresses[0] != "/etc/resolv.conf":
+        # kubeadm can take a Corefile with any single forwarder for its default one, which an upgrade replaces.
+        addresses = [addresses[0]] * 2
+    return f"{text[: line.start(1)]} {' '.join(addresses)}{text[line.end(1) :]}"

@@ -1,0 +1,71 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tries new settings in a pod that gets no queries. CoreDNS has no command that checks a Corefile."""
+
+from __future__ import annotations
+
+import copy
+
+from .._common import wait
+from .._common.https_json import Document, RequestFailed
+from .._common.problems import CLUSTER, Problem, Refusal
+from .._kubernetes import dns, pods
+from .._kubernetes.client import KubeApi, is_ready
+from .._workloads import temporary
+from . import settings
+
+# The plugin loop ends the program shortly after its start.
+_STEADY_SECONDS = 4
+
+
+def expect_start(api: KubeApi, config_map: Document, spec: Document, own_node: str, seconds: int) -> None:
+    """Raise Refusal unless a pod with this spec and this ConfigMap becomes Ready."""
+    group = temporary.Group(api)
+    spec = _for_trial(spec, group.name)
+
+    def pod() -> Document:
+        return temporary.patiently(lambda: next(group.pods(), {"metadata": {}, "status": {"phase": "Failed"}}))
+
+    def is_decided(found: Document) -> bool:
+        return is_ready(found) or not pods.is_active(found)
+
+    try:
+        serving = dns.describe(api.get(dns.PODS)["items"], api.nodes())["ready"]
+        group.begin(spec, seconds + 60)
+        group.add_config_map(config_map["data"])
+        node = own_node if own_node in serving or not serving else serving[0]
+        group.start(0, node, spec)
+        wait.result(pod, seconds, 1, done=is_decided)
+        last = wait.result(pod, _STEADY_SECONDS, 1, done=lambda found: not is_ready(found))
+    except RequestFailed as error:
+        raise _refusal(f"no pod to try them ({error.reason})") from None
+    finally:
+        group.end()
+    if not is_ready(last):
+        raise _refusal(f"a pod on {node} that does not work with them ({_cause(last)})")
+
+
+def _for_trial(spec: Document, config_map: str) -> Document:
+    spec = copy.deepcopy(spec) | {"restartPolicy": "Never"}
+    # With the priority of CoreDNS, a full node would evict other pods for it.
+    for name in ("priorityClassName", "nodeSelector", "affinity"):
+        spec.pop(name, None)
+    settings.container(spec)["terminationMessagePolicy"] = "FallbackToLogsOnError"
+    for volume in spec.get("volumes", ()):
+        if volume.get("configMap", {}).get("name") == "coredns":
+            volume["configMap"]["name"] = config_map
+    return spec
+
+
+def _cause(pod: Document) -> str:
+    for container in pods.containers(pod):
+        if end := container["state"].get("terminated"):
+            lines = end.get("message", "").strip().splitlines()
+            return ": ".join([end.get("reason", "ended"), *lines[-1:]])
+    return str(pod["status"].get("message") or pods.reason(pod))
+
+
+def _refusal(found: str) -> Refusal:
+    action = "CoreDNS keeps its settings. Correct cluster_coredns or this cause, and run again."
+    return Refusal([Problem(CLUSTER, "new settings of CoreDNS", found, "a Ready pod", action, settings.CODE)])
