@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The objects of the presets for network policies, storage and the gateway, as the cluster has them."""
+"""The objects of the presets for network policies, storage, the gateway and the DNS cache, as the cluster has them."""
 
 from __future__ import annotations
 
@@ -14,7 +14,9 @@ from .._common.problems import some
 from .._kubeadm.values import find
 from .._kubernetes.client import KubeApi
 
-POLICIES, STORAGE, GATEWAY_API, GATEWAY = NAMES = ("kube-router", "local-path-provisioner", "gateway-api", "traefik")
+POLICIES, STORAGE, GATEWAY_API, GATEWAY = "kube-router", "local-path-provisioner", "gateway-api", "traefik"
+DNS_CACHE = "node-local-dns"
+NAMES = (POLICIES, STORAGE, GATEWAY_API, GATEWAY, DNS_CACHE)
 _CLASSES = {STORAGE: "/apis/storage.k8s.io/v1/storageclasses", GATEWAY: "/apis/networking.k8s.io/v1/ingressclasses"}
 _OF_CLUSTER = ("ClusterRole", "ClusterRoleBinding", "GatewayClass", "IngressClass", "StorageClass")
 _OF_NAMESPACE = ("ConfigMap", "DaemonSet", "Deployment", "Gateway", "Role", "RoleBinding", "Service", "ServiceAccount")
@@ -49,7 +51,14 @@ def look(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
         "missing": sorted(title for title, one in found.items() if one is None),
         "faults": [[title, *fault] for title, one in found.items() if one for fault in faults(one)],
         "classes": [*map(describe_class, api.each(_CLASSES[name]))] if name in _CLASSES else [],
+        **({"caches": _dns_caches(api)} if name == DNS_CACHE and not manifest else {}),
     }
+
+
+def _dns_caches(api: KubeApi) -> list[str]:
+    """The DaemonSets of kubespray and of upstream's manifest."""
+    names = ("nodelocaldns", DNS_CACHE)
+    return [name for name in names if api.find(f"/apis/apps/v1/namespaces/kube-system/daemonsets/{name}")]
 
 
 def paths(manifest: str, namespace: str) -> Iterator[tuple[str, str]]:

@@ -24,8 +24,8 @@ _CHAINS = ("KUBE-", *(chain for network in descriptions.ALL for chain in network
 # The CNI plugins bridge and portmap: a chain for each container, and the shared ones.
 _CNI = "CNI-"
 _CNI_SHARED = ("CNI-HOSTPORT-", "CNI-ADMIN", "CNI-FORWARD")
-# Rules of Calico, Flannel and kube-router in the kernel's chains that do not jump to their own chains.
-_COMMENTS = ("cali:", "flanneld ", "allow outbound node port traffic on node interface")
+# Rules of Calico, Flannel, kube-router and the DNS cache in the kernel's chains that do not jump to their own chains.
+_COMMENTS = ("cali:", "flanneld ", "allow outbound node port traffic on node interface", "NodeLocal DNS Cache:")
 # Interfaces and sets in rules of kube-router.
 _KUBE_ROUTER = ("kube-bridge", "kube-router-", "inet6:kube-router-")
 # The comment of the plugins on rules for a container (containernetworking/plugins, utils.FormatComment).

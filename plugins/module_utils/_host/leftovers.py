@@ -24,7 +24,12 @@ from .._pki.files import cluster_id
 
 # Interfaces of the plugin bridge, kube-proxy, kube-router, Flannel, Calico and Cilium. The kernel removes the ends
 # of veths in pods. tunl0 belongs to the kernel, and cannot be removed.
-_LINKS = (*POD_BRIDGES, "kube-ipvs0", *(pattern for network in descriptions.ALL for pattern in network.interfaces))
+_LINKS = (
+    *POD_BRIDGES,
+    "kube-ipvs0",
+    "nodelocaldns",
+    *(pattern for network in descriptions.ALL for pattern in network.interfaces),
+)
 _RENAMED = ".cilium_bak"  # Cilium adds this to the names of all other CNI configurations
 _CNI_NAMES = re.compile(r"calico|flannel|cilium|kuberouter|multus", re.IGNORECASE)
 # A network without interfaces. Its file comes first, and all installations have its plugin.

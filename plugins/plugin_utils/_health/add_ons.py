@@ -8,7 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import GATEWAY, GATEWAY_API, POLICIES, STORAGE
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
+    DNS_CACHE,
+    GATEWAY,
+    GATEWAY_API,
+    POLICIES,
+    STORAGE,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.add_ons import TIMEOUT
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import ENFORCER
 
@@ -83,5 +89,10 @@ def gateway(state: State) -> Iterator[Finding]:
         yield Finding(WARN if error == TIMEOUT else FAIL, problem)  # a network may admit only the real clients
 
 
-PRESETS = {policies: POLICIES, storage: STORAGE, gateway: GATEWAY}
+@check("DNSCache", "DNS cache", "a Ready pod on each node")
+def dns_cache(state: State) -> Iterator[Finding]:
+    yield from _objects(state, DNS_CACHE, "DNSCache")
+
+
+PRESETS = {policies: POLICIES, storage: STORAGE, gateway: GATEWAY, dns_cache: DNS_CACHE}
 """A report has these checks only if the inventory has their preset."""

@@ -17,6 +17,7 @@ from ansible.utils.vars import merge_hash
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
+    DNS_CACHE,
     GATEWAY,
     GATEWAY_API,
     NAMES,
@@ -26,7 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
-from . import add_ons, pod_network, subnets
+from . import add_ons, dns_cache, pod_network, subnets
 from .add_ons import ON_CONTROL_PLANES
 from .release import ABSENT, Release
 
@@ -70,6 +71,7 @@ PRESETS = {
         (Version("3.13.1", range(31, _OPEN_END)), Version("3.12.2", range(27, _OPEN_END))),
     ),
     POLICIES: Preset("kube-system", "", ()),  # kube-router publishes no chart
+    DNS_CACHE: Preset("kube-system", "", ()),
     STORAGE: Preset(
         "local-path-storage",
         "oci://ghcr.io/rancher/local-path-provisioner/charts",
@@ -158,6 +160,11 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
     if add_ons.needs_enforcer(cluster):
         chart = str(_OWN_CHARTS / POLICIES)
         yield Release(POLICIES, PRESETS[POLICIES].namespace, chart, values=add_ons.policies(cluster), preset=POLICIES)
+    if cluster[dns_cache.VARIABLE]:
+        chart = str(_OWN_CHARTS / DNS_CACHE)
+        yield Release(
+            DNS_CACHE, PRESETS[DNS_CACHE].namespace, chart, values=dns_cache.values(cluster), preset=DNS_CACHE
+        )
     if cluster["cluster_metallb_addresses"]:
         values = {
             "frrk8s": {"enabled": False},  # only BGP needs it

@@ -157,6 +157,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_crio_key": Variable(str, form=_KEY),
     "cluster_crio_repository": Variable(str, can_be_empty=True, form=_SERVER),
     "cluster_crio_settings": Variable(dict),
+    "cluster_dns_cache": Variable(bool, False, shared=True),
     "cluster_dns_domain": Variable(str, "cluster.local", form=TYPES["domain"], shared=True),
     "cluster_docker_settings": Variable(dict),
     "cluster_encryption": Variable(str, None, ("none", "secretbox", "aescbc"), shared=True),
