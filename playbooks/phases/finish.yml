@@ -1,4 +1,18 @@
 ---
+- name: Apply the manifests that come before the charts
+  hosts: plan_early_manifests
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Apply the objects of the early entries
+      kubeadm.ha.cluster_manifests:
+        planned: "{{ cluster_plan_made.manifests }}"
+        early: true
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      vars:
+        ansible_pipelining: true # otherwise Ansible writes the objects to a temporary file on the host
+
 - name: Install the charts
   hosts: plan_charts
   gather_facts: false

@@ -20,10 +20,12 @@ class ActionModule(Delivering):
     """See plugins/modules/cluster_manifests.py for the options and results."""
 
     def deliver(self) -> dict[str, Any]:
-        planned = self.validate_argument_spec({"planned": {"type": "dict", "required": True}})[1]["planned"]
+        spec = {"planned": {"type": "dict", "required": True}, "early": {"type": "bool", "default": False}}
+        options = self.validate_argument_spec(spec)[1]
+        steps = [step for step in options["planned"]["steps"] if step["early"] == options["early"]]
         host = self._task.delegate_to or self.variables["inventory_hostname"]
         inventory = Inventory.of_run([host], self.variables, self._templar)
-        digests = {step["name"]: step["digest"] for step in planned["steps"]}
+        digests = {step["name"]: step["digest"] for step in steps}
         manifests = [
             reading.read(entry, inventory.reader(), self.store.manifest)
             for entry in inventory.manifests
@@ -33,4 +35,5 @@ class ActionModule(Delivering):
             action = "Run again. Templates must give the same result each time, so they cannot use random values."
             raise Refusal([Problem(CLUSTER, "cluster_manifests", "other objects", "those of the plan", action, CODE)])
         packed = base64.b64encode(json.dumps([vars(manifest) for manifest in manifests]).encode()).decode()
-        return self.call("cluster_manifests", {"planned": planned, "packed_entries": packed})
+        planned = {**options["planned"], "steps": steps}
+        return self.call("cluster_manifests", {**options, "planned": planned, "packed_entries": packed})

@@ -24,6 +24,10 @@ options:
     description: The return value C(manifests) of M(kubeadm.ha.cluster_plan).
     type: dict
     required: true
+  early:
+    description: Whether to apply the entries that come before the charts, instead of all others.
+    type: bool
+    default: false
   packed_entries:
     description: The action plugin sets it from the inventory, so that no variable of the run has the objects.
     type: str
@@ -67,6 +71,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "planned": {"type": "dict", "required": True},
+            "early": {"type": "bool", "default": False},
             "packed_entries": {"type": "str", "no_log": True},
         },
         supports_check_mode=True,
@@ -81,7 +86,8 @@ def main() -> None:
         module.exit_json(changed=True, changed_objects=[apply.title(wanted) for wanted in objects], diff=diffs)
     with reported(module):
         change = Change(client.local_admin(35), check_mode=module.check_mode)  # a webhook may take 30 s
-        change.hand_over(planned["charts"])
+        if not module.params["early"]:
+            change.hand_over(planned["charts"])
         change.apply([entries[step["name"]] for step in planned["steps"] if step["action"] != "remove"])
         # Removals come last, because an object may have moved to another entry.
         for step in reversed(planned["steps"]):

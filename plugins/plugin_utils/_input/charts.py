@@ -55,7 +55,9 @@ FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
         ),
         "a mapping of labels, whose values are texts",
     ),
-    **dict.fromkeys(("adopt", "once", "skip_crds", "wait"), (lambda value: isinstance(value, bool), "true or false")),
+    **dict.fromkeys(
+        ("adopt", "early", "once", "skip_crds", "wait"), (lambda value: isinstance(value, bool), "true or false")
+    ),
     "timeout_seconds": (
         lambda value: isinstance(value, int) and not isinstance(value, bool) and 0 < value <= 86400,
         "a whole number from 1 to 86400",

@@ -121,7 +121,7 @@ def releases(
             found += [one, replace(presets[POOL], namespace=one.namespace)]
         else:
             found.append(one)
-    return _gateway_after_its_needs(found)
+    return _gateway_after_its_needs(sorted(found, key=lambda release: not release.early))
 
 
 def _gateway_after_its_needs(listed: Sequence[Release]) -> tuple[Release, ...]:

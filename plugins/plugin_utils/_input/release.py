@@ -53,6 +53,7 @@ class Release:
     preset: str = ""
     follows: bool = False
     once: bool = False
+    early: bool = False
 
     @property
     def key(self) -> str:

@@ -89,6 +89,8 @@ def add_to_site(
         groups += [f"plan_{name}" for name in (*made.groups.get(host, ()), *["charts"] * bool(made.charts and is_node))]
         if made.manifests and plan.steps[host].role == build.CONTROL_PLANE:
             groups.append("plan_manifests")
+            if any(step["early"] for step in made.manifests["steps"]):
+                groups.append("plan_early_manifests")
 
 
 def of_site(
@@ -190,8 +192,9 @@ def _manifests(made: Supplies, inventory: Inventory, wanted: Wanted, source: Obs
     recorded = set(source.manifests.get("charts", ()))
     charts = (recorded - {release.key for release in wanted.charts}) | {release.key for release in once}
     if decided or charts != recorded:
+        early = {entry.name for entry in inventory.manifests if entry.early and entry.state != ABSENT}
         made.manifests = {
-            "steps": [vars(step) for step in decided],
+            "steps": [{**vars(step), "early": step.name in early} for step in decided],
             "charts": sorted(charts),
             "changes_charts": charts != recorded,
             "is_new_cluster": not source.api_answers,

@@ -15,7 +15,10 @@ from .. import charts, security
 from ..release import ABSENT, PRESENT
 
 _FIELDS = {
-    **{name: charts.FIELDS[name] for name in ("name", "namespace", "checksum", "once", "state", "timeout_seconds")},
+    **{
+        name: charts.FIELDS[name]
+        for name in ("name", "namespace", "checksum", "early", "once", "state", "timeout_seconds")
+    },
     "source": (charts.like(r"https?://[^\s@?#]+|(?!.*://)[^\x00-\x1f]+"), "a path, or a URL without login and query"),
     "objects": (
         lambda value: isinstance(value, list) and charts.is_json({"objects": value}),
@@ -37,6 +40,7 @@ class Entry:
     checksum: str = ""
     objects: Sequence[Any] = field(default=(), repr=False)
     namespace: str = "default"
+    early: bool = False
     once: bool = False
     state: str = PRESENT
     timeout_seconds: int = 120
