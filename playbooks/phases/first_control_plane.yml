@@ -41,6 +41,19 @@
       vars:
         __control_plane_init_additions: "{{ cluster_plan_made.security.additions }}"
 
+- name: Record the settings that the cluster has now
+  hosts: plan_settings_record
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Keep only those of the inventory in the record
+      kubeadm.ha.kubernetes_objects:
+        objects: ["{{ cluster_plan_made.settings.records.after }}"]
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      changed_when: false # the record is for the next run
+      when: not ansible_check_mode
+
 - name: Name the kubelets of a new cluster
   hosts: plan_initialise:&plan_kubelet_names
   gather_facts: false

@@ -1,4 +1,17 @@
 ---
+- name: Record the settings that this run makes
+  hosts: plan_settings_record
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Add them to the record, before a host has them
+      kubeadm.ha.kubernetes_objects:
+        objects: ["{{ cluster_plan_made.settings.records.during }}"]
+      delegate_to: "{{ cluster_plan_made.api_host }}"
+      run_once: true
+      changed_when: false # the record is for the next run
+      when: not ansible_check_mode and groups.plan_initialise is not defined
+
 - name: Update the etcd endpoints of the API servers, one at a time
   hosts: plan_etcd_endpoints
   gather_facts: false
@@ -125,6 +138,7 @@
         envelope: "{{ __site_files.envelope | default(omit) }}"
         cluster: "{{ cluster_plan_made.settings.cluster }}"
         parts: "{{ cluster_plan_made.hosts[inventory_hostname].settings_parts }}"
+        removed_flags: "{{ cluster_plan_made.settings.removed_flags }}"
 
 - name: Serve the new endpoint with kube-vip
   hosts: plan_node_endpoint:&plan_kube_vip

@@ -191,6 +191,7 @@ settings:
   description:
     - The settings that this run changes in the running cluster. C(cluster) is the new ClusterConfiguration for control
       planes, and C(kube_proxy) the new configuration of kube-proxy. C(objects) has the changed parts of ConfigMaps.
+    - C(removed_flags) has the flags that leave the cluster, and C(records) the record of what runs have set.
   returned: when a plan was made
   type: dict
   version_added: 1.0.0

@@ -40,6 +40,14 @@ options:
     elements: str
     choices: [etcd, kubernetes]
     default: [kubernetes]
+  removed_flags:
+    description:
+      - Flags that O(cluster) no longer has, such as V(etcd --log-level). Check mode reports them, and a member of etcd
+        that has one of them restarts.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.2.0
   timeout_seconds:
     description: How long to wait for each pod, and before the first change for other API servers and for the lock.
     type: int
@@ -104,7 +112,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import differences, missing_names
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import (
+    added_by_hand,
+    differences,
+    missing_names,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]
@@ -131,8 +143,8 @@ class ControlPlane:
         """
         changed = []
         if "etcd" in self._module.params["parts"]:
-            run = self._module.run_command
-            self._diffs += stacked_etcd.apply(self._kubeadm, run, self._host, self._cluster, self._seconds)
+            run, removed = self._module.run_command, self._module.params["removed_flags"]
+            self._diffs += stacked_etcd.apply(self._kubeadm, run, self._host, self._cluster, self._seconds, removed)
             changed += ["etcd"] if self._diffs else []
         if "kubernetes" in self._module.params["parts"]:
             changed += self._kubernetes()
@@ -222,6 +234,7 @@ def main() -> None:
         argument_spec={
             "cluster": {"type": "dict", "required": True},
             "parts": {"type": "list", "elements": "str", "choices": ["etcd", "kubernetes"], "default": ["kubernetes"]},
+            "removed_flags": {"type": "list", "elements": "str", "default": []},
             "timeout_seconds": {"type": "int", "default": 120},
             **files.ARGUMENT_SPEC,
         },
@@ -230,8 +243,12 @@ def main() -> None:
     with reported(module):
         if module.check_mode:
             cluster, parts = module.params["cluster"], module.params["parts"]
-            found = stacked_etcd.differences(cluster) if "etcd" in parts else []
-            found += differences(cluster, facts.control_plane()) if "kubernetes" in parts else []
+            removed = module.params["removed_flags"]
+            found = stacked_etcd.differences(cluster, removed) if "etcd" in parts else []
+            if "kubernetes" in parts:
+                own = facts.control_plane()
+                found += differences(cluster, own)
+                found += [one for one in added_by_hand(cluster, own) if one.setting in removed]
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
             diffs += files.Replacement(module.params["files"]).diffs
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)

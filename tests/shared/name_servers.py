@@ -10,10 +10,9 @@ import threading
 import time
 
 from charts import kubectl
+from kubelab.settings import CONTROLLER_ADDRESS
 from support import eventually
 from traffic import pod
-
-CONTROLLER = "10.210.0.1"
 
 
 @contextlib.contextmanager
@@ -28,10 +27,10 @@ def answering(address):
             answer = struct.pack("!3HIH", 0xC00C, 1, 1, 30, 4) + socket.inet_aton(address)
             connection.sendto(header + question + answer, self.client_address)
 
-    with socketserver.UDPServer((CONTROLLER, 0), Handler) as server:
+    with socketserver.UDPServer((CONTROLLER_ADDRESS, 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            yield f"{CONTROLLER}:{server.server_address[1]}"
+            yield f"{CONTROLLER_ADDRESS}:{server.server_address[1]}"
         finally:
             server.shutdown()
 

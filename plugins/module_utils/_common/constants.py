@@ -82,4 +82,5 @@ BRIDGE_CONFIGURATION = "10-bridge.conflist"
 # roles/cni/files/bridge_network.py writes this file while it runs.
 MISSING_ROUTES = "/run/bridge-network/missing"
 NETWORK_RECORD_NAMESPACE, NETWORK_RECORD_NAME = "kube-system", "kubeadm-ha-network"
+SETTINGS_RECORD = "kubeadm-ha-settings"
 NETWORK_RECORD = f"/api/v1/namespaces/{NETWORK_RECORD_NAMESPACE}/configmaps/{NETWORK_RECORD_NAME}"

@@ -13,7 +13,7 @@ import os
 import shutil
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
 from .._common import constants, wait
@@ -50,14 +50,23 @@ def patched(configuration: str, image: str = "") -> Iterator[str]:
         yield folder
 
 
-def differences(cluster: Mapping[str, Any]) -> list[control_plane.Difference]:
-    """The settings of a ClusterConfiguration that this host's member does not have."""
+def differences(cluster: Mapping[str, Any], removed: Collection[str] = ()) -> list[control_plane.Difference]:
+    """The settings of a ClusterConfiguration that this host's member does not have, and removed flags that it has."""
     own = facts.etcd_files()
-    return control_plane.etcd_differences(cluster, own["flags"], own["folder"], own["patched"])
+    flags = (
+        control_plane.Difference(f"etcd --{name}", value, control_plane.NONE) for name, value in own["flags"].items()
+    )
+    surplus = [flag for flag in flags if flag.setting in removed]
+    return control_plane.etcd_differences(cluster, own["flags"], own["folder"], own["patched"]) + surplus
 
 
 def apply(
-    kubeadm: Kubeadm, run: systemd.Runner, host: str, cluster: Mapping[str, Any], patience: float
+    kubeadm: Kubeadm,
+    run: systemd.Runner,
+    host: str,
+    cluster: Mapping[str, Any],
+    patience: float,
+    removed: Collection[str] = (),
 ) -> list[dict[str, str]]:
     """Restart the member if it has such differences, and return the diff.
 
@@ -66,7 +75,7 @@ def apply(
         KubeadmFailed: kubeadm refuses the configuration.
         RequestFailed: see ``pod_restart.change_member``.
     """
-    own, changes = facts.etcd_files(), differences(cluster)
+    own, changes = facts.etcd_files(), differences(cluster, removed)
     if not changes:
         return []
     old, before = own["folder"], read_text(constants.ETCD_MANIFEST) or ""

@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-from . import backup, charts, coredns, documents, limits, security
+from . import backup, charts, coredns, documents, limits, security, setting_names
 from .manifests import entry as manifest_entry
 
 # Of ``kubeadm init --help``, also those that only some versions have.
@@ -218,4 +218,5 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     "cluster_patches": _patches,
     "cluster_proxy": _proxy,
     "cluster_registry_mirrors": _mirrors,
+    "cluster_removed_settings": setting_names.check,
 }

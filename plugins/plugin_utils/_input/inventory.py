@@ -520,6 +520,7 @@ class Inventory:
             backup=bool(cluster["cluster_backup"]),
             backup_digest=backup.complete(cluster["cluster_backup"])["digest"] if cluster["cluster_backup"] else "",
             dead=self.dead,
+            removed_settings=tuple(cluster["cluster_removed_settings"]),
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),

@@ -228,6 +228,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_registry_credentials": Variable(dict, secret=True),
     "cluster_registry_mirrors": Variable(dict),
     "cluster_release_url": Variable(str, "https://dl.k8s.io/release", form=_SERVER),
+    "cluster_removed_settings": Variable(list, shared=True),
     "cluster_security_profile": Variable(str, "default", ("default", "hardened"), shared=True),
     "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
     "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),

@@ -91,6 +91,7 @@ class Details:
     only_repairs: bool = False
     first: str = ""
     warnings: tuple[Problem, ...] = ()
+    removed_settings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

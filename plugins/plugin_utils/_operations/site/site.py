@@ -33,7 +33,7 @@ from ..._subjects.hosts import host_changes, host_software, labels, open_firewal
 from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
 from ..export import kubespray
-from . import build, checks, profile_steps
+from . import build, checks, own_settings, profile_steps
 from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
@@ -82,6 +82,9 @@ def make(
     plan.network = run.source.network
     plan.has_network_objects = bool(wanted.network_objects) or wanted.network == pod_network.BRIDGE
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
+    plan.ownership = own_settings.decide(run)
+    plan.refusals += plan.ownership.errors
+    plan.records = own_settings.records(run)
     plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
     # A repair does not continue a change of the mode.
     movable = {} if wanted.details.recovers and not plan.settings.kube_proxy else build.joined(plan, run.nodes)
@@ -165,7 +168,9 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
     complete = wanted.scope >= wanted.control_plane
     recorded = {} if run.is_between_versions else run.source.settings  # then the settings wait for site.yml
     return settings.decide(
-        endpoint_move.with_name(run.plan.move, wanted.endpoint, run.effective.applied),
+        endpoint_move.with_name(
+            run.plan.move, wanted.endpoint, run.plan.ownership.with_restored(run.effective.applied)
+        ),
         wanted.version,
         recorded,
         nodes,
@@ -173,7 +178,7 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
         endpoints,
         complete=complete,
         of_nodes=details.kubelets,
-        removed=run.effective.removed,
+        removed=run.plan.ownership.with_removed(run.effective.removed),
         files={file.path: entry(file)["digest"] for file in wanted.profile.all_files()},
     )
 
@@ -204,6 +209,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
         "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
+        "plan_settings_record": is_node and plan.records,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -270,6 +276,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
             f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
         )
     lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
+    lines += own_settings.lines(plan)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
@@ -301,7 +308,11 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
         "virtual_ip_hosts": plan.virtual_ip_hosts,
         "local_proxy": {"servers": list(plan.proxies.servers)},
         "given": plan.given,
-        "settings": {name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
+        "settings": {
+            **{name: getattr(plan.settings, name) for name in ("cluster", "kube_proxy", "objects")},
+            "records": plan.records,
+            "removed_flags": sorted(name for name in plan.ownership.removed if " --" in name),
+        },
         "security": plan.security,
         "charts": plan.charts,
         "manifests": plan.manifests,

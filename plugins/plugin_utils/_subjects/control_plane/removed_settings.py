@@ -83,6 +83,6 @@ def _problem(place: str, found: str, version: Version) -> Problem:
         subject=f"ConfigMap kube-system/{place}",
         found=found,
         expected=f"settings of Kubernetes {version}",
-        action="Remove it there, or set another value in the inventory and run site.yml first.",
+        action="Remove it as docs/operations/upgrade.md describes, with a run of site.yml before the upgrade.",
         code="UnsupportedSetting",
     )

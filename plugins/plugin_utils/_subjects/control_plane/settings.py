@@ -3,11 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Changed settings of a running cluster: what differs from the inventory, and what the run does about it.
 
-Only settings that the inventory names are compared. All others stay as the cluster has them.
+Only settings that the inventory names or takes back are compared. All others stay as the cluster has them.
 """
 
 from __future__ import annotations
 
+import copy
 import json
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -42,6 +43,8 @@ from . import audit_policy
 Document = dict[str, Any]
 
 KUBEADM_CONFIG, KUBELET_CONFIG, KUBE_PROXY = "kubeadm-config", "kubelet-config", "kube-proxy"
+PLACES = {**SECTIONS, "etcd": "etcd.local"}
+"""Where a ClusterConfiguration has the settings of each static pod."""
 # APIs in which extraArgs is a mapping and not a list.
 _OLD_APIS = ("kubeadm.k8s.io/v1beta2", "kubeadm.k8s.io/v1beta3")
 # kubeadm does not write these fields if they are false or 0 (fields with omitempty, and without a pointer).
@@ -65,29 +68,35 @@ _SUBNETS = ("--cluster-cidr", "--service-cluster-ip-range")
 
 @dataclass(frozen=True)
 class Removed:
-    """What a run takes out of the cluster, because the collection has added it for a setting that is now off.
+    """What a run takes out of the cluster, because the inventory no longer has it.
 
     Attributes:
         flags: their names, by pod.
-        volumes: by pod and name, their paths.
-        kubelet: fields of its configuration.
+        volumes: the same.
+        kubelet: fields of its configuration, such as ``featureGates.NodeSwap``.
+        kube_proxy: the same.
     """
 
     flags: Mapping[str, Collection[str]] = field(default_factory=dict)
-    volumes: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    volumes: Mapping[str, Collection[str]] = field(default_factory=dict)
     kubelet: Collection[str] = ()
+    kube_proxy: Collection[str] = ()
 
     def applied(self, cluster: Mapping[str, Any]) -> Document:
         """A ClusterConfiguration without them."""
-        result = dict(cluster)
-        for pod, section in SECTIONS.items():
+        result = copy.deepcopy(dict(cluster))
+        for pod, place in PLACES.items():
+            section = find(result, place) or {}
             for kind, gone in (("extraArgs", self.flags.get(pod, ())), ("extraVolumes", self.volumes.get(pod, ()))):
-                found = find(cluster, f"{section}.{kind}")
-                if isinstance(found, Mapping) and gone:
-                    result[section] = {**result[section], kind: {n: one for n, one in found.items() if n not in gone}}
-                elif found and gone:
-                    result[section] = {**result[section], kind: [one for one in found if one["name"] not in gone]}
+                if isinstance(section.get(kind), Mapping):
+                    section[kind] = {name: value for name, value in section[kind].items() if name not in gone}
+                elif section.get(kind):
+                    section[kind] = [one for one in section[kind] if one["name"] not in gone]
         return result
+
+    def of_etcd(self, present: Mapping[str, str]) -> list[Difference]:
+        names = sorted(present.keys() & {*self.flags.get("etcd", ())})
+        return [Difference(f"etcd --{name}", present[name], NONE) for name in names]
 
     def differences(
         self, named: Mapping[str, Any], arguments: Mapping[str, list[str]], volumes: Mapping[str, Mapping[str, str]]
@@ -200,7 +209,7 @@ def decide(
     made.refusals += _other_version(version, made.cluster) or rejected_flags(version, nodes.values())
     _kubelets(made, kubelet, version, recorded, nodes, patches, of_nodes or {}, removed.kubelet)
     if complete:  # its pods restart on all nodes
-        _kube_proxy(made, variables["cluster_kube_proxy_configuration"], recorded)
+        _kube_proxy(made, variables["cluster_kube_proxy_configuration"], recorded, removed.kube_proxy)
     return made
 
 
@@ -236,12 +245,15 @@ def _control_planes(
     # The name only stands for a manifest.
     flags_before = {"name": "", **dict(arguments(find(before, "etcd.local.extraArgs")))}
     of_etcd = etcd_differences(etcd, flags_before, str(find(before, "etcd.local.dataDir") or ETCD_DATA_DIR), ())
+    of_etcd += removed.of_etcd(flags_before)
     if complete and made.add(KUBEADM_CONFIG, found + hidden + of_etcd):
         made.objects.append(_config_map(KUBEADM_CONFIG, {"ClusterConfiguration": dump(after)}))
     for host, look in sorted(nodes.items()):
         own = differences(named, look.control_plane) if look.control_plane else []
         taken = [*removed.differences(named, look.control_plane.get("arguments", {}), look.security.volumes)]
-        own += [one for one in taken if not _is_patched(one, look.control_plane)]
+        # A removed flag that kubeadm also writes itself is still in the manifest, with kubeadm's value.
+        surplus = {one.setting for one in added_by_hand(after, look.control_plane)} if taken else set()
+        own += [one for one in taken if " --" not in one.setting or one.setting in surplus]
         if look.control_plane and not own:
             paths = (path for path, digest in files.items() if look.security.files.get(path) != digest)
             paths = (path for path in paths if not audit_policy.is_former(look, path))
@@ -254,7 +266,9 @@ def _control_planes(
             made.undone[host] = [one for one in made.undone[host] if one.setting not in {x.setting for x in taken}]
             made.refusals += lost_encryption(host, made.undone[host]) + _other_subnets(own)
         member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
-        if made.add(host, wanted := etcd_differences(etcd, *member)):
+        surplus = {one.setting for one in etcd_by_hand(after, *member)}
+        dropped = [one for one in removed.of_etcd(look.etcd.flags) if one in of_etcd or one.setting in surplus]
+        if made.add(host, wanted := etcd_differences(etcd, *member) + dropped):
             made.members.append(host)
             settled = {one.setting for one in wanted}
             made.undone[host] = [
@@ -263,11 +277,6 @@ def _control_planes(
             ]
         made.add(host, made.undone.get(host, ()))
     made.cluster = after if made.control_planes or made.members else {}
-
-
-def _is_patched(one: Difference, host: Mapping[str, Any]) -> bool:
-    pod, name = one.setting.split()[:2]
-    return name.removeprefix("--") in host["patched"].get(pod, ())
 
 
 def etcd_fields(configuration: Mapping[str, Any]) -> Document:
@@ -417,8 +426,8 @@ def _kubelets(
         return
     before = load(recorded.get("kubelet", ""))
     named = {name: value for name, value in named.items() if name not in _NOT_APPLIED}
-    shared = combined({name: value for name, value in before.items() if name not in removed}, named)
-    gone = [Difference(f"kubelet {name}", _brief(before[name]), NONE) for name in sorted(removed) if name in before]
+    rest, gone = _without(before, removed, "kubelet ")
+    shared = combined(rest, named)
     new = changes(before, named, "kubelet ")
     texts = ((look.kubelet.get("configuration", ""), of_nodes.get(host, {})) for host, look in nodes.items())
     lacking = (damage(text) or changes(load(text), combined(named, own)) for text, own in texts)
@@ -436,11 +445,14 @@ def _kubelets(
         after |= {name: shared[name] for name in former if name in shared}
         # A patch of kubeadm has precedence on its host.
         patched = _patched(patches.get(host, {}))
-        after = {name: value for name, value in after.items() if name not in removed or name in patched}
+        unpatched = [name for name in removed if name.partition(".")[0] not in patched]
+        after = _without(after, unpatched, "kubelet ")[0]
         after = combined(combined(after, {name: value for name, value in named.items() if name not in patched}), own)
         found = changes(present, after, "kubelet ")
-        dropped = (one for one in kubelet_changes(after, present, [*former, *removed]) if one.found == NONE)
+        dropped = (one for one in kubelet_changes(after, present, former) if one.found == NONE)
         found += [Difference(f"kubelet {one.setting}", one.wanted, NONE) for one in dropped]
+        of_node = {one.setting for one in (*found, *_without(own, unpatched, "kubelet ")[1])}
+        found += [one for one in _without(present, unpatched, "kubelet ")[1] if one.setting not in of_node]
         wanted = dump(after) if found else text
         if former != own and not found and former.keys() <= own.keys():
             made.recorded[host], made.kubelets[host] = [name for name in own if former.get(name) != own[name]], text
@@ -450,6 +462,21 @@ def _kubelets(
             found.append(Difference("kubelet", "started before its configuration changed", "a restart"))
         if made.add(host, found):
             made.kubelets[host] = wanted
+
+
+def _without(document: Mapping[str, Any], names: Collection[str], prefix: str) -> tuple[Document, list[Difference]]:
+    """The configuration without these fields, and those of them that it had. The prefix is for their names."""
+    rest, gone = dict(document), []
+    for key, value in document.items():
+        inner = [name.removeprefix(f"{key}.") for name in names if name.startswith(f"{key}.")]
+        if key in names and value not in (None, "", "0s"):
+            gone.append(Difference(f"{prefix}{key}", _brief(rest.pop(key)), NONE))
+        elif inner and isinstance(value, Mapping):
+            rest[key], gone_inside = _without(value, inner, f"{prefix}{key}.")
+            gone += gone_inside
+            if gone_inside and not rest[key]:
+                del rest[key]  # an empty evictionHard would turn the default thresholds off
+    return rest, gone
 
 
 def kubelet_changes(found: Mapping[str, Any], other: Mapping[str, Any], names: Iterable[str]) -> list[Difference]:
@@ -469,15 +496,18 @@ def _patched(patches: Mapping[str, Any]) -> set[str]:
     return found
 
 
-def _kube_proxy(made: Decision, named: Mapping[str, Any], recorded: Mapping[str, Any]) -> None:
+def _kube_proxy(
+    made: Decision, named: Mapping[str, Any], recorded: Mapping[str, Any], removed: Collection[str]
+) -> None:
     before = load(recorded.get("kube_proxy", ""))
-    if not before or not named:
+    if not before or not (named or removed):
         return
-    found = changes(before, named, "kube-proxy ")
+    rest, gone = _without(before, removed, "kube-proxy ")
+    found = changes(before, named, "kube-proxy ") + gone
     if recorded["restarts"]:
         found.append(Difference("kube-proxy", "started before its configuration changed", "a restart"))
     if made.add(KUBE_PROXY, found):
-        made.kube_proxy = dump(combined(before, named))
+        made.kube_proxy = dump(combined(rest, named))
 
 
 def _config_map(name: str, data: Mapping[str, str]) -> Document:

@@ -1,0 +1,56 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The names by which plans and ``cluster_removed_settings`` refer to the settings of Kubernetes. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, invalid_variable
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import FIXED_FOR_ETCD, SECTIONS
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
+
+VARIABLE = "cluster_removed_settings"
+
+_PODS = "|".join(SECTIONS)
+_FORM = re.compile(rf"({_PODS}|etcd) --[a-z0-9-]+|({_PODS}) volume [a-z0-9-]+|(kubelet|kube-proxy) [a-z][\w./-]*")
+
+# Stored data, tokens or running pods depend on these. A program can start without them, so no rollback would help.
+_ESSENTIAL = (
+    "kube-apiserver --(encryption-provider-config.*|etcd-(prefix|servers.*|.*file)|secure-port|advertise-address)",
+    "kube-apiserver --(api-audiences|service-account-(issuer|.*file)|service-.*-range)",
+    "kube-controller-manager --(.*cidr.*|service-cluster-ip-range|service-account-private-key-file)",
+    f"etcd --(quota-backend-bytes|listen-client-urls|{'|'.join(sorted(FIXED_FOR_ETCD))})",
+    "kubelet (cgroupDriver|cpuManagerPolicy|memoryManagerPolicy|failSwapOn|failCgroupV1|staticPodURLHeader.*)",
+    "kube-proxy mode",
+)
+# kubeadm fills these in, mostly with other values than the defaults of the programs.
+_OF_KUBEADM = (
+    "(kubelet|kube-proxy) (apiVersion|kind|logging[.]options.*)",
+    "kubelet (authentication|authorization)([.].*)?",
+    "kubelet (cgroupDriver|clusterDNS|clusterDomain|containerRuntimeEndpoint|healthz.*)",
+    "kubelet (resolvConf|rotateCertificates|staticPodPath)",
+    "kube-proxy (bindAddress|clientConnection|clientConnection[.]kubeconfig|clusterCIDR)",
+)
+
+
+def is_essential(name: str) -> bool:
+    return any(re.fullmatch(pattern, name) for pattern in _ESSENTIAL)
+
+
+def is_of_kubeadm(name: str) -> bool:
+    return any(re.fullmatch(pattern, name) for pattern in _OF_KUBEADM)
+
+
+def check(variable: str, names: list[Any]) -> Iterator[Problem]:
+    for name in names:
+        if not isinstance(name, str) or not _FORM.fullmatch(name):
+            found = show(name.partition("=")[0] + "=…" if isinstance(name, str) and "=" in name else name)
+            expected = "a name such as `kube-apiserver --event-ttl` or `kubelet featureGates.NodeSwap`"
+            yield invalid_variable(variable, found, expected, "Write it as the plan does, without its value.")
+        elif is_essential(name) or is_of_kubeadm(name):
+            action = "Set the value that you want in the inventory instead."
+            yield invalid_variable(variable, name, "a setting that the cluster can do without", action)

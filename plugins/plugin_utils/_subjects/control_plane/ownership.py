@@ -1,0 +1,181 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which settings the runs have made, so that they leave the cluster when they leave the inventory. Pure.
+
+A *fragment* is one setting in the form of the variables, such as ``{"cluster_kubelet_configuration": {"maxPods": 9}}``.
+For each name, the record has the fragment from ``before`` the first change, and the ``values`` that runs have set.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import OWN_VOLUME
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS, extended
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import is_below
+
+from ..._input import setting_names
+from ..._input.wanted import APPLIED
+from . import settings
+
+Variables = Mapping[str, Any]
+Record = dict[str, dict[str, Any]]
+
+_CLUSTER, _KUBELET, _KUBE_PROXY = APPLIED
+
+
+@dataclass
+class Decision:
+    """What a run takes back, and what it records.
+
+    Attributes:
+        removed: the names of the settings that leave the cluster.
+        restored: the fragments of those that get their former values back.
+        foreign: the names of those that stay, although the inventory lacks them.
+        during: the record before the first change. An interrupted run can leave hosts with any of its values.
+        after: the record after the last change.
+    """
+
+    removed: set[str] = field(default_factory=set)
+    restored: list[Variables] = field(default_factory=list)
+    foreign: list[str] = field(default_factory=list)
+    during: Record = field(default_factory=dict)
+    after: Record = field(default_factory=dict)
+    errors: list[Problem] = field(default_factory=list)
+
+    def with_restored(self, variables: Variables) -> dict[str, Any]:
+        result = dict(variables)
+        for fragment in self.restored:
+            for name, content in fragment.items():
+                merge = extended if name == _CLUSTER else settings.combined
+                result[name] = merge(result[name], content)
+        return result
+
+    def with_removed(self, others: settings.Removed) -> settings.Removed:
+        def names(prefix: str) -> set[str]:
+            return {name.removeprefix(prefix) for name in self.removed if name.startswith(prefix)}
+
+        return settings.Removed(
+            flags={pod: {*others.flags.get(pod, ()), *names(f"{pod} --")} for pod in settings.PLACES},
+            volumes={pod: {*others.volumes.get(pod, ()), *names(f"{pod} volume ")} for pod in SECTIONS},
+            kubelet={*others.kubelet, *names("kubelet ")},
+            kube_proxy=names("kube-proxy "),
+        )
+
+
+def decide(
+    given: Variables, effective: Variables, cluster: Mapping[str, Any], unwanted: Collection[str], *, is_complete: bool
+) -> Decision:
+    """Compare the inventory with the ConfigMaps and the record.
+
+    Args:
+        given: the variables ``APPLIED`` as the user has written them.
+        effective: the same with what other variables add.
+        cluster: see ``cluster_facts.cluster_settings``. It is empty for a new cluster.
+        unwanted: ``cluster_removed_settings``.
+        is_complete: the run has all nodes, so that none keeps an older value.
+    """
+    record: Record = cluster.get("record", {})
+    texts = (cluster.get(key, "") for key in ("cluster", "kubelet", "kube_proxy"))
+    present = fragments({name: settings.load(text) for name, text in zip(APPLIED, texts) if not settings.damage(text)})
+    named = fragments(effective)
+    made = Decision(removed={*unwanted}, during=dict(record), errors=list(_contradictions(unwanted, named)))
+
+    for name, fragment in fragments(given).items():
+        if name in record or _is_first_change(name, present.get(name), fragment):
+            entry = record.get(name, {"before": present.get(name), "values": []})
+            earlier = [value for value in entry["values"] if value != fragment]
+            made.during[name] = {**entry, "values": [*earlier, fragment]}
+            made.after[name] = {**entry, "values": [fragment]}
+
+    for name in sorted(record.keys() - named.keys() - made.removed):
+        if _is_changed_by_others(present.get(name), record[name]):
+            continue
+        if record[name]["before"]:
+            made.restored.append(record[name]["before"])
+        else:
+            made.removed.add(name)
+
+    made.removed -= _volumes_in_use({**present, **fragments(made.with_restored(effective))}, made.removed)
+    others = present.keys() - fragments(made.with_restored(effective)).keys() - made.removed
+    made.foreign = sorted(name for name in others if _is_worth_naming(name, present[name]))
+    if not is_complete:
+        made.after = made.during
+    return made
+
+
+def fragments(variables: Variables) -> dict[str, Variables]:
+    """Return each setting by its name."""
+    found = {}
+    for pod, place in settings.PLACES.items():
+        path, section = [_CLUSTER, *place.split(".")], find(variables, f"{_CLUSTER}.{place}") or {}
+        flags = arguments(section.get("extraArgs"))
+        for flag in dict(flags):
+            repeated = [{"name": name, "value": value} for name, value in flags if name == flag]
+            found[f"{pod} --{flag}"] = _nested([*path, "extraArgs"], repeated)
+        for volume in section.get("extraVolumes") or ():
+            found[f"{pod} volume {volume['name']}"] = _nested([*path, "extraVolumes"], [volume])
+    for program, variable in (("kubelet", _KUBELET), ("kube-proxy", _KUBE_PROXY)):
+        for keys, value in _fields(variables.get(variable) or {}):
+            found[f"{program} {'.'.join(keys)}"] = _nested([variable, *keys], value)
+    return found
+
+
+def _fields(document: Variables) -> Iterator[tuple[list[str], Any]]:
+    for key, value in document.items():
+        if isinstance(value, Mapping):
+            yield from (([key, *keys], inner) for keys, inner in _fields(value))
+        elif value is not None:
+            yield [key], value
+
+
+def _nested(path: Sequence[str], value: Any) -> Variables:
+    return {path[0]: _nested(path[1:], value) if path[1:] else value}
+
+
+def _value(fragment: Variables) -> Any:
+    return next(_fields(fragment))[1]
+
+
+def _is_first_change(name: str, present: Variables | None, wanted: Variables) -> bool:
+    """Whether the run changes a setting that it can take back later."""
+    if setting_names.is_essential(name) or (setting_names.is_of_kubeadm(name) and present is None):
+        return False
+    return bool(settings.changes(present or {}, wanted))
+
+
+def _is_changed_by_others(present: Variables | None, entry: Mapping[str, Any]) -> bool:
+    known = filter(None, [entry["before"], *entry["values"]])
+    return present is not None and all(settings.changes(present, value) for value in known)
+
+
+def _volumes_in_use(found: Mapping[str, Variables], removed: Collection[str]) -> set[str]:
+    """Return those that have a file of a flag that stays."""
+    used = set()
+    for name in (name for name in removed if " volume " in name and name in found):
+        pod, folder = name.split()[0], _value(found[name])[0]["mountPath"]
+        staying = [_value(found[other]) for other in found if other.startswith(f"{pod} ") and other not in removed]
+        entries = [entry for listed in staying for entry in listed]
+        other_folders = [entry["mountPath"] for entry in entries if "mountPath" in entry]
+        paths = [entry["value"] for entry in entries if "value" in entry]
+        if any(is_below(path, [folder]) and not is_below(path, other_folders) for path in paths):
+            used.add(name)
+    return used
+
+
+def _is_worth_naming(name: str, fragment: Variables) -> bool:
+    """kubeadm writes an empty value for many fields that nobody has set."""
+    is_empty = _value(fragment) in ("", "0s", 0, []) and "featureGates." not in name
+    return not is_empty and not setting_names.is_of_kubeadm(name) and f" volume {OWN_VOLUME}" not in name
+
+
+def _contradictions(unwanted: Collection[str], named: Collection[str]) -> Iterator[Problem]:
+    for name in unwanted:
+        if any(f"{other}.".startswith(f"{name}.") for other in named):
+            found, action = f"{name}, which the inventory also sets", "Remove it from one of the two places."
+            yield Problem(CLUSTER, setting_names.VARIABLE, found, "only one of them", action, "ConflictingVariables")

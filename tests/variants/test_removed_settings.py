@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Settings leave the running programs when they leave the inventory. Those of others stay."""
+
+import pytest
+import yaml
+from ansible.utils.vars import merge_hash
+from restores import Cluster
+from support import INVENTORY, findings, host, succeed, variables
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+
+pytestmark = pytest.mark.state("empty")
+
+SETTINGS = {
+    "cluster_configuration": {
+        "apiServer": {"extraArgs": {"event-ttl": "2h", "enable-admission-plugins": "NodeRestriction,PodNodeSelector"}},
+        "scheduler": {"extraVolumes": [{"name": "more", "hostPath": "/srv", "mountPath": "/srv"}]},
+    },
+    "cluster_kubelet_configuration": {"maxPods": 77, "featureGates": {"GracefulNodeShutdown": False}},
+    "cluster_kube_proxy_configuration": {"iptables": {"syncPeriod": "77s"}},
+}
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    built = Cluster(tmp_path_factory.mktemp("removed"), {"control_plane": ["cp1"], "workers": ["w1"]}).empty()
+    of_lab = variables(INVENTORY)
+    given = {name: merge_hash(of_lab[name], settings) for name, settings in SETTINGS.items()}
+    given["cluster_configuration"]["etcd"] = {"local": {**of_lab["lab_etcd"], "extraArgs": {"log-level": "warn"}}}
+    succeed(built.run("site", **given))
+    return built
+
+
+def flags(program):
+    return host("cp1").check_output(f"ps -ww -o args= -C {program}").split()
+
+
+def kubelet(cluster, name):
+    found = cluster.api.get(f"/api/v1/nodes/{name}/proxy/configz")["kubeletconfig"]
+    return found["maxPods"], found.get("featureGates")
+
+
+def test_check_mode_shows_the_removal_and_changes_nothing(cluster):
+    run = succeed(cluster.run("site", "--check", "--diff"))
+    assert {("cp1", "kube-apiserver --event-ttl"), ("cp1", "etcd --log-level")} <= run.subjects
+    assert "kubelet maxPods: 77 → none" in run.output
+    assert "--event-ttl=2h" in flags("kube-apiserver")
+
+
+def test_run_on_the_control_plane_takes_its_settings_back(cluster):
+    succeed(cluster.run("site", "--limit=cp1"))
+    assert "--event-ttl=2h" not in flags("kube-apiserver")
+    assert "--enable-admission-plugins=NodeRestriction" in flags("kube-apiserver")
+    assert "--log-level=warn" not in flags("etcd")
+    assert "/srv" not in host("cp1").file(f"{constants.MANIFESTS}/kube-scheduler.yaml").content_string
+    proxy = yaml.safe_load(cluster.api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["config.conf"])
+    assert "syncPeriod" not in proxy["iptables"]
+    assert (kubelet(cluster, "cp1"), kubelet(cluster, "w1")) == ((110, None), (77, {"GracefulNodeShutdown": False}))
+
+
+def test_node_that_was_left_out_follows_in_the_next_run(cluster):
+    run = succeed(cluster.run("site", "--diff"))
+    assert kubelet(cluster, "w1") == (110, None)
+    assert {name for name, _subject in run.subjects} == {"w1"}
+    assert "Not in the inventory" not in run.output
+    assert not {"ChangedByHand", "SettingDiffers"} & findings(succeed(cluster.run("health")))
+
+
+def test_setting_without_a_record_stays_until_the_inventory_removes_it(cluster):
+    name, flag = "kube-controller-manager --node-monitor-grace-period", "--node-monitor-grace-period=20s"
+    cluster.api.delete(f"{constants.CONFIG_MAPS}/{constants.SETTINGS_RECORD}")
+    cluster.variables["cluster_configuration"] = {"etcd": variables(INVENTORY)["cluster_configuration"]["etcd"]}
+    run = succeed(cluster.run("site"))
+    assert f"Not in the inventory, and kept: {name}" in run.output
+    assert (run.changes, flag in flags("kube-controller")) == (set(), True)
+    cluster.variables["cluster_removed_settings"] = [name]
+    succeed(cluster.run("site"))
+    assert flag not in flags("kube-controller")
+    assert succeed(cluster.run("site")).changes == set()
