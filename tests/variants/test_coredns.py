@@ -66,7 +66,7 @@ def test_corefile_that_coredns_refuses_replaces_nothing(cluster):
 
 
 def test_export_describes_the_settings(cluster, tmp_path):
-    succeed(cluster.run("export", export_directory=str(tmp_path / "exported")))
+    succeed(cluster.run("export", export_path=str(tmp_path / "exported")))
     (file,) = (path for path in tmp_path.rglob("*.yml") if "cluster_coredns" in path.read_text())
     exported = yaml.safe_load(file.read_text())["cluster_coredns"]
     assert "CoreDNS " not in succeed(cluster.run("plan", cluster_coredns=exported)).output
