@@ -10,6 +10,7 @@ action_groups:
     - certificate_issue
     - certificate_renew
     - certificate_request
+    - certificate_timer
     - certificates_plan
     - cluster_backup
     - cluster_ca

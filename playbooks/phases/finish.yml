@@ -205,6 +205,14 @@
         ansible_pipelining: true # the settings have passwords
       changed_when: false # the record is for the next run, and changes nothing on the host
 
+- name: Schedule the renewal of certificates
+  hosts: plan_renewal:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Install or remove the timer for certificates
+      kubeadm.ha.certificate_timer:
+        schedule: "{{ cluster_plan_made.certificate_renewal }}"
+
 - name: Schedule the backups
   hosts: plan_backup:!cluster_dead
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages

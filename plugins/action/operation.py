@@ -20,6 +20,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
@@ -126,16 +127,16 @@ class ActionModule(PlanAction):
             is_over = time.time() > deadline or "__operation_has_looked" in self.vars
             if (is_alive and is_over) or (self.record.repairs and not self._has_quorum):
                 return False
-            if (problem := lease.problem(other, "This run waits for it.")) not in told and not is_over:
+            if (problem := lease_file.problem(other, "This run waits for it.")) not in told and not is_over:
                 told.add(problem)
                 Display().display(str(problem))
             return True
 
         state, found = lease.take(self._shell, own, waits)
         if state == lease.OTHER and (not self.record.repairs or self._has_quorum):
-            refuse([lease.problem(found, "Wait until it has ended, or stop it. Then run the same command again.")])
+            refuse([lease_file.problem(found, "Wait until it has ended, or stop it. Then run the same command again.")])
         if state == lease.OTHER:
-            Display().warning(str(lease.problem(found, "Stop it. A repair without a quorum does not wait.")))
+            Display().warning(str(lease_file.problem(found, "Stop it. A repair without a quorum does not wait.")))
         elif found.get("operation") == self.name:
             notes.add(approved=True, **({"stored": found} if found["digest"] == self._approved else {}))
         lease.keep(self._shell, own, had=state == lease.HELD)
@@ -228,7 +229,9 @@ class ActionModule(PlanAction):
         if expired := lease.check_renewal(self.noted["lease"]):
             Display().warning(str(expired))
         if not self.record.repairs and lease.is_lost(self.noted["lease"]):
-            refuse([lease.problem({}, f"This run has lost the lease. When the other one has ended, {again}")], heading)
+            refuse(
+                [lease_file.problem({}, f"This run has lost the lease. When the other one has ended, {again}")], heading
+            )
 
     def _close(self) -> dict[str, Any]:
         self._gate()

@@ -93,6 +93,11 @@ releases:
   type: list
   version_added: 1.1.0
   elements: str
+certificate_renewal:
+  description: The option C(schedule) for M(kubeadm.ha.certificate_timer).
+  returned: when a plan was made
+  type: str
+  version_added: 1.2.0
 manifests:
   description: The option C(planned) for M(kubeadm.ha.cluster_manifests). It is empty if that has nothing to do.
   returned: when a plan was made

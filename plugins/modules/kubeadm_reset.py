@@ -120,6 +120,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
+from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER, APPROVER_UNIT
 
 BOOTSTRAP_CONF = f"{constants.KUBERNETES}/bootstrap-kubelet.conf"
@@ -210,6 +211,7 @@ class Reset:
 
     def _services(self) -> Iterator[Change]:
         """These services would restore what the reset removes, so they stop first."""
+        yield from renewal.removal(self._module.run_command)
         yield from backup.removal(self._module.run_command)
         for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):
             yield from self._stopped(name)

@@ -360,6 +360,11 @@ releases:
   returned: success
   type: dict
   version_added: 1.1.0
+certificate_timer:
+  description: The state of the timer for C(cluster_certificate_renewal), and its last result. Its form may change.
+  returned: success
+  type: dict
+  version_added: 1.2.0
 coredns:
   description: The settings of CoreDNS that C(cluster_coredns) can change. Its form may change.
   returned: success
@@ -438,6 +443,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
+from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
 
 
@@ -559,6 +565,7 @@ def main() -> None:
         node_name=options["node_name"] or kind["hostname"].lower(),
         machine=kind,
         preparation=prepared,
+        certificate_timer=renewal.observe(module.run_command),
         backup=backup.look(module.run_command),
         offline=offline.look(module, options["packages"]) if options["bundle"] else {},
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),

@@ -144,7 +144,8 @@ def test_systemd_gives_the_periods():
 
 
 def test_program_runs_without_ansible(tmp_path):
-    code = f"from {job.__package__} import timer\nopen(options['path'], 'wb').write(timer.program())"
+    code = f"from {job.__package__} import timer\n"
+    code += "open(options['path'], 'wb').write(timer.zip_application.build(timer.job))"
     assert running(code, {"path": str(tmp_path / "program")}).wait() == 0
     assert b"--if-due" in subprocess.check_output(["python3", "-IS", tmp_path / "program", "--help"])
 

@@ -61,6 +61,7 @@ BY_FILE = {
         "reboot.yml",
         "reboot_plan",
     ),
+    "tests/operations/test_certificate_timer.py": ("certificate_timer",),
     "tests/variants/test_coredns.py": ("coredns_settings",),
     "tests/variants/test_manifests.py": ("cluster_manifests",),
     "tests/operations/test_pod_range.py": ("pod_bridge",),

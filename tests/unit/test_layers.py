@@ -21,6 +21,7 @@ LAYERS = (
     "_rebuild",
     "_snapshot",
     "_self_hosting",
+    "_renewal",
     "_coredns",
     "_workloads",
     "_inspection",

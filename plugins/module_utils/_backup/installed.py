@@ -5,24 +5,19 @@
 
 from __future__ import annotations
 
-import contextlib
 import importlib.util
-import json
 import os
-import shutil
 from collections.abc import Iterator
 from dataclasses import asdict
-from functools import partial
 from typing import Any
 
 from .._common.changes import Change
-from .._common.files import find_program, read_text
-from .._host import systemd
+from .._common.files import find_program
+from .._host import systemd, timers
 from .._snapshot import restore_tool
 
 NAME = "kubeadm-ha-backup"
 TIMER, SERVICE = f"{NAME}.timer", f"{NAME}.service"
-UNITS = "/etc/systemd/system"
 PROGRAM = f"/usr/local/sbin/{NAME}"
 # Outside of /etc/kubernetes, so that neither a snapshot nor a pod gets the credentials.
 FOLDER = f"/var/lib/{NAME}"
@@ -32,9 +27,7 @@ SPOOL = f"{FOLDER}/snapshot.tar.age"
 
 def status() -> dict[str, Any]:
     """The outcome of the last run on this host; see ``job.Job.report``. Empty if there is none."""
-    with contextlib.suppress(ValueError, TypeError, OSError):
-        return dict(json.loads(read_text(STATUS) or "{}"))
-    return {}
+    return timers.read_json(STATUS)
 
 
 def look(run: systemd.Runner) -> dict[str, Any]:
@@ -52,17 +45,4 @@ def look(run: systemd.Runner) -> dict[str, Any]:
 
 def removal(run: systemd.Runner) -> Iterator[Change]:
     """The changes that remove the timer and the credentials. Snapshots stay."""
-
-    def remove_unit(name: str) -> None:
-        systemd.control(run, "disable", "--now", name)
-        run(["systemctl", "reset-failed", name])
-        os.unlink(f"{UNITS}/{name}")
-        systemd.control(run, "daemon-reload")
-
-    for name in (TIMER, SERVICE):
-        if os.path.exists(f"{UNITS}/{name}"):
-            yield Change(name, "there", "removed", partial(remove_unit, name))
-    if os.path.exists(PROGRAM):
-        yield Change(PROGRAM, "there", "removed", partial(os.unlink, PROGRAM))
-    if os.path.exists(FOLDER):  # last, because it shows the next run that something is left
-        yield Change(FOLDER, "there", "removed", partial(shutil.rmtree, FOLDER))
+    return timers.removal(run, NAME, PROGRAM, FOLDER)

@@ -11,13 +11,10 @@ from __future__ import annotations
 
 import argparse
 import base64
-import calendar
 import contextlib
 import json
-import re
 import secrets
 import socket
-import subprocess
 import sys
 import time
 from collections.abc import Collection, Iterator, Mapping
@@ -30,7 +27,7 @@ from .._common.https_json import Document
 from .._common.problems import Failure, Problem, Refusal, message
 from .._etcd import client as etcd
 from .._etcd.lock import Lock
-from .._host import commands
+from .._host import timers
 from .._snapshot import archive, contents, restore_tool, stream, taking
 from . import catalog, installed, stores
 from .record import Record, adopted
@@ -43,20 +40,7 @@ _RECORD = "/kubeadm.ha/backup"
 
 
 def periods(schedule: str, after: float) -> list[int]:
-    """When the next two periods begin.
-
-    Raises:
-        Refusal: systemd does not know this schedule, or it ends.
-    """
-    text = ""
-    with contextlib.suppress(subprocess.CalledProcessError):
-        options = ("--iterations=2", f"--base-time=@{int(after)}", "--", schedule)
-        text = commands.output("env", "TZ=UTC", "systemd-analyze", "calendar", *options)
-    found = re.findall(r"(?m)^ *(?:Next|Iter).* (\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+) UTC", text)
-    if len(found) != 2:
-        expected, action = "a calendar event that repeats", "Try it with `systemd-analyze calendar`."
-        raise Refusal([Problem("", "cluster_backup.schedule", repr(schedule), expected, action, "InvalidVariable")])
-    return [calendar.timegm(tuple(map(int, one))) for one in found]
+    return timers.periods(schedule, after, "cluster_backup.schedule")
 
 
 def problem_of(error: Exception) -> Problem:

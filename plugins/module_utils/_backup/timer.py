@@ -5,23 +5,17 @@
 
 from __future__ import annotations
 
-import inspect
-import io
 import json
 import os
 import shutil
-import sys
 import time
-import zipfile
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._common.changes import difference
-from .._common.files import WRITTEN, write_atomic
-from .._host import systemd
+from .._common.files import WRITTEN
+from .._host import systemd, timers, zip_application
 from . import installed, job
 
 _SECRET = ("access_key", "secret_key")
@@ -50,25 +44,6 @@ OnUnitInactiveSec=15min
 [Install]
 WantedBy=timers.target
 """
-
-
-def program() -> bytes:
-    """A zip application of the files that this process has imported from the collection, without their times."""
-    root = __name__.rsplit(".", 2)[0]
-    sources = {"__main__.py": "from kubeadm_ha._backup.job import main\nraise SystemExit(main())\n"}
-    for name, module in [*sys.modules.items()]:
-        if f"{name}.".startswith(f"{root}."):
-            path = name.replace(root, "kubeadm_ha").replace(".", "/")
-            if hasattr(module, "__path__"):
-                sources[f"{path}/__init__.py"] = ""
-            else:
-                sources[f"{path}.py"] = inspect.getsource(module)
-    file = io.BytesIO()
-    file.write(f"#!{sys.executable} -I\n".encode())
-    with zipfile.ZipFile(file, "w") as application:
-        for path, source in sorted(sources.items()):
-            application.writestr(zipfile.ZipInfo(path), source)
-    return file.getvalue()
 
 
 def provide(module: AnsibleModule) -> dict[str, Any]:
@@ -104,19 +79,15 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _install(module: AnsibleModule, settings: Mapping[str, Any]) -> systemd.Service:
-    service, content = systemd.Service(module, installed.TIMER), program()
+    service = systemd.Service(module, installed.TIMER)
     if not module.check_mode:
         os.makedirs(installed.FOLDER, mode=0o700, exist_ok=True)
-    if not os.access(installed.PROGRAM, os.X_OK) or Path(installed.PROGRAM).read_bytes() != content:
-        service.actions.append(f"write {installed.PROGRAM}")
-        service.diffs.append(difference(installed.PROGRAM, "", "the program of this version of kubeadm.ha"))
-        if not module.check_mode:
-            write_atomic(installed.PROGRAM, content, 0o700)
+    zip_application.install(service, installed.PROGRAM, job, check_mode=module.check_mode)
     s3 = dict(settings["s3"])
     credentials = {name: s3.pop(name) for name in _SECRET if name in s3}
     service.write(installed.CREDENTIALS, json.dumps(credentials), secret=True, read_at_start=False)
     service.write(installed.SETTINGS, json.dumps({**settings, "s3": s3}, indent=2, sort_keys=True), read_at_start=False)
-    service.write(f"{installed.UNITS}/{installed.SERVICE}", _SERVICE, read_at_start=False)
-    service.write(f"{installed.UNITS}/{installed.TIMER}", _TIMER.format(settings["schedule"]))
+    service.write(f"{timers.UNITS}/{installed.SERVICE}", _SERVICE, read_at_start=False)
+    service.write(f"{timers.UNITS}/{installed.TIMER}", _TIMER.format(settings["schedule"]))
     service.settle(enabled=True, started=True)
     return service

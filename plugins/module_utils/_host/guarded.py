@@ -12,8 +12,6 @@ import os
 import time
 from collections.abc import Callable, Iterator
 
-from ansible.module_utils.common.warnings import warn
-
 from .._common import constants, wait
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import maintenance, membership
@@ -22,6 +20,11 @@ from .._etcd.cluster import EtcdCluster
 from .._etcd.lock import Lock
 from .._kubernetes import client as kube_api
 from . import api_servers, kube_vip, pod_logs, stopped_pods, systemd
+
+try:
+    from ansible.module_utils.common.warnings import warn
+except ImportError:  # the timer for certificates runs without Ansible
+    from logging import warning as warn
 
 _NODE_LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 

@@ -11,9 +11,7 @@ import functools
 import os
 import time
 from collections.abc import Iterable, Iterator
-from typing import Any
-
-from ansible.module_utils.basic import AnsibleModule
+from typing import TYPE_CHECKING, Any
 
 from .._common import versions
 from .._common.changes import difference
@@ -21,6 +19,9 @@ from .._common.files import secret_file
 from .._common.problems import Failure
 from .._common.proxy import without_proxy
 from . import config as kubeadm_config
+
+if TYPE_CHECKING:  # the timer for certificates imports this file without Ansible
+    from ansible.module_utils.basic import AnsibleModule
 
 LOCK = "/run/kubeadm-ha.lock"
 

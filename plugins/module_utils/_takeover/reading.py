@@ -34,6 +34,7 @@ from .._kubeadm import patches
 from .._kubernetes import client as kube_api
 from .._kubernetes import users
 from .._manifests import record as manifest_record
+from .._renewal import installed as renewal
 from .._security import files, node
 from . import containerd
 from .secrecy import has_secret
@@ -82,6 +83,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "cni": sorted(map(os.path.basename, glob.glob(f"{constants.CNI_CONFIGURATIONS}/*.conf*"))),
         "swap": bool(settings.active_swaps(read_text("/proc/swaps") or "")),
         "selinux": (read_text("/sys/fs/selinux/enforce") or "").strip() == "1",
+        "certificate_renewal": renewal.observe(run).get("schedule", ""),
         "additions": preparation.additions(),
         "hosts_entries": settings.HOSTS_BEGIN in (read_text("/etc/hosts") or ""),
     }

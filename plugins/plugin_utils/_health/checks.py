@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from .._state import unfinished
 from . import (
     add_ons,
+    certificate_timer,
     charts,
     coredns,
     drift,
@@ -96,6 +97,7 @@ def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
     if checks is None:
         checks = [*ALL, *(one for one, name in add_ons.PRESETS.items() if state.wanted.preset(name))]
         checks += [coredns.settings] if state.wanted.coredns else []
+        checks += [certificate_timer.timers] if certificate_timer.is_used(state) else []
         checks += pod_networks.ALL if pod_networks.networks(state) else ()
     # The members of an etcd outside of the inventory are not asked for their sizes.
     apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import datetime
 import json
 import posixpath
 import re
@@ -53,14 +52,6 @@ def _is_ca(value: Any) -> bool:
     return isinstance(value, str) and "PRIVATE KEY" not in value
 
 
-def _schedule_advice(value: Any) -> str:
-    try:
-        schedules.validate(value, datetime.datetime.now(datetime.UTC).date())
-    except schedules.InvalidSchedule as error:
-        return str(error)
-    return ""
-
-
 def _public_keys_advice(value: Any) -> str:
     for index, key in enumerate(value if isinstance(value, list) else [value]):
         if _keys(key):
@@ -86,7 +77,7 @@ def _endpoint_advice(value: Any) -> str:
 
 
 _ADVICE = {
-    "schedule": _schedule_advice,
+    "schedule": schedules.advice,
     "public_keys": _public_keys_advice,
     "endpoint": _endpoint_advice,
     "keep": lambda _value: f"Write only a number. {advice.COUNTS_SNAPSHOTS}",
@@ -110,7 +101,7 @@ _FIELDS = {
         lambda value: bool(_keys(value)),
         secret=True,  # it may be the private key
     ),
-    "schedule": Type("a calendar event of systemd that repeats", lambda value: not _schedule_advice(value)),
+    "schedule": Type("a calendar event of systemd that repeats", lambda value: not schedules.advice(value)),
     "keep": Type("a whole number, or 0 to keep all", lambda value: re.fullmatch(r"[0-9]{1,9}", str(value)) is not None),
     "folder": Type("an absolute path that outlasts a reset, such as /mnt/backups/kubernetes", _is_folder),
     "s3": Type("a mapping", lambda value: isinstance(value, Mapping), secret=True),
@@ -191,8 +182,7 @@ def complete(given: Mapping[str, Any]) -> dict[str, Any]:
     """A mapping without problems, with its defaults, and with a ``digest`` of it all."""
     found = {"schedule": "daily", "keep": 14, "folder": "", "s3": {}, **_set(given)}
     found |= {"public_keys": sorted(_keys(found["public_keys"])), "keep": int(found["keep"])}
-    if not schedules.zone(found["schedule"]):
-        found["schedule"] += " UTC"  # hosts in different zones would have different periods
+    found["schedule"] = schedules.with_zone(found["schedule"])
     if found["s3"]:
         s3 = {"prefix": "", "region": "us-east-1", "ca": "", **_set(found["s3"])}
         found["s3"] = s3 | {name: s3[name].strip("/") for name in ("endpoint", "prefix")}

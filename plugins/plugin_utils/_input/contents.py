@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-from . import backup, charts, coredns, documents, limits, security, setting_names
+from . import backup, charts, coredns, documents, limits, schedules, security, setting_names
 from .manifests import entry as manifest_entry
 
 # Of ``kubeadm init --help``, also those that only some versions have.
@@ -68,6 +68,11 @@ def _phases(variable: str, phases: list[str]) -> Problems:
             action = f"Did you mean {' or '.join(near)}?" if near else "See kubeadm init --help."
             action = "Write each phase as an item of the list." if "," in phase else action
             yield _wrong(variable, show(phase), "a phase of kubeadm init", action)
+
+
+def _schedule(variable: str, schedule: str) -> Problems:
+    if advice := schedules.advice(schedule):
+        yield _wrong(variable, show(schedule), "a calendar event of systemd, such as Mon 03:00", advice)
 
 
 def _ignored(variable: str, names: list[str]) -> Problems:
@@ -203,6 +208,7 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     "cluster_backup": backup.check,
     "cluster_bundle_images": charts.images,
     "cluster_bundle_skip_images": charts.images,
+    "cluster_certificate_renewal": _schedule,
     "cluster_charts": charts.entries,
     "cluster_coredns": coredns.check,
     "cluster_manifests": manifest_entry.check,

@@ -50,6 +50,20 @@ def zone(schedule: str) -> str:
     return (event["zone"] or "") if event else ""
 
 
+def with_zone(schedule: str) -> str:
+    """Hosts in different zones would have different periods."""
+    return schedule if not schedule or zone(schedule) else f"{schedule} UTC"
+
+
+def advice(value: object) -> str:
+    """Return how to correct a schedule, or nothing if it is valid."""
+    try:
+        validate(value, datetime.datetime.now(datetime.UTC).date())
+    except InvalidSchedule as error:
+        return str(error)
+    return ""
+
+
 def validate(schedule: object, today: datetime.date) -> None:
     """Raise ``InvalidSchedule`` if systemd refuses the schedule, or if it does not repeat."""
     event = _EVENT.fullmatch(f"{schedule} ") if isinstance(schedule, str) else None

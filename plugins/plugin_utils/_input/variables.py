@@ -129,6 +129,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_bundle_images": Variable(list, shared=True),
     "cluster_bundle_skip_images": Variable(list, shared=True),
     "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
+    "cluster_certificate_renewal": Variable(str, shared=True),
     "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
     "cluster_calico_mode": Variable(str, None, calico.MODES, shared=True),
     "cluster_charts": Variable(list, secret=True, groups=_CONTROL_PLANE),

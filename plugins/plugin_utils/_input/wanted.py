@@ -123,6 +123,7 @@ class Wanted:
         node_names: node names from the inventory, by host.
         profile: the security profile, and the files of the control planes.
         charts: the releases of Helm.
+        certificate_renewal: the schedule of its timer, with a time zone.
         coredns: ``cluster_coredns``.
         manifests: the names of the entries of ``cluster_manifests`` that the cluster should have.
         details: see ``Inventory.details``. ``site.make`` needs them.
@@ -158,6 +159,7 @@ class Wanted:
     local_proxy: bool = False
     external_endpoint: str = ""
     manifests: tuple[str, ...] = ()
+    certificate_renewal: str = ""
     coredns: Mapping[str, Any] = field(default_factory=dict)
 
     @property

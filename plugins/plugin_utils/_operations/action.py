@@ -36,6 +36,7 @@ from .._input import (
     presets,
     profile_input,
     runtimes,
+    schedules,
     subnets,
     variables,
     virtual_ip,
@@ -194,6 +195,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         charts=inventory.charts,
         manifests=tuple(entry.name for entry in inventory.manifests if entry.state != ABSENT),
         coredns=cluster[coredns.VARIABLE],
+        certificate_renewal=schedules.with_zone(cluster["cluster_certificate_renewal"] or ""),
         details=Details(dead=inventory.dead, nodes=inventory.nodes),
     )
 

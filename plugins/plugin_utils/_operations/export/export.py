@@ -109,6 +109,7 @@ def _cluster(made: Export, recorded: Mapping[str, Any], found: Found) -> None:
         "cluster_pod_subnet": find(recorded, "networking.podSubnet") or "",
         "cluster_service_subnet": find(recorded, "networking.serviceSubnet") or "10.96.0.0/12",
         "cluster_dns_domain": find(recorded, "networking.dnsDomain") or "cluster.local",
+        "cluster_certificate_renewal": found.get("certificate_renewal", ""),
         "cluster_network": network if network == pod_network.BRIDGE else pod_network.NONE,
         "cluster_image_repository": "" if repository in ("registry.k8s.io", "k8s.gcr.io") else repository,
     }

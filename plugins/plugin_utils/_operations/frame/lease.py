@@ -10,35 +10,31 @@ deletes it when the run has ended. No clocks are compared: a lease has expired i
 from __future__ import annotations
 
 import contextlib
-import json
 import os
-import shlex
 import signal
 import time
 import uuid
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, Optional
+from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.lease_file import (
+    FOLDER,
+    HELD,
+    LIFETIME_SECONDS,
+    NEW,
+    OTHER,
+    RENEWAL_SECONDS,
+    Shell,
+    parsed,
+    swap,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .. import notes
 
-FOLDER = "/var/lib"
-RENEWAL_SECONDS, LIFETIME_SECONDS, REBOOT_SECONDS = 5, 30, 120
-
-# A module would cost ten times as much, each five seconds. Arguments: folder, run, expired lease, new lease, approval.
-_SWAP = """umask 077; cd "$1" && exec 9<. && flock -w 10 9 || exit
-found=$(LC_ALL=C tr -cd ' -~' 2>/dev/null <kubeadm.ha.lease) && state=held || state=new
-case "$found" in ""|*"$2"*|"$3") ;; *) printf 'other %s\\n' "$found"; exit;; esac
-put() { if [ "$2" ]; then printf %s "$2" >"$1"; else rm -f "$1"; fi; }
-put kubeadm.ha.lease "$4" && { [ "$5" = keep ] || put kubeadm.ha.approval "$5"; } || exit
-echo "$state $(cat kubeadm.ha.approval 2>/dev/null)"
-"""
-HELD, NEW, OTHER = "held", "new", "other"
-Shell = Callable[[str], Optional[str]]
-"""Runs a command on a control plane. Returns its output, or None without a connection."""
+REBOOT_SECONDS = 120
 
 
 def of_this_run(operation: str, owner: str) -> dict[str, Any]:
@@ -63,36 +59,19 @@ def _runs(process: int) -> bool:
     return True
 
 
-def _parsed(text: str, needed: Iterable[str]) -> dict[str, Any]:
-    with contextlib.suppress(ValueError, TypeError):  # a power failure can leave half a file
-        found = dict(json.loads(text))
-        return found if found.keys() >= {*needed} else {}
-    return {}
-
-
-def _swap(
-    shell: Shell, own: Mapping[str, Any], expired: str = "", approval: str = "keep", *, ends: bool = False
-) -> tuple[str, str]:
-    """``HELD`` or ``NEW`` and the stored approval, or ``OTHER`` and its lease. Both are empty without an answer."""
-    new = "" if ends else json.dumps({**own, "renewal": time.time()})
-    output = shell(shlex.join(["sh", "-c", _SWAP, "sh", FOLDER, own["id"], expired, new, approval])) or ""
-    answers = (line.partition(" ")[::2] for line in output.splitlines())
-    return next((answer for answer in answers if answer[0] in (HELD, NEW, OTHER)), ("", ""))
-
-
 def take(
     shell: Shell, own: Mapping[str, Any], waits: Callable[[Mapping[str, Any], bool], bool]
 ) -> tuple[str, dict[str, Any]]:
-    """Like ``_swap``. ``waits`` gets the lease of another run, and whether that run has proven to be alive."""
+    """Like ``swap``. ``waits`` gets the lease of another run, and whether that run has proven to be alive."""
     seen, expired, is_alive, changed, answered = "", "", False, 0.0, 0.0
     while True:
-        (state, text), now = _swap(shell, own, expired), time.monotonic()
+        (state, text), now = swap(shell, own, expired), time.monotonic()
         if state in (HELD, NEW) or (not state and (not seen or now > answered + REBOOT_SECONDS)):
-            return state and HELD, _parsed(text, ["digest"])
+            return state and HELD, parsed(text, ["digest"])
         if text != seen:  # also without an answer, because the other run may be rebooting this host
             is_alive, changed = is_alive or bool(seen and text), now
         seen, answered = (text, now) if state else (seen, answered)
-        other = _parsed(seen, [*own, "renewal"])
+        other = parsed(seen, [*own, "renewal"])
         has_ended = own["machine"] and other.get("machine") == own["machine"] and not _runs(other["process"])
         # The run has already waited for this lease on another host, and it was not renewed here meanwhile.
         last = notes.read("expired")
@@ -130,7 +109,7 @@ def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
             if not had and asked.get("ends"):
                 break
             if asked != done or time.monotonic() > due:
-                state, done, due = _swap(shell, own, **asked)[0], asked, time.monotonic() + RENEWAL_SECONDS
+                state, done, due = swap(shell, own, **asked)[0], asked, time.monotonic() + RENEWAL_SECONDS
                 # Without the file, another run has taken the lease, and has ended.
                 lost, had = lost or (had and state in (NEW, OTHER)), had or state in (HELD, NEW)
                 if state in (HELD, NEW):
@@ -173,8 +152,3 @@ def check_renewal(own: Mapping[str, Any]) -> Problem | None:
     found, expected = f"no renewal for {_seconds_since_renewal(own):.0f} s", f"one every {RENEWAL_SECONDS} s"
     action = f"Another run would not wait for this one. Check SSH to the control planes, and their space in {FOLDER}."
     return Problem(CLUSTER, "lease", found, expected, action, "LeaseExpired")
-
-
-def problem(other: Mapping[str, Any], action: str) -> Problem:
-    found = "{operation}.yml, which {owner} started at {start}".format(**other) if "start" in other else "another run"
-    return Problem(CLUSTER, "lease", found, "no other run that changes the cluster", action, "OperationRunning")

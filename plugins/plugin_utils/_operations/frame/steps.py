@@ -64,6 +64,7 @@ def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
             yield Step(host, str(step), rebuilds=True)
         yield from (Step(CLUSTER, text) for name, text in _OF_CLUSTER.items() if name in groups)
     yield from (Step(host, change) for host, change in sorted(plan.backup_changes.items()))
+    yield from (Step(host, change) for host, change in sorted(plan.renewal_changes.items()))
     if plan.has_network_objects and any("plan_network" in groups for groups in plan.groups.values()):
         # Only the API server can compare manifests, so each run applies them. The goal of the digest has their content.
         is_routine = bool(plan.network) and "applied" not in plan.network

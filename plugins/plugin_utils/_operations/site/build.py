@@ -125,6 +125,7 @@ class Plan:
         applies_network: the run applies the objects of the pod network. Only the API server can compare manifests.
         has_network_objects: the pod network has objects that no chart installs.
         backup_changes: what the run does with the timer for backups, by host on which it changes.
+        renewal_changes: the same for the timer for certificates.
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
@@ -165,6 +166,7 @@ class Plan:
     applies_network: bool = True
     has_network_objects: bool = False
     backup_changes: dict[str, str] = field(default_factory=dict)
+    renewal_changes: dict[str, str] = field(default_factory=dict)
     spreads_dns: bool = False
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)

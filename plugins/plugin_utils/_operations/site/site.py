@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
     CLUSTER,
     Problem,
+    by_value,
     grouped,
     listed,
     report,
@@ -109,6 +110,8 @@ def make(
             plan.groups[host] = [*groups(wanted, plan, host, seen[host]), *more]
             if "plan_backup" in plan.groups[host] and (change := _backup_change(wanted, seen[host])):
                 plan.backup_changes[host] = change
+            if "plan_renewal" in plan.groups[host] and (change := _renewal_change(wanted, seen[host])):
+                plan.renewal_changes[host] = change
     return plan
 
 
@@ -119,6 +122,14 @@ def _backup_change(wanted: Wanted, observation: Observation | None) -> str:
         return "install the timer for backups"
     if observation.backup["status"].get("settings") != wanted.details.backup_digest:
         return "change the settings of the backups"
+    return ""
+
+
+def _renewal_change(wanted: Wanted, observation: Observation | None) -> str:
+    if not wanted.certificate_renewal:
+        return "remove the timer for certificates"
+    if observation is None or observation.certificate_timer.get("schedule") != wanted.certificate_renewal:
+        return f"set the timer for certificates to {wanted.certificate_renewal}"
     return ""
 
 
@@ -199,6 +210,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
     nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
     has_backup = wanted.details.backup or (look and look.backup.get("installed"))
+    has_renewal = wanted.certificate_renewal or (look and look.certificate_timer)
     found = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
@@ -209,6 +221,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
         "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
+        "plan_renewal": step.role == build.CONTROL_PLANE and has_renewal,
         "plan_settings_record": is_node and plan.records,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
@@ -275,6 +288,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         lines.append(
             f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
         )
+    lines += [f"Renewal: {change} ({some(hosts)})" for change, hosts in by_value(plan.renewal_changes).items()]
     lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
     lines += own_settings.lines(plan)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
@@ -314,6 +328,7 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
             "removed_flags": sorted(name for name in plan.ownership.removed if " --" in name),
         },
         "security": plan.security,
+        "certificate_renewal": wanted.certificate_renewal,
         "charts": plan.charts,
         "manifests": plan.manifests,
         "changed_settings": plan.settings.lines(),

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file, wait
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import lease, strategy
 
@@ -20,7 +20,7 @@ def shell(command):
 
 @pytest.fixture(autouse=True)
 def file(tmp_path, monkeypatch):
-    monkeypatch.setattr(lease, "FOLDER", str(tmp_path))
+    monkeypatch.setattr(lease_file, "FOLDER", str(tmp_path))
     monkeypatch.setattr(lease, "RENEWAL_SECONDS", 0.3)
     monkeypatch.setattr(notes, "folder", lambda: tmp_path / "notes")
     return tmp_path / "kubeadm.ha.lease"
@@ -48,7 +48,7 @@ def test_it_is_renewed_while_the_run_lives_and_deleted_after_a_kill(file):
         state, other = lease.take(shell, run("reboot"), lambda _other, is_alive: not is_alive)
         process.kill()
     assert state == lease.OTHER
-    assert f"upgrade.yml, which ann's $(job) started at {first['start']}" in str(lease.problem(other, ""))
+    assert f"upgrade.yml, which ann's $(job) started at {first['start']}" in str(lease_file.problem(other, ""))
     assert wait.until(lambda: not file.exists(), 30)
 
 
@@ -69,7 +69,9 @@ def test_lease_without_a_renewal_expires(file, monkeypatch, left):
     monkeypatch.setattr(lease, "LIFETIME_SECONDS", 1)
     waits = iter([True, True, False])
     assert (
-        lease.take(shell, run(), lambda other, is_alive: lease.problem(other, "") and not is_alive and next(waits))[0]
+        lease.take(
+            shell, run(), lambda other, is_alive: lease_file.problem(other, "") and not is_alive and next(waits)
+        )[0]
         == lease.HELD
     )
 

@@ -18,7 +18,7 @@ COVERED = {
     "the action of a host": "initialise join join_control_plane receive copy_files kubespray_folder",
     "its preparation": "kubelet_start virtual_ip kube_vip",
     "settings and the profile": "cluster_settings settings_record files cryptography security kubelets_first",
-    "their own": "backup network charts manifests early_manifests coredns",
+    "their own": "backup renewal network charts manifests early_manifests coredns",
 }
 
 

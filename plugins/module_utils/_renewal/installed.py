@@ -1,0 +1,36 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What ``cluster_certificate_renewal`` has put on this host."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from typing import Any
+
+from .._common.changes import Change
+from .._host import systemd, timers
+
+VARIABLE = "cluster_certificate_renewal"
+NAME = "kubeadm-ha-certificates"
+TIMER, PROGRAM, FOLDER = f"{NAME}.timer", f"/usr/local/sbin/{NAME}", f"/var/lib/{NAME}"
+SETTINGS, STATUS = f"{FOLDER}/settings.json", f"{FOLDER}/status.json"
+
+
+def observe(run: systemd.Runner) -> dict[str, Any]:
+    """Return nothing without the timer. ``schedule`` is empty if it would not run."""
+    if not os.path.isdir(FOLDER):
+        return {}
+    timer = systemd.show(run, TIMER)
+    works = timer.active and timer.enabled and os.path.exists(PROGRAM)
+    service = run(["systemctl", "show", "--value", "--property=Result", f"{NAME}.service"])[1].strip()
+    return {
+        "schedule": timers.read_json(SETTINGS).get("schedule", "") if works else "",
+        "status": timers.read_json(STATUS),
+        "result": service,
+    }
+
+
+def removal(run: systemd.Runner) -> Iterator[Change]:
+    return timers.removal(run, NAME, PROGRAM, FOLDER)

@@ -1,0 +1,101 @@
+#!/usr/bin/python
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: certificate_timer
+short_description: Install or remove the timer that renews the certificates of this control plane
+version_added: 1.2.0
+description:
+  - The timer does what M(kubeadm.ha.certificate_renew) and M(kubeadm.ha.static_pod_restart) do, without Ansible.
+  - It waits for the timers of the other control planes, and for playbooks that change the cluster.
+author:
+  - The kubeadm.ha developers (@kubeadm-ha)
+extends_documentation_fragment:
+  - kubeadm.ha._attributes
+  - kubeadm.ha._attributes.actor
+options:
+  schedule:
+    description: A calendar event of systemd. An empty string removes the timer.
+    type: str
+    required: true
+seealso:
+  - module: kubeadm.ha.certificate_info
+"""
+
+EXAMPLES = r"""
+- name: Renew certificates on Monday mornings
+  kubeadm.ha.certificate_timer:
+    schedule: Mon 03:00 UTC
+"""
+
+RETURN = r"""
+days:
+  description: A run of the timer at this moment would renew the certificates that expire within so many days.
+  returned: with a schedule
+  type: int
+  sample: 44
+"""
+
+import json
+import os
+import time
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import systemd, timers, zip_application
+from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed, job
+
+SERVICE = f"""{WRITTEN}
+[Unit]
+Description=Renew the certificates of this Kubernetes control plane that expire soon
+
+[Service]
+Type=oneshot
+ExecStart={installed.PROGRAM}
+TimeoutStartSec={4 * job.TURN_SECONDS}
+"""
+TIMER = f"""{WRITTEN}
+[Unit]
+Description=Renew the certificates of this Kubernetes control plane
+
+[Timer]
+OnCalendar={{}}
+
+[Install]
+WantedBy=timers.target
+"""
+
+
+def install(module: AnsibleModule, schedule: str) -> systemd.Service:
+    service = systemd.Service(module, installed.TIMER)
+    if not module.check_mode:
+        os.makedirs(installed.FOLDER, mode=0o700, exist_ok=True)
+    zip_application.install(service, installed.PROGRAM, job, check_mode=module.check_mode)
+    service.write(installed.SETTINGS, json.dumps({"schedule": schedule}), read_at_start=False)
+    service.write(f"{timers.UNITS}/{installed.NAME}.service", SERVICE, read_at_start=False)
+    service.write(f"{timers.UNITS}/{installed.TIMER}", TIMER.format(schedule))
+    service.settle(enabled=True, started=True)
+    return service
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"schedule": {"type": "str", "required": True}}, supports_check_mode=True)
+    with reported(module):
+        if schedule := module.params["schedule"]:
+            days = job.days_ahead(schedule, time.time())
+            service = install(module, schedule)
+            module.exit_json(changed=bool(service.actions), diff=service.diffs, days=days)
+        changes = list(installed.removal(module.run_command))
+        for change in () if module.check_mode else changes:
+            change.apply()
+    module.exit_json(changed=bool(changes), diff=[change.diff() for change in changes])
+
+
+if __name__ == "__main__":
+    main()
