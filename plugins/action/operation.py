@@ -133,13 +133,13 @@ class ActionModule(PlanAction):
             return True
 
         state, found = lease.take(self._shell, own, waits)
-        if state == lease.OTHER and (not self.record.repairs or self._has_quorum):
+        if state == lease_file.OTHER and (not self.record.repairs or self._has_quorum):
             refuse([lease_file.problem(found, "Wait until it has ended, or stop it. Then run the same command again.")])
-        if state == lease.OTHER:
+        if state == lease_file.OTHER:
             Display().warning(str(lease_file.problem(found, "Stop it. A repair without a quorum does not wait.")))
         elif found.get("operation") == self.name:
             notes.add(approved=True, **({"stored": found} if found["digest"] == self._approved else {}))
-        lease.keep(self._shell, own, had=state == lease.HELD)
+        lease.keep(self._shell, own, had=state == lease_file.HELD)
         # All runs ask the control planes in the same order, so that they meet on the first one that answers.
         return {
             "enough": bool(state)
@@ -187,7 +187,7 @@ class ActionModule(PlanAction):
         Display().display("\n".join([*lines, *approval.lines(found), f"Digest of this plan: {digest}"]))
         applies = self._changes and not self._task.check_mode
         if applies and self._looks and not lease.is_held(self.noted["lease"]):
-            action = f"Start no other run. Check that control planes have flock, and free space in {lease.FOLDER}."
+            action = f"Start no other run. Check that control planes have flock, and free space in {lease_file.FOLDER}."
             Display().warning(str(Problem(CLUSTER, "lease", "none of this run", "one", action, "OperationRunning")))
         if applies and self.vars["groups"].get("plan_kubespray"):
             refuse(rules.before_takeover(str(self._value("take_over_confirm") or ""), cluster))
