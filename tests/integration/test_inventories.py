@@ -22,7 +22,7 @@ EXAMPLES = [
 
 @pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: str(path.relative_to(ROOT / "inventories")))
 def test_plan_accepts_the_example(path: Path) -> None:
-    secrets = dict.fromkeys(("registry_password", "backup_access_key", "backup_secret_key"), "s3cret")
+    secrets = dict.fromkeys(("registry_password", "backup_access_key", "backup_secret_key", "cloud_token"), "s3cret")
     key = "age1wp53e5kn2efmfdz4eyffshcna9f2vgq7avcgwxzlg0qfjny2pulqq7k3xa"
     assert input_problems(load(path, **secrets, backup_public_key=key)) == []
 
@@ -42,7 +42,8 @@ def test_example_for_production_survives_the_loss_of_any_host(path: Path) -> Non
     if variables.get("cluster_load_balancer") == "local":
         assert "cluster_external_endpoint" in variables
     else:
-        assert sizes["load_balancers"] >= 2
+        in_pods = variables.get("cluster_virtual_ip_provider") == "kube-vip"
+        assert sizes["control_plane" if in_pods else "load_balancers"] >= 2
         assert "cluster_virtual_ip" in variables
 
 

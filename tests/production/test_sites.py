@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The three whole sites in inventories/sites are built on two nodes, upgraded and restored.
+
+The pod network is the lab's, which STACK chooses. The lab's own chart takes the place of each chart.
+"""
+
+import json
+
+import cloud
+import pytest
+from charts import PASSWORD, sample
+from name_servers import answering, resolver
+from release import older_release, upgrade_target
+from restores import Cluster
+from support import ROOT, host, succeed
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.variables import VARIABLES
+from inventories import load
+
+pytestmark = pytest.mark.state("empty", older=True)
+
+# These need the site's addresses, its kernel, or images that the lab does not have.
+LEFT_OUT = {
+    "cluster_calico_mode",
+    "cluster_control_plane_endpoint",
+    "cluster_dns_cache",
+    "cluster_external_endpoint",
+    "cluster_host_services",
+    "cluster_kernel_modules",
+    "cluster_kubernetes_version",
+    "cluster_network",
+    "cluster_virtual_ip",
+    "cluster_virtual_ip_provider",
+}
+
+
+def on_the_lab(site, worker, forwarder):
+    inventory = load(ROOT / f"inventories/sites/{site}.yml", cloud_token=PASSWORD)
+    names = VARIABLES.keys() - LEFT_OUT
+    given = json.loads(json.dumps(inventory.values(worker, names) | inventory.values("cp1", names)))
+    given["cluster_coredns"]["forwarders"] = [forwarder]
+    (chart,) = given["cluster_charts"]
+    given["cluster_charts"] = [
+        sample({"image": older_release().image("pause")}, once="once" in chart, early="early" in chart)
+    ]
+    if site == "home":
+        root = {"apiVersion": "lab.example.com/v1", "kind": "Greeting", "metadata": {"name": "root"}}
+        given["cluster_manifests"][0]["objects"] = [root]
+    else:
+        given["cluster_control_plane_endpoint"] = "127.0.0.1:7445"
+    if site == "company":
+        given["cluster_manifests"].append(cloud.controller())
+    return given
+
+
+@pytest.mark.parametrize(("site", "worker"), [("company", "w1"), ("home", "cp3"), ("research", "gpu1")])
+def test_site_works_after_its_build_an_upgrade_and_a_restore(site, worker, tmp_path):
+    with answering("192.0.2.1") as forwarder:
+        groups = {"control_plane": ["cp1"], "workers": ["w1"]}
+        cluster = Cluster(tmp_path, groups, **on_the_lab(site, worker, forwarder)).empty()
+        for name in cluster.nodes if "cluster_host_packages" in cluster.variables else ():
+            host(name).check_output("rm -r /var/lib/apt/lists/* && apt-get update")  # the lab has shortened the lists
+        succeed(cluster.run("site"))
+        assert succeed(cluster.run("site")).changes == set()
+
+        cluster.variables["cluster_kubernetes_version"] = upgrade_target()
+        succeed(cluster.run("upgrade"))
+        assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
+
+        snapshot = cluster.snapshot()
+        cluster.restore(**snapshot)
+        assert (cluster.has("before"), cluster.has("later")) == (True, False)
+        assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
+        assert host("cp1").service("kubeadm-ha-certificates.timer").is_running
+        succeed(cluster.run("health"))
+        assert succeed(cluster.run("site")).changes == set()
