@@ -25,7 +25,7 @@ _ESSENTIAL = (
     "kube-controller-manager --(.*cidr.*|service-cluster-ip-range|service-account-private-key-file)",
     f"etcd --(quota-backend-bytes|listen-client-urls|{'|'.join(sorted(FIXED_FOR_ETCD))})",
     "kubelet (cgroupDriver|cpuManagerPolicy|memoryManagerPolicy|failSwapOn|failCgroupV1|staticPodURLHeader.*)",
-    "kube-proxy mode",
+    "kube-proxy (mode|ipvs|ipvs[.]strictARP)",
 )
 # kubeadm fills these in, mostly with other values than the defaults of the programs.
 _OF_KUBEADM = (
@@ -37,8 +37,8 @@ _OF_KUBEADM = (
 )
 
 
-def is_essential(name: str) -> bool:
-    return any(re.fullmatch(pattern, name) for pattern in _ESSENTIAL)
+def is_removable(name: str) -> bool:
+    return not any(re.fullmatch(pattern, name) for pattern in (*_ESSENTIAL, *_OF_KUBEADM))
 
 
 def is_of_kubeadm(name: str) -> bool:
@@ -51,6 +51,6 @@ def check(variable: str, names: list[Any]) -> Iterator[Problem]:
             found = show(name.partition("=")[0] + "=…" if isinstance(name, str) and "=" in name else name)
             expected = "a name such as `kube-apiserver --event-ttl` or `kubelet featureGates.NodeSwap`"
             yield invalid_variable(variable, found, expected, "Write it as the plan does, without its value.")
-        elif is_essential(name) or is_of_kubeadm(name):
+        elif not is_removable(name):
             action = "Set the value that you want in the inventory instead."
             yield invalid_variable(variable, name, "a setting that the cluster can do without", action)

@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._input import pod_network
-from ..._subjects.control_plane import settings
+from ..._subjects.control_plane import ownership, settings
 from . import control_plane, hosts, kubelets, machines, proxies
 from .result import SUPPLY, UNMANAGED, Export, Found
 
@@ -67,6 +67,8 @@ def make(sources: Mapping[str, hosts.Source]) -> Export:
     kubelets.describe(made, api["settings"]["kubelet"], nodes, added)
     kubelets.kube_proxy(made, api["settings"]["kube_proxy"])
     _objects(made, recorded, api)
+    for name in sorted(ownership.decide(made.variables, made.variables, api["settings"], (), is_complete=True).removed):
+        made.note(SUPPLY, f"Add the setting {name}, which a run has made. Otherwise site.yml can remove it")
     _share(made, seen)
     version = made.variables["cluster_kubernetes_version"]
     made.title = f"Export of cluster {pki.cluster_id(seen[first]['ca'])}, Kubernetes {version}"

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterator
+
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
@@ -23,9 +25,15 @@ def decide(run: checks.Run) -> ownership.Decision:
     cluster = run.source.settings
     if run.doing(phases.RESUME) and not cluster.get("record"):
         cluster = {}  # the interrupted kubeadm init has stored the settings of this inventory
+    kubelets = {node.kubelet.get("configuration", "") for node in build.joined(run.plan, run.nodes).values()}
     is_complete = not effective.absent()
     return ownership.decide(
-        details.applied, effective.applied, cluster, details.removed_settings, is_complete=is_complete
+        details.applied,
+        effective.applied,
+        cluster,
+        details.removed_settings,
+        is_complete=is_complete,
+        kubelets=kubelets,
     )
 
 
@@ -39,7 +47,10 @@ def records(run: checks.Run) -> dict[str, Document]:
     }
 
 
-def lines(plan: build.Plan) -> list[str]:
+def lines(plan: build.Plan, unwanted: Collection[str]) -> Iterator[str]:
     changing = {difference.setting for difference in plan.settings.differences}
-    kept = [name for name in plan.ownership.foreign if name not in changing]
-    return [f"Not in the inventory, and kept: {', '.join(kept)}"] if kept else []
+    if kept := [name for name in plan.ownership.foreign if name not in changing]:
+        yield f"Not in the inventory, and kept: {', '.join(kept)}"
+    # The differences name a volume by its path.
+    if idle := [name for name in unwanted if name not in changing and " volume " not in name]:
+        yield f"In cluster_removed_settings, but nothing to remove in this run: {', '.join(idle)}"

@@ -179,9 +179,7 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
     complete = wanted.scope >= wanted.control_plane
     recorded = {} if run.is_between_versions else run.source.settings  # then the settings wait for site.yml
     return settings.decide(
-        endpoint_move.with_name(
-            run.plan.move, wanted.endpoint, run.plan.ownership.with_restored(run.effective.applied)
-        ),
+        endpoint_move.with_name(run.plan.move, wanted.endpoint, run.effective.applied),
         wanted.version,
         recorded,
         nodes,
@@ -290,7 +288,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         )
     lines += [f"Renewal: {change} ({some(hosts)})" for change, hosts in by_value(plan.renewal_changes).items()]
     lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
-    lines += own_settings.lines(plan)
+    lines += own_settings.lines(plan, wanted.details.removed_settings)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
 

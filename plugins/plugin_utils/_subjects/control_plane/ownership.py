@@ -4,7 +4,7 @@
 """Which settings the runs have made, so that they leave the cluster when they leave the inventory. Pure.
 
 A *fragment* is one setting in the form of the variables, such as ``{"cluster_kubelet_configuration": {"maxPods": 9}}``.
-For each name, the record has the fragment from ``before`` the first change, and the ``values`` that runs have set.
+The record has the fragments that runs have set, by the name of the setting.
 """
 
 from __future__ import annotations
@@ -15,16 +15,17 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import OWN_VOLUME
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS, extended
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import is_below
+from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.secrecy import has_secret
 
 from ..._input import setting_names
 from ..._input.wanted import APPLIED
 from . import settings
 
 Variables = Mapping[str, Any]
-Record = dict[str, dict[str, Any]]
+Record = dict[str, list[Variables]]
 
 _CLUSTER, _KUBELET, _KUBE_PROXY = APPLIED
 
@@ -35,26 +36,16 @@ class Decision:
 
     Attributes:
         removed: the names of the settings that leave the cluster.
-        restored: the fragments of those that get their former values back.
         foreign: the names of those that stay, although the inventory lacks them.
         during: the record before the first change. An interrupted run can leave hosts with any of its values.
         after: the record after the last change.
     """
 
     removed: set[str] = field(default_factory=set)
-    restored: list[Variables] = field(default_factory=list)
     foreign: list[str] = field(default_factory=list)
     during: Record = field(default_factory=dict)
     after: Record = field(default_factory=dict)
     errors: list[Problem] = field(default_factory=list)
-
-    def with_restored(self, variables: Variables) -> dict[str, Any]:
-        result = dict(variables)
-        for fragment in self.restored:
-            for name, content in fragment.items():
-                merge = extended if name == _CLUSTER else settings.combined
-                result[name] = merge(result[name], content)
-        return result
 
     def with_removed(self, others: settings.Removed) -> settings.Removed:
         def names(prefix: str) -> set[str]:
@@ -69,7 +60,13 @@ class Decision:
 
 
 def decide(
-    given: Variables, effective: Variables, cluster: Mapping[str, Any], unwanted: Collection[str], *, is_complete: bool
+    given: Variables,
+    effective: Variables,
+    cluster: Mapping[str, Any],
+    unwanted: Collection[str],
+    *,
+    is_complete: bool,
+    kubelets: Collection[str] = (),
 ) -> Decision:
     """Compare the inventory with the ConfigMaps and the record.
 
@@ -79,34 +76,39 @@ def decide(
         cluster: see ``cluster_facts.cluster_settings``. It is empty for a new cluster.
         unwanted: ``cluster_removed_settings``.
         is_complete: the run has all nodes, so that none keeps an older value.
+        kubelets: the configurations that the nodes have.
     """
-    record: Record = cluster.get("record", {})
-    texts = (cluster.get(key, "") for key in ("cluster", "kubelet", "kube_proxy"))
-    present = fragments({name: settings.load(text) for name, text in zip(APPLIED, texts) if not settings.damage(text)})
+    record = _readable(cluster.get("record", {}))
+    present = of_cluster(cluster)
     named = fragments(effective)
     made = Decision(removed={*unwanted}, during=dict(record), errors=list(_contradictions(unwanted, named)))
 
     for name, fragment in fragments(given).items():
-        if name in record or _is_first_change(name, present.get(name), fragment):
-            entry = record.get(name, {"before": present.get(name), "values": []})
-            earlier = [value for value in entry["values"] if value != fragment]
-            made.during[name] = {**entry, "values": [*earlier, fragment]}
-            made.after[name] = {**entry, "values": [fragment]}
+        if _can_be_secret(name, fragment):
+            continue  # an exported inventory lacks it, and must not remove it
+        if name in record or _is_change(present.get(name, {}), fragment, kubelets):
+            earlier = [value for value in record.get(name, ()) if value != fragment]
+            made.during[name], made.after[name] = [*earlier, fragment], [fragment]
 
-    for name in sorted(record.keys() - named.keys() - made.removed):
-        if _is_changed_by_others(present.get(name), record[name]):
-            continue
-        if record[name]["before"]:
-            made.restored.append(record[name]["before"])
-        else:
+    for name in record.keys() - named.keys():
+        if name in present and all(settings.changes(present[name], value) for value in record[name]):
+            continue  # somebody else has changed it since
+        if setting_names.is_removable(name):
             made.removed.add(name)
+        else:
+            made.after[name] = record[name]
 
-    made.removed -= _volumes_in_use({**present, **fragments(made.with_restored(effective))}, made.removed)
-    others = present.keys() - fragments(made.with_restored(effective)).keys() - made.removed
-    made.foreign = sorted(name for name in others if _is_worth_naming(name, present[name]))
+    made.removed -= _volumes_in_use({**present, **named}, made.removed)
+    others = present.keys() - named.keys() - made.removed
+    made.foreign = sorted(name for name in others if name in made.after or _is_worth_naming(name, present[name]))
     if not is_complete:
         made.after = made.during
     return made
+
+
+def of_cluster(cluster: Mapping[str, Any]) -> dict[str, Variables]:
+    texts = (cluster.get(key, "") for key in ("cluster", "kubelet", "kube_proxy"))
+    return fragments({name: settings.load(text) for name, text in zip(APPLIED, texts) if not settings.damage(text)})
 
 
 def fragments(variables: Variables) -> dict[str, Variables]:
@@ -142,16 +144,24 @@ def _value(fragment: Variables) -> Any:
     return next(_fields(fragment))[1]
 
 
-def _is_first_change(name: str, present: Variables | None, wanted: Variables) -> bool:
-    """Whether the run changes a setting that it can take back later."""
-    if setting_names.is_essential(name) or (setting_names.is_of_kubeadm(name) and present is None):
-        return False
-    return bool(settings.changes(present or {}, wanted))
+def _readable(record: Mapping[str, Any]) -> Record:
+    lists = {name: values for name, values in record.items() if isinstance(values, list)}
+    return {name: values for name, values in lists.items() if all(isinstance(value, Mapping) for value in values)}
 
 
-def _is_changed_by_others(present: Variables | None, entry: Mapping[str, Any]) -> bool:
-    known = filter(None, [entry["before"], *entry["values"]])
-    return present is not None and all(settings.changes(present, value) for value in known)
+def _can_be_secret(name: str, fragment: Variables) -> bool:
+    if " --" in name:
+        return any(has_secret(f"{flag}={value}") for flag, value in arguments(_value(fragment)))
+    return name.startswith("kubelet staticPodURL")
+
+
+def _is_change(present: Variables, wanted: Variables, kubelets: Collection[str]) -> bool:
+    """kubespray configures the kubelets without kubeadm's ConfigMap."""
+    if _KUBELET in wanted and kubelets:
+        readable = [settings.load(text) for text in kubelets if not settings.damage(text)]
+        if not any(settings.changes(found, wanted[_KUBELET]) for found in readable):
+            return False
+    return bool(settings.changes(present, wanted))
 
 
 def _volumes_in_use(found: Mapping[str, Variables], removed: Collection[str]) -> set[str]:
@@ -170,7 +180,8 @@ def _volumes_in_use(found: Mapping[str, Variables], removed: Collection[str]) ->
 
 def _is_worth_naming(name: str, fragment: Variables) -> bool:
     """kubeadm writes an empty value for many fields that nobody has set."""
-    is_empty = _value(fragment) in ("", "0s", 0, []) and "featureGates." not in name
+    has_zeros = name.startswith(("kube-proxy ", "kubelet logging.")) and "featureGates." not in name
+    is_empty = _value(fragment) in ("", "0s", []) or (has_zeros and not _value(fragment))
     return not is_empty and not setting_names.is_of_kubeadm(name) and f" volume {OWN_VOLUME}" not in name
 
 

@@ -13,11 +13,11 @@ class Cluster:
     def __init__(self, kubelet=""):
         self.stored = {"cluster": "apiVersion: kubeadm.k8s.io/v1beta4", "kubelet": f"kind: Kubelet\n{kubelet}"}
 
-    def run(self, server=None, kubelet=None, unwanted=(), *, fails=False):
+    def run(self, server=None, kubelet=None, unwanted=(), *, fails=False, nodes=()):
         given = dict(zip(APPLIED, [{"apiServer": server}, kubelet or {}, {}]))
-        made = ownership.decide(given, given, self.stored, unwanted, is_complete=True)
+        made = ownership.decide(given, given, self.stored, unwanted, is_complete=True, kubelets=nodes)
         removed, version = made.with_removed(settings.Removed()), versions.parse("1.34.3")
-        changes = settings.decide(made.with_restored(given), version, self.stored, {}, {}, [], removed=removed)
+        changes = settings.decide(given, version, self.stored, {}, {}, [], removed=removed)
         self.stored["record"] = made.during if fails else made.after
         for config_map in () if fails else changes.objects:
             ((key, text),) = config_map["data"].items()
@@ -41,11 +41,11 @@ def test_cluster_of_an_earlier_release_gets_no_record_and_keeps_its_setting():
     assert cluster.kubelet == {}
 
 
-def test_removal_gives_back_what_the_cluster_had_before():
+def test_removal_keeps_the_gates_of_others_and_revives_no_former_value():
     cluster = Cluster("maxPods: 50\nfeatureGates: {A: true}")
     cluster.run(kubelet={"maxPods": 60, "featureGates": {"B": False}, "evictionHard": {"memory.available": "1Gi"}})
     assert cluster.kubelet["featureGates"] == {"A": True, "B": False}
-    assert (cluster.run().after, cluster.kubelet) == ({}, {"maxPods": 50, "featureGates": {"A": True}})
+    assert (cluster.run().after, cluster.kubelet) == ({}, {"featureGates": {"A": True}})
 
 
 def test_value_that_somebody_has_changed_since_stays():
@@ -88,3 +88,22 @@ def test_setting_cannot_be_wanted_and_removed():
 )
 def test_wrong_or_harmful_removal_is_refused(name):
     assert [problem.code for problem in setting_names.check(setting_names.VARIABLE, [name])] == ["InvalidVariable"]
+
+
+def test_flag_that_an_export_withholds_is_neither_recorded_nor_removed():
+    cluster = Cluster()
+    assert cluster.run({"extraArgs": {"oidc-required-claim": "token=open-sesame"}}).during == {}
+    assert cluster.run().foreign == ["kube-apiserver --oidc-required-claim"]
+
+
+def test_value_that_the_nodes_have_from_kubespray_stays():
+    cluster = Cluster()
+    cluster.run(kubelet={"maxPods": 250}, nodes=["maxPods: 250"])
+    assert cluster.run().removed == set()
+
+
+def test_field_of_kubeadm_stays_and_each_plan_names_it():
+    cluster = Cluster("clusterDNS: [10.96.0.10]")
+    assert cluster.run().foreign == []
+    cluster.run(kubelet={"clusterDNS": ["169.254.20.10"]})
+    assert cluster.run().foreign == cluster.run().foreign == ["kubelet clusterDNS"]
