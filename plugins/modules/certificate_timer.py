@@ -33,11 +33,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-days:
-  description: A run of the timer at this moment would renew the certificates that expire within so many days.
+next_run:
+  description: When the timer fires next, in UTC.
   returned: with a schedule
-  type: int
-  sample: 44
+  type: str
+  sample: "2030-01-07T03:00:00Z"
 """
 
 import json
@@ -49,6 +49,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import systemd, timers, zip_application
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed, job
 
 SERVICE = f"""{WRITTEN}
@@ -88,9 +89,11 @@ def main() -> None:
     module = AnsibleModule(argument_spec={"schedule": {"type": "str", "required": True}}, supports_check_mode=True)
     with reported(module):
         if schedule := module.params["schedule"]:
-            days = job.days_ahead(schedule, time.time())
+            next_run = time.gmtime(timers.periods(schedule, time.time(), installed.VARIABLE)[0])
             service = install(module, schedule)
-            module.exit_json(changed=bool(service.actions), diff=service.diffs, days=days)
+            module.exit_json(
+                changed=bool(service.actions), diff=service.diffs, next_run=time.strftime(expiry.TIME, next_run)
+            )
         changes = list(installed.removal(module.run_command))
         for change in () if module.check_mode else changes:
             change.apply()

@@ -9,8 +9,8 @@ All timers fire at once. A lock in etcd lets one host finish before the next one
 from __future__ import annotations
 
 import argparse
+import datetime
 import json
-import math
 import os
 import shutil
 import subprocess
@@ -49,20 +49,20 @@ class Commands:
         return done.returncode, done.stdout, done.stderr
 
 
-def days_ahead(schedule: str, now: float) -> int:
-    """A certificate gets two attempts before plans and the health report warn of it."""
-    last_attempt = timers.periods(schedule, now, installed.VARIABLE)[-1]
-    return expiry.DAYS + math.ceil((last_attempt - now) / 86400)
+def horizon(schedule: str) -> datetime.datetime:
+    """A run renews what the health report would warn of by its second next run. So one attempt may fail."""
+    seconds = timers.periods(schedule, time.time(), installed.VARIABLE)[-1]
+    return datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc)
 
 
-def renew(host: str, days: int) -> list[str]:
+def renew(host: str, until: datetime.datetime) -> list[str]:
     """Return kubeadm's names of the renewed certificates."""
-    if not _due(days) and not _UNFINISHED.exists():
+    if not _due(until) and not _UNFINISHED.exists():
         return []
     commands, turn = Commands(), lock.Lock(api_servers.own_etcd().ask, f"{lock.KEY}-certificates")
     with turn.kept(TURN_SECONDS), lease.held(host, TURN_SECONDS), alone(check_mode=False) as descriptor:
         _expect_no_other_work(host)
-        names = _due(days)  # a run may have renewed them meanwhile
+        names = _due(until)  # a run may have renewed them meanwhile
         _UNFINISHED.touch()
         if names:
             signing.renew(Kubeadm(commands, descriptor), names)
@@ -73,8 +73,9 @@ def renew(host: str, days: int) -> list[str]:
     return sorted(names.values())
 
 
-def _due(days: int) -> dict[str, str]:
-    return expiry.renewable_here(certificates.due(days), certificates.authority_keys())
+def _due(until: datetime.datetime) -> dict[str, str]:
+    due = [certificate for certificate in certificates.find() if certificate.is_due(until)]
+    return expiry.renewable_here(due, certificates.authority_keys())
 
 
 def _expect_no_other_work(host: str) -> None:
@@ -93,7 +94,7 @@ def main() -> int:
     renewed, error = [], ""
     try:
         schedule = timers.read_json(installed.SETTINGS).get("schedule", "")
-        renewed = renew(api_servers.own_name(), days_ahead(schedule, time.time()))
+        renewed = renew(api_servers.own_name(), horizon(schedule))
     except (Failure, ValueError, OSError) as failure:
         error = message(failure)
     status = {"at": time.strftime(expiry.TIME, time.gmtime()), "renewed": renewed, "error": error}

@@ -39,10 +39,8 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
     if cluster["cluster_oidc"].get("username_prefix") == "-":
         action = 'For no prefix, write "". Only the flag --oidc-username-prefix reads - like that.'
         yield _doubt("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
-    zone = schedules.zone(cluster["cluster_backup"].get("schedule") or "")
-    if "/" in zone and _is_time_zone("Europe/Berlin") and not _is_time_zone(zone):  # containers can lack all zones
-        found = f"the time zone {zone}, which the controller does not know"
-        yield _doubt("cluster_backup.schedule", found, "a known one", "See `timedatectl list-timezones` on a host.")
+    yield from _unknown_zone("cluster_backup.schedule", cluster["cluster_backup"].get("schedule"))
+    yield from _unknown_zone("cluster_certificate_renewal", cluster["cluster_certificate_renewal"])
     for one in (one for one in releases if one.state != ABSENT):
         if _NETWORK.fullmatch(one.chart_name) and not one.is_network and cluster["cluster_network"] != "none":
             found = f"a second pod network beside cluster_network: {cluster['cluster_network']}"
@@ -51,6 +49,13 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
             if re.fullmatch(r"[\w-]+(\.[\w-]+|\[\d+])+", name) and not _is_file_name(name, one.values[name]):
                 action = "Write a.b as a: {b: ...}. Helm splits names only after --set."
                 yield _doubt(one.subject, f"the name {name} in its values", "nested mappings", action)
+
+
+def _unknown_zone(subject: str, schedule: str | None) -> Iterator[Problem]:
+    zone = schedules.zone(schedule or "")
+    if "/" in zone and _is_time_zone("Europe/Berlin") and not _is_time_zone(zone):  # containers can lack all zones
+        found = f"the time zone {zone}, which the controller does not know"
+        yield _doubt(subject, found, "a known one", "See `timedatectl list-timezones` on a host.")
 
 
 def _is_time_zone(name: str) -> bool:
