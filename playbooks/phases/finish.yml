@@ -39,6 +39,11 @@
       run_once: true
       when: __site_charts is failed and cluster_plan_made.charts[__site_charts.results | length - 1 :] | selectattr('is_network') is truthy
 
+    - name: Fail without a chart that the nodes may need
+      ansible.builtin.fail: *chart_failure
+      run_once: true
+      when: __site_charts is failed and (__site_charts.results | last).item.early is defined
+
 - name: Apply the manifests
   hosts: plan_manifests
   gather_facts: false
@@ -65,7 +70,8 @@
         settings: "{{ cluster_coredns | default({}, true) }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
-      ignore_errors: "{{ recover_made is defined }}" # noqa: ignore-errors - CoreDNS keeps the settings of the snapshot
+      register: __site_coredns
+      ignore_errors: true # the run completes the cluster, and fails at its end # noqa: ignore-errors
 
 - name: Spread cluster DNS over several nodes
   hosts: plan_dns
@@ -250,3 +256,14 @@
         msg: "{{ __site_manifests.msg }}"
       run_once: true
       when: __site_manifests is failed
+
+- name: Report settings of CoreDNS that have failed
+  hosts: plan_coredns
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Fail with the error of CoreDNS, unless the run has a restore to finish
+      ansible.builtin.fail:
+        msg: "{{ __site_coredns.msg }}"
+      run_once: true
+      when: __site_coredns is failed and recover_made is not defined

@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.placement im
 from . import security, subnets
 
 VARIABLE = "cluster_coredns"
+CACHE_ADDRESSES = {4: "169.254.20.10", 6: "fd00:a9fe:140a::10"}
 _MOST_FORWARDERS = 15  # a limit of the plugin forward
 _WITH_PORT = re.compile(r"(?:\[(?P<ipv6>.*:.*)]|(?P<ipv4>[0-9.]+)):(?P<port>[0-9]{1,5})")
 
@@ -41,12 +42,13 @@ def conflicts(cluster: Mapping[str, Any]) -> Iterator[Problem]:
     given, domain = cluster[VARIABLE], cluster["cluster_dns_domain"]
     zones = given.get("zones") or {}
     for zone in zones:
-        if f".{domain}".endswith(f".{zone}") or f".{zone}".endswith(f".svc.{domain}"):
+        if f".{domain}".endswith(f".{zone}") or f".{zone}".endswith((f".svc.{domain}", f".pod.{domain}")):
             action = "Name a narrower or another zone. This one would get the queries for Services."
             yield invalid_variable(f"{VARIABLE}.zones", zone, f"a zone apart from {domain}", action)
+    own = {service_address(cluster), *CACHE_ADDRESSES.values()}
     for servers in (given.get("forwarders"), *zones.values()):
-        if isinstance(servers, list) and service_address(cluster) in map(_address, servers):
-            found = f"the name server {service_address(cluster)}, which is CoreDNS itself"
+        if isinstance(servers, list) and (loops := own & {*map(_address, servers)}):
+            found = f"the name server {min(loops)}, which is cluster DNS itself"
             yield invalid_variable(VARIABLE, found, "another one", "Remove it. Queries would go round in a loop.")
 
 

@@ -15,7 +15,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config 
 from . import coredns
 
 VARIABLE, CODE = "cluster_dns_cache", "DNSCache"
-_OWN_ADDRESSES = {4: "169.254.20.10", 6: "fd00:a9fe:140a::10"}
 
 
 def values(cluster: Mapping[str, Any]) -> dict[str, Any]:
@@ -36,7 +35,7 @@ def warnings(cluster: Mapping[str, Any]) -> Iterator[Problem]:
 
 
 def _own_address(cluster: Mapping[str, Any]) -> str:
-    return _OWN_ADDRESSES[ipaddress.ip_address(coredns.service_address(cluster)).version]
+    return coredns.CACHE_ADDRESSES[ipaddress.ip_address(coredns.service_address(cluster)).version]
 
 
 def _can_take_service_address(cluster: Mapping[str, Any]) -> bool:

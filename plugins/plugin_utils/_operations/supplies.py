@@ -25,7 +25,7 @@ from .._subjects import chart_steps as steps
 from .._subjects.bundle import artifacts, helm, needs, verification
 from .._subjects.bundle.store import Store
 from .._subjects.hosts import machine_checks
-from .._subjects.network import proxy_move
+from .._subjects.network import dns_cache, proxy_move
 from . import upgrade
 from .network_upgrade import NetworkStep
 from .site import build
@@ -151,6 +151,7 @@ def _charts(
     rendered, findings = _rendered(inventory, wanted, decided, store)
     made.add(findings, wanted)
     made.add((one for step in decided for one in add_ons.conflicts(step, source, rendered)), wanted)
+    made.add((one for step in decided for one in dns_cache.conflicts(step, wanted, source)), wanted)
     decided = [add_ons.beside_others(step, source, rendered) for step in decided]
     made.charts = [{**step.as_dict(), "is_new_cluster": not source.api_answers} for step in decided]
     made.lines += steps.lines(decided)

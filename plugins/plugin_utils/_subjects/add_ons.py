@@ -21,7 +21,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
 
-from .._input import dns_cache
 from .._input.release import Release
 from .._input.wanted import Wanted
 from .._state.findings import FAIL, WARN, Finding
@@ -78,10 +77,6 @@ def beside_others(step: Step, source: Observation, rendered: Rendered) -> Step:
 
 def conflicts(step: Step, source: Observation, rendered: Rendered) -> Iterator[Finding]:
     release = step.release
-    for name in state(release, source).get("caches", ()) if step.action == INSTALL else ():
-        action = f"Keep it without {dns_cache.VARIABLE}. Two caches would remove each other's network interface."
-        problem = Problem(CLUSTER, f"DaemonSet kube-system/{name}", "another DNS cache", "none", action, dns_cache.CODE)
-        yield Finding(FAIL, problem, ignorable=False)
     if release.preset not in _CLASSES or step.action != INSTALL:
         return
     names = {one["name"] for one in _classes(release, rendered.get(release.key, ()))}

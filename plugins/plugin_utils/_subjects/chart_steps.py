@@ -37,6 +37,7 @@ class Step:
         """Without the values, which can be secret."""
         of_release = {name: getattr(self.release, name) for name in ("name", "namespace", "version", "is_network")}
         of_release |= {"defaults": self.release.defaults} if self.release.defaults else {}
+        of_release |= {"early": True} if self.release.early else {}
         return {**of_release, "action": self.action, "digest": self.digest}
 
 
