@@ -83,6 +83,7 @@
     - name: Restart the kubelet with its new configuration
       kubeadm.ha.kubelet_settings:
         configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
+        removed_patches: "{{ cluster_plan_made.hosts[inventory_hostname].removed_patches }}"
         patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 
@@ -138,6 +139,7 @@
         envelope: "{{ __site_files.envelope | default(omit) }}"
         cluster: "{{ cluster_plan_made.settings.cluster }}"
         parts: "{{ cluster_plan_made.hosts[inventory_hostname].settings_parts }}"
+        removed_patches: "{{ cluster_plan_made.hosts[inventory_hostname].removed_patches }}"
         removed_flags: "{{ cluster_plan_made.settings.removed_flags }}"
 
 - name: Serve the new endpoint with kube-vip

@@ -48,6 +48,13 @@ options:
     elements: str
     default: []
     version_added: 1.2.0
+  removed_patches:
+    description:
+      - Names of files in C(/etc/kubernetes/patches). The module deletes those for its pods when these are healthy.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.2.0
   timeout_seconds:
     description: How long to wait for each pod, and before the first change for other API servers and for the lock.
     type: int
@@ -90,7 +97,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     finish_together,
     read_text,
@@ -167,6 +174,9 @@ class ControlPlane:
                     pod_restart.restart_locked(pod, self._host, self._module.run_command, self._seconds)
             # An interrupted run may have left a manifest with which a pod does not start.
             pod_restart.wait_until_healthy(self._host, self._seconds)
+            for change in _former_patches(self._module):
+                change.apply()
+                self._diffs.append(change.diff())
         return changed
 
     def _certify(self) -> None:
@@ -196,7 +206,8 @@ class ControlPlane:
             return False
 
         def write() -> bool:
-            self._run(["control-plane", pod[len("kube-") :]], self._cluster, patches.FOLDER)
+            with patches.without(self._module.params["removed_patches"]) as folder:
+                self._run(["control-plane", pod[len("kube-") :]], self._cluster, folder)
             return read_text(path) != before
 
         def works(since: float) -> bool:
@@ -217,6 +228,10 @@ class ControlPlane:
         init_phase.run(self._kubeadm, phase, config, folder)
 
 
+def _former_patches(module: AnsibleModule) -> list[Change]:
+    return patches.removal([name for name in module.params["removed_patches"] if name.startswith("kube-")])
+
+
 def _unhealthy(host: str, pod: str, message: str, restored: bool) -> Problem:
     return Problem(
         host=host,
@@ -235,6 +250,7 @@ def main() -> None:
             "cluster": {"type": "dict", "required": True},
             "parts": {"type": "list", "elements": "str", "choices": ["etcd", "kubernetes"], "default": ["kubernetes"]},
             "removed_flags": {"type": "list", "elements": "str", "default": []},
+            "removed_patches": {"type": "list", "elements": "str", "default": []},
             "timeout_seconds": {"type": "int", "default": 120},
             **files.ARGUMENT_SPEC,
         },
@@ -250,6 +266,7 @@ def main() -> None:
                 found += differences(cluster, own)
                 found += [one for one in added_by_hand(cluster, own) if one.setting in removed]
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
+            diffs += [change.diff() for change in _former_patches(module)]
             diffs += files.Replacement(module.params["files"]).diffs
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)
         with alone(check_mode=False) as lock:

@@ -34,6 +34,13 @@ options:
     description: The control plane endpoint, C(host:port).
     type: str
     required: true
+  removed_patches:
+    description:
+      - Names of files in C(/etc/kubernetes/patches). The module deletes those for the kubelet when it is healthy.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.2.0
   timeout_seconds:
     description: How long to wait for the kubelet and its node.
     type: int
@@ -132,6 +139,7 @@ def main() -> None:
             "configuration": {"type": "str", "required": True},
             "patch": {"type": "dict"},
             "endpoint": {"type": "str", "required": True},
+            "removed_patches": {"type": "list", "elements": "str", "default": []},
             "timeout_seconds": {"type": "int", "default": 60},
         },
         supports_check_mode=True,
@@ -143,6 +151,7 @@ def main() -> None:
         if changed and not module.check_mode:
             apply(module, name, before, after)
         kept = [] if module.params["patch"] is None else patches.node_changes(module.params["patch"])
+        kept += patches.removal([file for file in module.params["removed_patches"] if file.startswith(patches.KUBELET)])
         for change in () if module.check_mode else kept:
             change.apply()
     diff = difference(PATH, before, after)

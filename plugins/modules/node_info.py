@@ -365,6 +365,11 @@ certificate_timer:
   returned: success
   type: dict
   version_added: 1.2.0
+patch_files:
+  description: The patches in C(/etc/kubernetes/patches), without their content. Its form may change.
+  returned: success
+  type: dict
+  version_added: 1.2.0
 coredns:
   description: The settings of CoreDNS that C(cluster_coredns) can change. Its form may change.
   returned: success
@@ -438,7 +443,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     runtime_paths,
     virtual_ip_probe,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, rewrites
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, patch_files, rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
@@ -566,6 +571,7 @@ def main() -> None:
         machine=kind,
         preparation=prepared,
         certificate_timer=renewal.observe(module.run_command),
+        patch_files=patch_files.observe(),
         backup=backup.look(module.run_command),
         offline=offline.look(module, options["packages"]) if options["bundle"] else {},
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),

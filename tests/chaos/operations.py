@@ -11,7 +11,7 @@ from kubelab.settings import HOSTS as LAB
 from release import upgrade_arguments, upgrade_target
 from scenarios import ENVIRONMENT, Operation, errors
 from signs import KUBERNETES, NODES, Sign, cordoned, etcd, started, within_one_step
-from support import INVENTORY, api, cluster_id, host, playbook, succeed, variables
+from support import INVENTORY, api, beside_the_lab, cluster_id, host, playbook, succeed, variables
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import certificate_of
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
@@ -42,7 +42,7 @@ class Settings(Operation):
             "cluster_kubelet_configuration": {"maxPods": self._value},
             "cluster_kube_proxy_configuration": {"conntrack": {"maxPerCore": 0, "tcpCloseWaitTimeout": minutes}},
         }
-        self.arguments = ("-e", json.dumps(settings))
+        self.arguments = ("-e", json.dumps(beside_the_lab(**settings)))
         super().use_running_cluster()
 
     @property

@@ -14,8 +14,20 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible.utils.vars import merge_hash
 from kubelab.settings import HOSTS as LAB
-from support import CONTROL_PLANES, NODES, WARNINGS_OF_THE_MACHINE, Run, answers, eventually, host, playbook, succeed
+from support import (
+    CONTROL_PLANES,
+    NODES,
+    WARNINGS_OF_THE_MACHINE,
+    Run,
+    answers,
+    beside_the_lab,
+    eventually,
+    host,
+    playbook,
+    succeed,
+)
 from traffic import Writer
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
@@ -24,6 +36,7 @@ pytestmark = pytest.mark.state("stacked")
 
 MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 NAME = "settings.example.com"
+KEPT = {}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -34,7 +47,12 @@ def running() -> Iterator[None]:
 
 
 def change(*argv: str, **variables: dict[str, Any]) -> Run:
-    return playbook(*argv, "-e", json.dumps({f"cluster_{name}": value for name, value in variables.items()}))
+    """The settings of the cluster stay in the inventory after a successful run, as a user's do."""
+    given = merge_hash(KEPT, {f"cluster_{name}": value for name, value in variables.items()})
+    run = playbook(*argv, "-e", json.dumps(beside_the_lab(**given)))
+    if run.code == 0 and "--limit" not in argv:
+        KEPT.update(given)
+    return run
 
 
 def api_server(lifetime: str) -> dict[str, Any]:

@@ -7,7 +7,7 @@ import secrets
 
 import pytest
 from hardened import MANIFEST, expect_benchmark, expect_one_key, expect_readable, flags, own_server, plant
-from support import CANARY, CONTROL_PLANES, eventually, findings, host, lab, node_is_ready, succeed
+from support import CANARY, CONTROL_PLANES, beside_the_lab, eventually, findings, host, lab, node_is_ready, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import JsonClient, unverified_context
 
@@ -19,7 +19,9 @@ TOKENS, BY_HAND = "/etc/kubernetes/files/tokens.csv", "/etc/kubernetes/by-hand"
 def with_tokens(hardened, content, **flags_and_volumes):
     server = {"extraArgs": {"token-auth-file": TOKENS, **flags_and_volumes.pop("flags", {})}, **flags_and_volumes}
     files = [{"path": TOKENS, "content": content}]
-    return hardened.having(cluster_control_plane_files=files, cluster_configuration={"apiServer": server})
+    return hardened.having(
+        cluster_control_plane_files=files, **beside_the_lab(cluster_configuration={"apiServer": server})
+    )
 
 
 def new_token():

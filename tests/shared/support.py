@@ -23,6 +23,7 @@ from unittest import mock
 import exercised
 import testinfra
 import yaml
+from ansible.utils.vars import merge_hash
 from canary import Canary
 from kubelab import readiness, settings
 from kubelab.lab import Lab
@@ -314,6 +315,14 @@ def variables(inventory: Path) -> dict[str, Any]:
     """Variables of the group ``all``, with those that `lab up` adds for the Kubernetes version."""
     files = [*STATE.glob("kubernetes.yml"), *sorted((inventory / "group_vars" / "all").glob("*.yml"))]
     return {name: value for path in files for name, value in yaml.safe_load(path.read_text()).items()}
+
+
+def beside_the_lab(**given: dict[str, Any]) -> dict[str, Any]:
+    """These variables with the lab's own settings in them. A run would otherwise remove those."""
+    of_lab = variables(INVENTORY)
+    # The inventory has a template there, into which nothing can be merged.
+    of_lab["cluster_configuration"]["etcd"] = {"local": of_lab["lab_etcd"]} if of_lab.get("lab_etcd") else {}
+    return {name: merge_hash(of_lab.get(name, {}), value) for name, value in given.items()}
 
 
 def api(timeout: float = 5.0) -> KubeApi:

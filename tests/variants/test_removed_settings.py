@@ -3,9 +3,8 @@
 
 import pytest
 import yaml
-from ansible.utils.vars import merge_hash
 from restores import Cluster
-from support import INVENTORY, findings, host, succeed, variables
+from support import INVENTORY, beside_the_lab, findings, host, succeed, variables
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 
@@ -14,20 +13,22 @@ pytestmark = pytest.mark.state("empty")
 SETTINGS = {
     "cluster_configuration": {
         "apiServer": {"extraArgs": {"event-ttl": "2h", "enable-admission-plugins": "NodeRestriction,PodNodeSelector"}},
+        "etcd": {"local": {"extraArgs": {"log-level": "warn"}}},
         "scheduler": {"extraVolumes": [{"name": "more", "hostPath": "/srv", "mountPath": "/srv"}]},
     },
     "cluster_kubelet_configuration": {"maxPods": 77, "featureGates": {"GracefulNodeShutdown": False}},
     "cluster_kube_proxy_configuration": {"iptables": {"syncPeriod": "77s"}},
+    "cluster_patches": {
+        "kube-controller-manager.yaml": {"metadata": {"labels": {"team": "platform"}}},
+        "kubeletconfiguration.yaml": {"containerLogMaxFiles": 7},
+    },
 }
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     built = Cluster(tmp_path_factory.mktemp("removed"), {"control_plane": ["cp1"], "workers": ["w1"]}).empty()
-    of_lab = variables(INVENTORY)
-    given = {name: merge_hash(of_lab[name], settings) for name, settings in SETTINGS.items()}
-    given["cluster_configuration"]["etcd"] = {"local": {**of_lab["lab_etcd"], "extraArgs": {"log-level": "warn"}}}
-    succeed(built.run("site", **given))
+    succeed(built.run("site", **beside_the_lab(**SETTINGS)))
     return built
 
 
@@ -37,7 +38,7 @@ def flags(program):
 
 def kubelet(cluster, name):
     found = cluster.api.get(f"/api/v1/nodes/{name}/proxy/configz")["kubeletconfig"]
-    return found["maxPods"], found.get("featureGates")
+    return found["maxPods"], found.get("featureGates"), found["containerLogMaxFiles"]
 
 
 def test_check_mode_shows_the_removal_and_changes_nothing(cluster):
@@ -53,14 +54,19 @@ def test_run_on_the_control_plane_takes_its_settings_back(cluster):
     assert "--enable-admission-plugins=NodeRestriction" in flags("kube-apiserver")
     assert "--log-level=warn" not in flags("etcd")
     assert "/srv" not in host("cp1").file(f"{constants.MANIFESTS}/kube-scheduler.yaml").content_string
+    assert "platform" not in host("cp1").file(f"{constants.MANIFESTS}/kube-controller-manager.yaml").content_string
+    assert host("cp1").file("/etc/kubernetes/patches").listdir() == ["kube-apiserver.yaml"]
     proxy = yaml.safe_load(cluster.api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["config.conf"])
     assert "syncPeriod" not in proxy["iptables"]
-    assert (kubelet(cluster, "cp1"), kubelet(cluster, "w1")) == ((110, None), (77, {"GracefulNodeShutdown": False}))
+    assert (kubelet(cluster, "cp1"), kubelet(cluster, "w1")) == (
+        (110, None, 5),
+        (77, {"GracefulNodeShutdown": False}, 7),
+    )
 
 
 def test_node_that_was_left_out_follows_in_the_next_run(cluster):
     run = succeed(cluster.run("site", "--diff"))
-    assert kubelet(cluster, "w1") == (110, None)
+    assert kubelet(cluster, "w1") == (110, None, 5)
     assert {name for name, _subject in run.subjects} == {"w1"}
     assert "Not in the inventory" not in run.output
     assert not {"ChangedByHand", "SettingDiffers"} & findings(succeed(cluster.run("health")))

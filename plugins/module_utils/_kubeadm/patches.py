@@ -9,12 +9,16 @@ Sources: kubeadm's help for --experimental-patches of 1.20, kubernetes#110405 (k
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 import glob
 import json
 import os
 import re
-from collections.abc import Mapping
+import shutil
+import tempfile
+from collections.abc import Collection, Iterator, Mapping
+from functools import partial
 from typing import Any
 
 from .._common import versions
@@ -24,6 +28,7 @@ from .._common.problems import CLUSTER, Problem
 from .values import show
 
 FOLDER = "/etc/kubernetes/patches"
+KUBELET = "kubeletconfiguration"
 OF_NODE = "kubeletconfigurationzz-kubeadm-ha+merge.json"
 """It has ``cluster_node_kubelet_configuration``. kubeadm applies the files in the order of their names."""
 
@@ -100,9 +105,28 @@ def node_changes(fields: Mapping[str, Any]) -> list[Change]:
     return _written(OF_NODE, fields) if fields else _removed(OF_NODE)
 
 
+def removal(names: Collection[str]) -> list[Change]:
+    """The changes after which the folder lacks these patches. Their diffs have no content."""
+    paths = [path for path in sorted(glob.glob(f"{FOLDER}/*")) if os.path.basename(path) in names]
+    return [Change(path, "there", "removed", partial(os.unlink, path)) for path in paths]
+
+
+@contextlib.contextmanager
+def without(names: Collection[str]) -> Iterator[str]:
+    """A folder with all other patches of this host."""
+    if not removal(names):
+        yield FOLDER
+        return
+    with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as folder:
+        yield shutil.copytree(FOLDER, f"{folder}/patches", ignore=lambda _folder, _files: names)
+
+
+def text_of(content: Any) -> str:
+    return content if isinstance(content, str) else json.dumps(content, indent=2, sort_keys=True) + "\n"
+
+
 def _written(name: str, content: Any) -> list[Change]:
-    text = content if isinstance(content, str) else json.dumps(content, indent=2, sort_keys=True) + "\n"
-    return file_change(f"{FOLDER}/{name}", text, 0o600)
+    return file_change(f"{FOLDER}/{name}", text_of(content), 0o600)
 
 
 def _removed(name: str) -> list[Change]:
@@ -120,9 +144,9 @@ def have_path(target: str, path: str, folder: str = FOLDER) -> bool:
     return any(path in re.findall(r"/[^\s'\",}]+", text) for text in _texts(target, folder))
 
 
-def kubelet_fields(folder: str = FOLDER) -> list[str]:
+def kubelet_fields(folder: str = FOLDER, target: str = KUBELET) -> list[str]:
     """The words in this host's patches of the kubelet that can be names of fields."""
-    texts = _texts("kubeletconfiguration", folder)
+    texts = _texts(target, folder)
     return sorted({name for text in texts for name in re.findall(r"(?:(?<=[\s'\"]/)|\b(?=\w+['\"]? *:))\w+", text)})
 
 

@@ -16,7 +16,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 VARIABLE = "cluster_removed_settings"
 
 _PODS = "|".join(SECTIONS)
-_FORM = re.compile(rf"({_PODS}|etcd) --[a-z0-9-]+|({_PODS}) volume [a-z0-9-]+|(kubelet|kube-proxy) [a-z][\w./-]*")
+_FORMS = (
+    rf"({_PODS}|etcd) --[a-z0-9-]+",
+    rf"({_PODS}) volume [a-z0-9-]+",
+    r"(kubelet|kube-proxy) [a-z][\w./-]*",
+    r"patch [\w.+-]+",
+)
 
 # Stored data, tokens or running pods depend on these. A program can start without them, so no rollback would help.
 _ESSENTIAL = (
@@ -38,7 +43,11 @@ _OF_KUBEADM = (
 
 
 def is_removable(name: str) -> bool:
-    return not any(re.fullmatch(pattern, name) for pattern in (*_ESSENTIAL, *_OF_KUBEADM))
+    return not is_essential(name) and not is_of_kubeadm(name)
+
+
+def is_essential(name: str) -> bool:
+    return any(re.fullmatch(pattern, name) for pattern in _ESSENTIAL)
 
 
 def is_of_kubeadm(name: str) -> bool:
@@ -47,7 +56,7 @@ def is_of_kubeadm(name: str) -> bool:
 
 def check(variable: str, names: list[Any]) -> Iterator[Problem]:
     for name in names:
-        if not isinstance(name, str) or not _FORM.fullmatch(name):
+        if not isinstance(name, str) or not any(re.fullmatch(form, name) for form in _FORMS):
             found = show(name.partition("=")[0] + "=…" if isinstance(name, str) and "=" in name else name)
             expected = "a name such as `kube-apiserver --event-ttl` or `kubelet featureGates.NodeSwap`"
             yield invalid_variable(variable, found, expected, "Write it as the plan does, without its value.")

@@ -164,6 +164,7 @@ class Observation:
         backup: see ``installed.look``.
         releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
         certificate_timer: see ``observe`` in ``_renewal/installed.py``.
+        patch_files: see ``patch_files.observe``.
         coredns: see ``observe`` in ``_coredns/installed.py``.
         manifests: see ``observe`` in ``_manifests/record.py``.
         offline: what it has of a bundle; see ``_offline.state.look``. Empty without one.
@@ -227,6 +228,7 @@ class Observation:
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
     certificate_timer: Mapping[str, Any] = field(default_factory=dict)
+    patch_files: Mapping[str, Any] = field(default_factory=dict)
     coredns: Mapping[str, Any] = field(default_factory=dict)
     manifests: Mapping[str, Any] = field(default_factory=dict)
     backup: Mapping[str, Any] = field(default_factory=dict)
@@ -276,7 +278,8 @@ class Observation:
             "health": health and Host.from_dict(health["host"]),
             "cluster_health": health and health["cluster"] and Cluster.from_dict(health["cluster"]),
             "cluster_health_error": health and health["error"],
-            **{name: result.get(name) for name in ("certificate_timer", "coredns", "manifests")},  # new in 1.2
+            # Release 1.1 does not return these.
+            **{name: result.get(name) for name in ("certificate_timer", "coredns", "manifests", "patch_files")},
             "repeated": health and health.get("repeated"),  # release 1.1 does not return it
             **dict.fromkeys((*_OF_API, "api_error", "api_forbids", "init_phases", "etcd_record")),
             "api_answers": api and api["answers"],

@@ -12,44 +12,43 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.records import described
 
-from ..._subjects.control_plane import ownership
+from ..._subjects.control_plane import former_patches, ownership
 from . import build, checks
 
 
-def decide(run: checks.Run) -> ownership.Decision:
-    """A repair or a restore leaves this to the next site.yml."""
-    details, effective = run.wanted.details, run.effective
+def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
+    """Also return the ConfigMap with the record ``during`` and ``after`` the changes, unless it stays as it is."""
+    details, cluster = run.wanted.details, run.source.settings
     if details.recovers or run.is_between_versions or not run.plan.api_host:
-        record = run.source.settings.get("record", {})
-        return ownership.Decision(during=record, after=record)
-    cluster = run.source.settings
-    if run.doing(phases.RESUME) and not cluster.get("record"):
+        return ownership.Decision(), {}  # the next site.yml does it
+    record = cluster.get("record", {})
+    if run.doing(phases.RESUME) and not record:
         cluster = {}  # the interrupted kubeadm init has stored the settings of this inventory
-    kubelets = {node.kubelet.get("configuration", "") for node in build.joined(run.plan, run.nodes).values()}
-    is_complete = not effective.absent()
-    return ownership.decide(
+    nodes = build.joined(run.plan, run.nodes)
+    made = ownership.decide(
         details.applied,
-        effective.applied,
+        run.effective.applied,
         cluster,
         details.removed_settings,
-        is_complete=is_complete,
-        kubelets=kubelets,
+        is_complete=not run.effective.absent() and run.wanted.scope >= run.wanted.control_plane,
+        kubelets={node.kubelet.get("configuration", "") for node in nodes.values()},
     )
+    joining = {*build.joining(run.plan), *run.doing(phases.INITIALISE, phases.RESUME)}
+    written = str(record.get("patches", "")).split()
+    made.patches = former_patches.decide(details.patches, nodes, joining, written, details.removed_settings)
 
-
-def records(run: checks.Run) -> dict[str, Document]:
-    made = run.plan.ownership
-    if made.during == made.after == run.source.settings.get("record", {}):
-        return {}
-    return {
-        "during": described(constants.SETTINGS_RECORD, made.during),
-        "after": described(constants.SETTINGS_RECORD, made.after),
-    }
+    of_patches = {"patches": " ".join(made.patches.record)} if made.patches.record else {}
+    records: dict[str, Document] = {"during": {**made.during, **of_patches}, "after": {**made.after, **of_patches}}
+    if records["during"] == records["after"] == record:
+        return made, {}
+    return made, {moment: described(constants.SETTINGS_RECORD, content) for moment, content in records.items()}
 
 
 def lines(plan: build.Plan, unwanted: Collection[str]) -> Iterator[str]:
     changing = {difference.setting for difference in plan.settings.differences}
-    if kept := [name for name in plan.ownership.foreign if name not in changing]:
+    if kept := [
+        name for name in (*plan.ownership.foreign, *sorted(plan.ownership.patches.kept)) if name not in changing
+    ]:
         yield f"Not in the inventory, and kept: {', '.join(kept)}"
     # The differences name a volume by its path.
     if idle := [name for name in unwanted if name not in changing and " volume " not in name]:

@@ -83,9 +83,8 @@ def make(
     plan.network = run.source.network
     plan.has_network_objects = bool(wanted.network_objects) or wanted.network == pod_network.BRIDGE
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
-    plan.ownership = own_settings.decide(run)
+    plan.ownership, plan.records = own_settings.decide(run)
     plan.refusals += plan.ownership.errors
-    plan.records = own_settings.records(run)
     plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
     # A repair does not continue a change of the mode.
     movable = {} if wanted.details.recovers and not plan.settings.kube_proxy else build.joined(plan, run.nodes)
@@ -220,7 +219,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_kubespray_proxy": host in plan.unused_proxies,
         "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
         "plan_renewal": step.role == build.CONTROL_PLANE and has_renewal,
-        "plan_settings_record": is_node and plan.records,
+        "plan_settings_record": plan.records,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
         "plan_uncordon": is_node and step.node_name in plan.cordoned,
@@ -356,6 +355,7 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         else "",
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
+        "removed_patches": plan.ownership.patches.removed.get(host, []),
         "settings_parts": plan.settings.parts(host),
         "firewall": _firewall(wanted, seen, plan, host),
         "former_endpoint": plan.move.kept(host),

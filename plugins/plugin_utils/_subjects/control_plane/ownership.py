@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.secrecy impor
 
 from ..._input import setting_names
 from ..._input.wanted import APPLIED
-from . import settings
+from . import former_patches, settings
 
 Variables = Mapping[str, Any]
 Record = dict[str, list[Variables]]
@@ -45,6 +45,7 @@ class Decision:
     foreign: list[str] = field(default_factory=list)
     during: Record = field(default_factory=dict)
     after: Record = field(default_factory=dict)
+    patches: former_patches.Decision = field(default_factory=former_patches.Decision)
     errors: list[Problem] = field(default_factory=list)
 
     def with_removed(self, others: settings.Removed) -> settings.Removed:
@@ -56,6 +57,7 @@ class Decision:
             volumes={pod: {*others.volumes.get(pod, ()), *names(f"{pod} volume ")} for pod in SECTIONS},
             kubelet={*others.kubelet, *names("kubelet ")},
             kube_proxy=names("kube-proxy "),
+            patches=self.patches.removed,
         )
 
 

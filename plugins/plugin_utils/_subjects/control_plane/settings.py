@@ -34,6 +34,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     missing_names,
     mounts_by_hand,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.patches import KUBELET
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, arguments, find, show
 
 from ..._input.documents import ManifestLoader
@@ -75,12 +76,18 @@ class Removed:
         volumes: the same.
         kubelet: fields of its configuration, such as ``featureGates.NodeSwap``.
         kube_proxy: the same.
+        patches: their file names, by host.
     """
 
     flags: Mapping[str, Collection[str]] = field(default_factory=dict)
     volumes: Mapping[str, Collection[str]] = field(default_factory=dict)
     kubelet: Collection[str] = ()
     kube_proxy: Collection[str] = ()
+    patches: Mapping[str, Collection[str]] = field(default_factory=dict)
+
+    def patches_of(self, host: str, *targets: str) -> dict[str, Difference]:
+        names = (name for name in self.patches.get(host, ()) if name.startswith(targets))
+        return {name: Difference(f"patch {name}", "applied", NONE) for name in names}
 
     def applied(self, cluster: Mapping[str, Any]) -> Document:
         """A ClusterConfiguration without them."""
@@ -207,7 +214,7 @@ def decide(
     configuration, kubelet = variables["cluster_configuration"], variables["cluster_kubelet_configuration"]
     _control_planes(made, configuration, recorded, nodes, etcd_endpoints, removed, files or {}, complete=complete)
     made.refusals += _other_version(version, made.cluster) or rejected_flags(version, nodes.values())
-    _kubelets(made, kubelet, version, recorded, nodes, patches, of_nodes or {}, removed.kubelet)
+    _kubelets(made, kubelet, version, recorded, nodes, patches, of_nodes or {}, removed)
     if complete:  # its pods restart on all nodes
         _kube_proxy(made, variables["cluster_kube_proxy_configuration"], recorded, removed.kube_proxy)
     return made
@@ -226,7 +233,9 @@ def _control_planes(
 ) -> None:
     before, named = load(recorded.get("cluster", "")), _sections(configuration)
     etcd = etcd_fields(configuration) if find(before, "etcd.local") else {}
-    if not before or not (named or etcd or any((*removed.flags.values(), *removed.volumes.values()))):
+    if not before or not (
+        named or etcd or removed.patches or any((*removed.flags.values(), *removed.volumes.values()))
+    ):
         return
     after = with_sections(removed.applied(before), configuration)
     after = combined(after, {"etcd": _converted(before, etcd["etcd"])}) if etcd else after
@@ -254,6 +263,7 @@ def _control_planes(
         # A removed flag that kubeadm also writes itself is still in the manifest, with kubeadm's value.
         surplus = {one.setting for one in added_by_hand(after, look.control_plane)} if taken else set()
         own += [one for one in taken if " --" not in one.setting or one.setting in surplus]
+        own += removed.patches_of(host, *SECTIONS).values()
         if look.control_plane and not own:
             paths = (path for path, digest in files.items() if look.security.files.get(path) != digest)
             paths = (path for path in paths if not audit_policy.is_former(look, path))
@@ -420,13 +430,13 @@ def _kubelets(
     nodes: Mapping[str, Observation],
     patches: Mapping[str, Mapping[str, Any]],
     of_nodes: Mapping[str, Mapping[str, Any]],
-    removed: Collection[str],
+    removed: Removed,
 ) -> None:
     if not recorded:
         return
     before = load(recorded.get("kubelet", ""))
     named = {name: value for name, value in named.items() if name not in _NOT_APPLIED}
-    rest, gone = _without(before, removed, "kubelet ")
+    rest, gone = _without(before, removed.kubelet, "kubelet ")
     shared = combined(rest, named)
     new = changes(before, named, "kubelet ")
     texts = ((look.kubelet.get("configuration", ""), of_nodes.get(host, {})) for host, look in nodes.items())
@@ -437,19 +447,22 @@ def _kubelets(
         made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": dump(shared)}))
     for host, look in sorted(nodes.items()):
         text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")
-        if not text or not (named or own or kept or removed) or damage(text):
+        files = removed.patches_of(host, KUBELET)
+        if not text or not (named or own or kept or removed.kubelet or files) or damage(text):
             continue
         present, former = load(text), json.loads(kept or "{}")
-        # A field that the node no longer has for itself gets the value of all nodes again.
-        after = {name: value for name, value in present.items() if name not in former}
-        after |= {name: shared[name] for name in former if name in shared}
         # A patch of kubeadm has precedence on its host.
         patched = _patched(patches.get(host, {}))
-        unpatched = [name for name in removed if name.partition(".")[0] not in patched]
+        # A field that the node no longer has for itself gets the value of all nodes again.
+        reverted = {name for file in files for name in look.patch_files[file]["sets"]} - {*patched, *_NOT_APPLIED}
+        reverted |= {*former}
+        after = {name: value for name, value in present.items() if name not in reverted}
+        after |= {name: shared[name] for name in sorted(reverted) if name in shared}
+        unpatched = [name for name in removed.kubelet if name.partition(".")[0] not in patched]
         after = _without(after, unpatched, "kubelet ")[0]
         after = combined(combined(after, {name: value for name, value in named.items() if name not in patched}), own)
-        found = changes(present, after, "kubelet ")
-        dropped = (one for one in kubelet_changes(after, present, former) if one.found == NONE)
+        found = [*files.values(), *changes(present, after, "kubelet ")]
+        dropped = (one for one in kubelet_changes(after, present, sorted(reverted)) if one.found == NONE)
         found += [Difference(f"kubelet {one.setting}", one.wanted, NONE) for one in dropped]
         of_node = {one.setting for one in (*found, *_without(own, unpatched, "kubelet ")[1])}
         found += [one for one in _without(present, unpatched, "kubelet ")[1] if one.setting not in of_node]

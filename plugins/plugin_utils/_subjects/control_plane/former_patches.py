@@ -1,0 +1,74 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which patches leave a host, because its ``cluster_patches`` no longer has them. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.patch_files import digest
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
+from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.secrecy import has_secret
+
+from ..._input import setting_names
+from ..._state.observation import Observation
+
+
+@dataclass
+class Decision:
+    """``removed`` has file names by host. ``record`` has the digests of the patches that joins have written."""
+
+    removed: dict[str, list[str]] = field(default_factory=dict)
+    kept: set[str] = field(default_factory=set)
+    record: list[str] = field(default_factory=list)
+
+
+def decide(
+    wanted: Mapping[str, Mapping[str, Any]],
+    nodes: Mapping[str, Observation],
+    joining: Collection[str],
+    record: Collection[str],
+    unwanted: Collection[str],
+) -> Decision:
+    """``wanted`` is ``cluster_patches`` by host, and ``unwanted`` is ``cluster_removed_settings``."""
+    new = {(name, patches.text_of(content)) for host in joining for name, content in wanted.get(host, {}).items()}
+    # An exported inventory lacks a patch that looks like a secret, and must not remove it.
+    made = Decision(
+        record=sorted({*record, *(digest(name, text.encode()) for name, text in new if not has_secret(text))})
+    )
+    for host, node in nodes.items():
+        named = wanted.get(host, {})
+        for name in sorted(node.patch_files.keys() - named.keys()):
+            if not node.control_plane and not name.startswith(patches.KUBELET):
+                continue  # it has no effect on a worker
+            is_own = node.patch_files[name]["digest"] in record and not _may_have_moved(name, named, node)
+            if (is_own or f"patch {name}" in unwanted) and _is_removable(name, node):
+                made.removed.setdefault(host, []).append(name)
+            else:
+                made.kept.add(f"patch {name}")
+    return made
+
+
+def _target(name: str) -> str:
+    return next(target for target in patches.TARGETS if name.startswith(target))
+
+
+def _may_have_moved(name: str, named: Mapping[str, Any], node: Observation) -> bool:
+    """A new or changed patch reaches a host only when it joins."""
+    return any(
+        node.patch_files.get(other, {}).get("digest") != digest(other, patches.text_of(content).encode())
+        for other, content in named.items()
+        if other.startswith(_target(name))
+    )
+
+
+def _is_removable(name: str, node: Observation) -> bool:
+    """A patch of etcd can mount its data. The add-ons belong to no host."""
+    target, names = _target(name), node.patch_files[name]["sets"]
+    if target == patches.KUBELET:
+        return not any(setting_names.is_essential(f"kubelet {setting}") or setting == "resolvConf" for setting in names)
+    return target in SECTIONS and not any(setting_names.is_essential(f"{target} --{flag}") for flag in names)
