@@ -16,7 +16,7 @@ from .discovery import Discovery
 MANAGER = "kubeadm.ha"
 APPLY = f"fieldManager={MANAGER}&force=true"
 # The server sets these fields, so they are not compared.
-_BOOKKEEPING = ("managedFields", "resourceVersion", "generation", "uid", "creationTimestamp", "selfLink")
+BOOKKEEPING = ("managedFields", "resourceVersion", "generation", "uid", "creationTimestamp", "selfLink")
 # kubectl apply stores the whole object in this annotation.
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 # Statuses that concern one object only. Up to 1.25, the status for an unknown field is 500.
@@ -104,9 +104,7 @@ class Objects:
             self._unestablished.append(wanted)
 
     def _apply(self, wanted: Document, query: str, *, dry_run: bool) -> Document:
-        """The object after the change."""
-        path = f"{self._discovery.path(wanted)}?{query}" + ("&dryRun=All" if dry_run else "")
-        return self._api.request("PATCH", path, sent(wanted), "application/apply-patch+yaml")
+        return send(self._api, self._discovery.path(wanted), wanted, query, dry_run=dry_run)
 
     def _waits_for_others(self, wanted: Document) -> bool:
         """Whether its kind or its namespace is one of the objects, and does not exist yet."""
@@ -124,6 +122,12 @@ class Objects:
 
         if not wait.result(is_served, ESTABLISHED_SECONDS, 0.2):
             raise RequestFailed(f"not Established after {ESTABLISHED_SECONDS:.0f} s", 404)
+
+
+def send(api: kube_api.KubeApi, path: str, wanted: Document, query: str, *, dry_run: bool) -> Document:
+    """Apply one object, and return it after the change."""
+    query += "&dryRun=All" if dry_run else ""
+    return api.request("PATCH", f"{path}?{query}", sent(wanted), "application/apply-patch+yaml")
 
 
 def in_order(objects: Iterable[Document]) -> list[Document]:
@@ -144,7 +148,7 @@ def normalized(found: Document | None) -> str:
     """An object as text without its status and the fields that the server sets; empty for None."""
     if found is None:
         return ""
-    metadata = {key: value for key, value in found["metadata"].items() if key not in _BOOKKEEPING}
+    metadata = {key: value for key, value in found["metadata"].items() if key not in BOOKKEEPING}
     document = {key: value for key, value in found.items() if key != "status"}
     return json.dumps({**document, "metadata": metadata}, indent=2, sort_keys=True) + "\n"
 

@@ -145,8 +145,8 @@ class Change:
 
     def _send(self, manifest: Manifest, wanted: Document, path: str, *, dry_run: bool) -> Document:
         # With a shared field manager, a partial object would drop the fields that another entry has set.
-        query = f"fieldManager={apply.MANAGER}-{manifest.name}&force=true" + ("&dryRun=All" if dry_run else "")
-        return self._api.request("PATCH", f"{path}?{query}", apply.sent(wanted), "application/apply-patch+yaml")
+        query = f"fieldManager={apply.MANAGER}-{manifest.name}&force=true"
+        return apply.send(self._api, path, wanted, query, dry_run=dry_run)
 
     def _create_namespace(self, name: str) -> None:
         if not self._check_mode and not self._api.find(f"{_NAMESPACES}/{name}"):

@@ -15,6 +15,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.apply import BOOKKEEPING
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Manifest
 
 from .. import charts, documents, limits, pod_network
@@ -27,8 +28,6 @@ Download = Callable[[str, str], str]
 
 _SUFFIXES = (".yaml", ".yml", ".json")
 _API_VERSION = re.compile(r"([a-z0-9.-]+/)?[a-z0-9-]+")
-# The output of kubectl get has these, and the API server would refuse them.
-_OF_SERVER = ("managedFields", "resourceVersion", "uid", "generation", "selfLink")
 _RENDER_FIRST = "Write the output of `kubectl kustomize` to a file, and name that file."
 
 
@@ -90,7 +89,7 @@ def _checked(subject: str, loaded: Sequence[Any]) -> Iterator[Document]:
     for number, document in enumerate(pod_network.flat(plain), start=1):
         here = f"{subject}, object {number}"
         _check_identity(here, document)
-        for name in _OF_SERVER:
+        for name in BOOKKEEPING:  # the output of kubectl get has them, and the API server would refuse them
             document["metadata"].pop(name, None)
         if (document["apiVersion"], document["kind"]) == ("v1", "Secret"):
             _encode_string_data(here, document)

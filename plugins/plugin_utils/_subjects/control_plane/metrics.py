@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 
+from ..._input.etcd_settings import METRICS_PORT
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
 from . import settings
@@ -32,7 +33,7 @@ class Listener(NamedTuple):
 
 # All hosts share one configuration, so it cannot have the address of a node. These programs then also accept IPv6.
 _CONTROLLER = Listener("bind-address", "0.0.0.0", "127.0.0.1")
-_ETCD = Listener("listen-metrics-urls", "http://0.0.0.0:2381", "http://127.0.0.1:2381")
+_ETCD = Listener("listen-metrics-urls", f"http://0.0.0.0:{METRICS_PORT}", f"http://127.0.0.1:{METRICS_PORT}")
 _KUBE_PROXY = Listener("metricsBindAddress", "0.0.0.0:10249", "127.0.0.1:10249")
 _KUBE_PROXY_IPV6 = Listener("metricsBindAddress", "[::]:10249", "[::1]:10249")
 

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import FI
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ..._input import pod_network
+from ..._input.etcd_settings import METRICS_PORT
 
 CODE = "Firewalld"
 # How much a host needs something: without it the build fails, a part of the cluster does not work, or only some
@@ -85,7 +86,7 @@ def needed(duties: Duties) -> dict[str, int]:
 
 def _of_metrics(duties: Duties) -> Iterator[str]:
     if duties.etcd_ports:
-        yield "2381/tcp"
+        yield f"{METRICS_PORT}/tcp"
     if duties.api_server:
         yield from ("10257/tcp", "10259/tcp")  # the controller manager and the scheduler
     if duties.network:
