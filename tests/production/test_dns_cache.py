@@ -11,7 +11,7 @@ from charts import kubectl
 from kubelab.settings import HOSTS
 from name_servers import answering, resolver
 from restores import Cluster
-from support import eventually, findings, host, import_images, succeed
+from support import eventually, findings, host, import_images, lab, succeed
 
 IMAGES = sorted(Path(os.environ.get("ADDONS", "")).glob("node-local-dns/*.tar"))
 SERVICE = "kubernetes.default.svc.cluster.local"
@@ -30,6 +30,7 @@ def leftovers(name):
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
+    lab("up", "cp1", "w1")  # the name servers listen in its network
     with answering("192.0.2.2") as server:
         built = Cluster(
             tmp_path_factory.mktemp("cache"),

@@ -12,7 +12,7 @@ from charts import PASSWORD, sample
 from name_servers import answering, resolver
 from release import older_release, upgrade_target
 from restores import Cluster
-from support import ROOT, host, succeed
+from support import ROOT, host, lab, succeed
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.variables import VARIABLES
 from inventories import load
@@ -55,6 +55,7 @@ def on_the_lab(site, worker, forwarder):
 
 @pytest.mark.parametrize(("site", "worker"), [("company", "w1"), ("home", "cp3"), ("research", "gpu1")])
 def test_site_works_after_its_build_an_upgrade_and_a_restore(site, worker, tmp_path):
+    lab("up", "cp1", "w1")  # the name servers listen in its network
     with answering("192.0.2.1") as forwarder:
         groups = {"control_plane": ["cp1"], "workers": ["w1"]}
         cluster = Cluster(tmp_path, groups, **on_the_lab(site, worker, forwarder)).empty()

@@ -25,6 +25,7 @@ WILDCARD = 'template IN A {\n    answer "shop.apps.example. 60 IN A 192.0.2.3"\n
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
+    lab("up", "cp1", "w1")  # the name servers listen in its network
     with answering("192.0.2.1") as forwarder, answering("192.0.2.2") as of_zone:
         settings = {
             "forwarders": [forwarder],
