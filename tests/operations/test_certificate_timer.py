@@ -38,7 +38,9 @@ def days_left(name):
 def test_timer_restarts_nothing_while_the_certificates_are_new():
     before = processes("cp1")
     assert f"set the timer for certificates to {SCHEDULE} UTC" in succeed(playbook(*ON)).output
-    assert succeed(playbook(*ON)).changes == set()
+    second = succeed(playbook(*ON))
+    assert second.changes == set()
+    assert "prepares it again" not in second.output
     assert "03:00:00" in host("cp1").check_output(f"systemctl list-timers {NAME}.timer")
     assert (fire("cp1"), processes("cp1")) == (0, before)
 
@@ -50,7 +52,9 @@ def test_timer_keeps_the_quorum_while_a_member_is_dead_and_playbooks_wait_for_it
     with ThreadPoolExecutor() as pool:
         ended = pool.submit(fire, "cp1")
         eventually(lambda: host("cp1").file("/var/lib/kubeadm.ha.lease").exists, "the timer has the lease")
-        assert "the timer of cp1" in playbook(*ON, "-e", "cluster_lease_wait_seconds=0").failures[0]
+        refused = playbook(*ON, "-e", "cluster_lease_wait_seconds=0")
+        assert (refused.code, refused.changes) == (2, set())
+        assert "Error: cluster: lease: found certificates.yml, which the timer of cp1 started" in refused.output
     assert (ended.result(), host("cp1").check_output("pgrep -x etcd")) == (1, member)
     lab("power-on", "cp3")
     wait_until_ready()

@@ -121,7 +121,8 @@ def state() -> dict[str, str]:
     """The state of everything that a preparation changes, by name. It is quick to read."""
     found = {name: shutil.which(name) for name in _PROGRAMS}
     paths = {path for pattern in _PATHS for path in glob.glob(pattern, recursive=True)}
-    paths -= {*glob.glob("/etc/systemd/system/kubeadm-ha-backup.*")}  # they come after the record
+    for timer in ("backup", "certificates"):  # they come after the record
+        paths -= {*glob.glob(f"/etc/systemd/system/kubeadm-ha-{timer}.*")}
     return {
         **{path: _stamp(path) for path in paths | {path for path in found.values() if path} if os.path.isfile(path)},
         **_sysctls(),
