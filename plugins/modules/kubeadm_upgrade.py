@@ -74,6 +74,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed, settings, trial
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     certificates,
@@ -167,6 +168,27 @@ def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configurati
     )
 
 
+def new_coredns_accepts_zones(
+    module: AnsibleModule, api: kube_api.KubeApi, kubeadm: Kubeadm, host: str, configuration: str
+) -> bool:
+    """kubeadm refuses plugins that it does not know, such as template. For ``cluster_coredns``, a pod tries them."""
+    coredns = installed.read(api)
+    if coredns is None or not any(name.startswith(settings.ZONES) for name in coredns.original):
+        return False
+    spec = coredns.deployment["spec"]["template"]["spec"]
+    if not dns.stays_in_upgrade(configuration, kubeadm.version.minor):
+        wanted = _VERSION.sub(f"kubernetesVersion: v{kubeadm.version}", configuration)
+        listed = kubeadm.run(["config", "images", "list"], config=init_phase.configuration(kubeadm, host, wanted))
+        if image := re.search(r"\S+/coredns:\S+", listed):  # there is none with dns.disabled
+            settings.container(spec)["image"] = image[0]
+    try:
+        trial.expect_start(api, coredns.config_map, spec, host, module.params["lock_timeout_seconds"])
+    except Refusal as refusal:
+        module.warn(str(refusal.problems[0]))
+        return False
+    return True
+
+
 def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     """Upgrade this host's control plane pods to the version, and return the module's result.
 
@@ -200,6 +222,8 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         if command[0] == "apply" and "all" not in {name.lower() for name in ignored}:
             # A single controller manager creates no pods for some time after the restart of its API server.
             ignored = [*ignored, "CreateJob"]
+            if new_coredns_accepts_zones(module, api, kubeadm, host, configuration):
+                ignored.append("CoreDNSUnsupportedPlugins")
         options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
         if dns.stays_in_upgrade(configuration, version.minor):
             options += flags(skip_phases=["addon/coredns"])
