@@ -60,7 +60,8 @@ def _changes(call: Call, plan: Mapping[str, Any]) -> Iterator[tuple[str, bytes |
     yield from ((name, None) for name in deleted)
     for name, value in below("minions/"):
         if name.partition("/")[2] in returning:
-            yield name, objects.as_unregistered(value) if objects.is_readable(value) else None
+            is_of_cloud = name.partition("/")[2] in plan.get("cloud_nodes", ())
+            yield name, objects.as_unregistered(value, is_of_cloud=is_of_cloud) if objects.is_readable(value) else None
     for wanted in ("configmaps/kube-system/kube-proxy", "configmaps/kube-public/cluster-info"):
         for name, value in below(wanted):
             if name == wanted:  # kubeadm creates it again if it cannot be read here

@@ -19,6 +19,7 @@ _MAGIC = b"k8s\0"
 _RAW, _METADATA, _SPEC, _DATA, _STATUS, _LABELS = 2, 1, 2, 2, 3, 11
 _TAINTS, _ADDRESSES, _NODE_INFO = 5, 5, 7
 _UNREACHABLE = b"node.kubernetes.io/unreachable"
+_PROVIDER_ID, _UNINITIALISED = 3, b"node.cloudprovider.kubernetes.io/uninitialized"
 _ROLES = (b"node-role.kubernetes.io/control-plane", b"node-role.kubernetes.io/master")
 
 
@@ -64,7 +65,7 @@ def image_of_daemon_set(value: bytes) -> str:
     return b"".join(_at(value, _SPEC, 2, _SPEC, 2, 2)[:1]).decode()
 
 
-def as_unregistered(value: bytes) -> bytes:
+def as_unregistered(value: bytes, *, is_of_cloud: bool = False) -> bytes:
     """A Node that is not Ready, and has no address, version or role. It keeps its pods, subnet, labels and taints.
 
     It also keeps its capacity. Without one, a kubelet that starts would refuse all its pods, also the static ones.
@@ -73,10 +74,18 @@ def as_unregistered(value: bytes) -> bytes:
         value = _changed(value, (_STATUS, number), lambda _old: None)
     value = _changed(value, (_STATUS, 4, 2), lambda condition: b"Unknown" if condition == b"True" else condition)
     # The controller manager sets and removes this taint, but the scheduler can be faster.
-    if _UNREACHABLE not in dict(_pairs(value, _SPEC, _TAINTS)):
-        taint = _field(_TAINTS, _field(1, _UNREACHABLE) + _field(3, b"NoSchedule"))
-        value = _changed(value, (_SPEC,), lambda spec: spec + taint)
+    value = _tainted(value, _UNREACHABLE)
+    if is_of_cloud and any(_at(value, _SPEC, _PROVIDER_ID)):
+        # A cloud controller manager gives such a node its addresses at once, and any other only every five minutes.
+        value = _tainted(value, _UNINITIALISED, b"true")
     return _changed(value, (_METADATA, _LABELS), lambda pair: None if protobuf.message(pair)[1] in _ROLES else pair)
+
+
+def _tainted(node: bytes, key: bytes, value: bytes = b"") -> bytes:
+    if key in dict(_pairs(node, _SPEC, _TAINTS)):
+        return node
+    taint = _field(_TAINTS, _field(1, key) + _field(2, value) + _field(3, b"NoSchedule"))
+    return _changed(node, (_SPEC,), lambda spec: spec + taint)
 
 
 def with_server(value: bytes, server: str) -> bytes:

@@ -457,6 +457,12 @@ class Inventory:
         """``cluster_node_name`` by host, if it is set."""
         return self._by_host("cluster_node_name", self._all_with_kubelet)
 
+    def _gets_addresses_from_cloud(self, host: str) -> bool:
+        names = ["cluster_join_configuration"]
+        if host in self.groups["control_plane"]:
+            names.append("cluster_init_configuration")
+        return any(kubeadm_input.gets_addresses_from_cloud(self.value(host, name)) for name in names)
+
     def _by_host(self, name: str, hosts: Collection[str]) -> dict[str, Any]:
         found = {host: self.value(host, name) for host in hosts}
         return {host: value for host, value in found.items() if value}
@@ -520,6 +526,7 @@ class Inventory:
             backup=bool(cluster["cluster_backup"]),
             backup_digest=backup.complete(cluster["cluster_backup"])["digest"] if cluster["cluster_backup"] else "",
             dead=self.dead,
+            cloud_hosts=frozenset(filter(self._gets_addresses_from_cloud, self.with_kubelet)),
             removed_settings=tuple(cluster["cluster_removed_settings"]),
             warnings=(
                 *kubeadm_input.warnings(cluster),

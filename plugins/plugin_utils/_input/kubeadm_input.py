@@ -250,3 +250,9 @@ def _networks(text: Any) -> list[ipaddress.IPv4Network | ipaddress.IPv6Network]:
         return [ipaddress.ip_network(part.strip()) for part in str(text or "").split(",") if part]
     except ValueError:
         return []
+
+
+def gets_addresses_from_cloud(configuration: Any) -> bool:
+    """Whether a node with this InitConfiguration or JoinConfiguration registers no address itself."""
+    flags = dict(arguments(find(configuration, "nodeRegistration.kubeletExtraArgs")))
+    return flags.get("cloud-provider") == "external" and "node-ip" not in flags

@@ -92,6 +92,7 @@ class Details:
     first: str = ""
     warnings: tuple[Problem, ...] = ()
     removed_settings: tuple[str, ...] = ()
+    cloud_hosts: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)

@@ -148,6 +148,7 @@ def result(made: Restore, now: float, variables: Mapping[str, Any]) -> dict[str,
             "addons": made.configuration.managed_addons(),
             "has_other_ca": {*source.authorities} != {made.keys.ca},
             "deleted_nodes": made.deleted,
+            "cloud_nodes": sorted(hosts[host]["name"] for host in hosts.keys() & wanted.details.cloud_hosts),
             "returning_nodes": sorted(source.nodes.keys() - staying - {*made.deleted}),
         },
     }
