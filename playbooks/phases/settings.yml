@@ -10,6 +10,7 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
       changed_when: false # the record is for the next run
+      failed_when: false # a full etcd takes no write until this run has raised its quota
       when: not ansible_check_mode and groups.plan_initialise is not defined
 
 - name: Update the etcd endpoints of the API servers, one at a time

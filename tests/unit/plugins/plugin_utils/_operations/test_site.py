@@ -174,6 +174,7 @@ def test_return_value_for_a_host() -> None:
         "node_ip": "",
         "resolv_conf": "",
         "kubelet_configuration": "",
+        "removed_patches": [],
         "settings_parts": [],
         "firewall": {},
         "etcd_folder": "",
