@@ -83,7 +83,9 @@ def test_any_text_is_a_token_or_an_error(text: str) -> None:
     try:
         assert str(join_tokens.parse_token(text)) == text
     except ValueError as refused:
-        assert len(text) < 8 or text not in str(refused)
+        with pytest.raises(ValueError, match="BootstrapToken") as of_same_length:
+            join_tokens.parse_token("?" * len(text))
+        assert str(refused) == str(of_same_length.value)
 
 
 def test_token_with_a_line_end_is_an_error() -> None:

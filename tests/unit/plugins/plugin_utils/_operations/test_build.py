@@ -16,7 +16,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from hypothesis import assume, given
+from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
@@ -321,6 +321,8 @@ def test_different_cas_are_an_error_with_all_hosts(situation: Situation) -> None
     assert all(ca[:19] in told[0].found for ca in {*own.values(), *published})
 
 
+# The plan refuses most of these situations. Hypothesis draws until it has enough others.
+@settings(suppress_health_check=[HealthCheck.filter_too_much, HealthCheck.too_slow])
 @given(situations(COHERENT, grown=True))
 def test_members_never_join_again(situation: Situation) -> None:
     made = situation.make()
