@@ -10,6 +10,11 @@ import pytest
 from release_tools import ARCHIVE, ROOT, run
 
 
+@pytest.fixture(scope="session", autouse=True)
+def tools() -> None:
+    run(ROOT, "make", "release-tools")
+
+
 @pytest.fixture(scope="session")
 def clone(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A clone with the commit of a release, and the release file."""

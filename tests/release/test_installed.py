@@ -11,6 +11,8 @@ from support import host, lab
 
 pytestmark = pytest.mark.state("empty")
 
+PROCESSES = "systemctl show --property MainPID kubelet containerd"
+
 
 def install(folder, source, unknown=None):
     """Return a function that runs a playbook of this installation, outside of each clone and without an ansible.cfg."""
@@ -40,7 +42,7 @@ def test_it_builds_a_cluster(clone, cluster, tmp_path, source):
     cluster.expect_new_pods()
 
 
-@pytest.mark.parametrize("release", ["72960d4", "9a8a4ced"])
+@pytest.mark.parametrize("release", ["72960d4", "9a8a4ced", "fbac968f"])
 def test_earlier_cluster_keeps_its_containers_and_its_snapshot_restores(clone, cluster, tmp_path, release):
     earlier = install(tmp_path / "earlier", f"git+file://{clone},{release}", unknown=r"cluster_helm_\w+")
     present, owner = install(tmp_path / "present", clone / ARCHIVE), cluster.owner
@@ -49,7 +51,10 @@ def test_earlier_cluster_keeps_its_containers_and_its_snapshot_restores(clone, c
     earlier(cluster, "snapshot", snapshot_public_key=owner.public, snapshot_directory=str(owner.folder / "kept"))
     cluster.write("later")
     running = set(host(cluster.nodes[0]).check_output("crictl ps --quiet").split())
+    services = host("cp1").check_output(PROCESSES)
     present(cluster, "site")
+    if release == "fbac968f":
+        assert host("cp1").check_output(PROCESSES) == services
     assert len(running) >= 5
     assert running <= set(host(cluster.nodes[0]).check_output("crictl ps --quiet").split())
 
