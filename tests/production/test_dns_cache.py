@@ -1,27 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """NodeLocal DNSCache. ADDONS names a folder with its image in node-local-dns/*.tar."""
 
-import os
 import re
 import urllib.request
-from pathlib import Path
 
 import pytest
 from charts import kubectl
+from dns_cache import IMAGES, add_interfaces
 from kubelab.settings import HOSTS
 from name_servers import answering, resolver
 from restores import Cluster
 from support import eventually, findings, host, import_images, lab, succeed
 
-IMAGES = sorted(Path(os.environ.get("ADDONS", "")).glob("node-local-dns/*.tar"))
 SERVICE = "kubernetes.default.svc.cluster.local"
 pytestmark = [pytest.mark.state("empty"), pytest.mark.skipif(not IMAGES, reason="needs ADDONS=DIR with node-local-dns")]
-
-
-def add_interfaces(cluster):
-    """The cache takes an interface that exists. Some kernels cannot create its dummy interface."""
-    for name in cluster.nodes:
-        host(name).check_output("ip link add nodelocaldns type dummy || ip link add nodelocaldns type bridge")
 
 
 def leftovers(name):
@@ -39,7 +31,7 @@ def cluster(tmp_path_factory):
             cluster_coredns={"zones": {"corp.example": [server]}},
         ).empty()
         import_images(built.nodes, IMAGES)
-        add_interfaces(built)
+        add_interfaces(built.nodes)
         succeed(built.run("site"))
         yield built
 
@@ -75,7 +67,7 @@ def test_running_pod_resolves_names_after_the_removal(cluster, resolve):
 
 
 def test_reset_leaves_nothing_that_takes_the_queries_of_the_next_cluster(cluster):
-    add_interfaces(cluster)
+    add_interfaces(cluster.nodes)
     succeed(cluster.run("site"))
     eventually(lambda: "skip conntrack" in leftovers("w1"), "the cache has its rules")
     host("w1").check_output("systemctl stop kubelet && pkill -KILL -x node-cache")

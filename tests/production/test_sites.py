@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The three whole sites in inventories/sites are built on two nodes, upgraded and restored.
 
-The pod network is the lab's, which STACK chooses. The lab's own chart takes the place of each chart.
+The pod network is the lab's, which STACK chooses. The lab's own chart takes the place of each chart. The DNS cache runs
+if ADDONS has its image. The company and the research cluster are behind an air gap.
 """
 
 import json
 
 import cloud
+import dns_cache
 import pytest
+import sites
 from charts import PASSWORD, sample
+from kubelab import firewall
 from name_servers import answering, resolver
 from release import older_release, upgrade_target
 from restores import Cluster
@@ -23,7 +27,6 @@ pytestmark = pytest.mark.state("empty", older=True)
 LEFT_OUT = {
     "cluster_calico_mode",
     "cluster_control_plane_endpoint",
-    "cluster_dns_cache",
     "cluster_external_endpoint",
     "cluster_host_services",
     "cluster_kernel_modules",
@@ -39,6 +42,8 @@ def on_the_lab(site, worker, forwarder):
     names = VARIABLES.keys() - LEFT_OUT
     given = json.loads(json.dumps(inventory.values(worker, names) | inventory.values("cp1", names)))
     given["cluster_coredns"]["forwarders"] = [forwarder]
+    if not dns_cache.IMAGES:
+        given.pop("cluster_dns_cache", None)
     (chart,) = given["cluster_charts"]
     given["cluster_charts"] = [
         sample({"image": older_release().image("pause")}, once="once" in chart, early="early" in chart)
@@ -53,25 +58,50 @@ def on_the_lab(site, worker, forwarder):
     return given
 
 
+def put_behind_air_gap(cluster, bundle, forwarder):
+    cluster.variables |= {"cluster_bundle": str(bundle), "bundle_systems": ["debian-12"]}
+    mirrors = sites.registry(*dns_cache.IMAGES)
+    upgrade = {"cluster_kubernetes_version": upgrade_target(), "bundle_upgrade_from": older_release().version}
+    succeed(cluster.run("bundle", **mirrors))
+    succeed(cluster.run("bundle", **mirrors, **upgrade))
+    lab("imitate", "no-images", *cluster.nodes)
+    lab("imitate", "air-gap", *cluster.nodes)
+    firewall.spare_udp_port(forwarder.partition(":")[2])
+
+
+def expect_answer_of_forwarder(cluster):
+    has_cache = "cluster_dns_cache" in cluster.variables
+    before = dns_cache.queries("w1") if has_cache else 0
+    assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
+    if has_cache:
+        assert dns_cache.queries("w1") > before
+
+
 @pytest.mark.parametrize(("site", "worker"), [("company", "w1"), ("home", "cp3"), ("research", "gpu1")])
 def test_site_works_after_its_build_an_upgrade_and_a_restore(site, worker, tmp_path):
+    lab("down")  # this ends an air gap
     lab("up", "cp1", "w1")  # the name servers listen in its network
     with answering("192.0.2.1") as forwarder:
         groups = {"control_plane": ["cp1"], "workers": ["w1"]}
         cluster = Cluster(tmp_path, groups, **on_the_lab(site, worker, forwarder)).empty()
-        for name in cluster.nodes if "cluster_host_packages" in cluster.variables else ():
-            host(name).check_output("rm -r /var/lib/apt/lists/* && apt-get update")  # the lab has shortened the lists
+        if site == "home":
+            for name in cluster.nodes:  # the lab has shortened the lists
+                host(name).check_output("rm -r /var/lib/apt/lists/* && apt-get update")
+        else:
+            put_behind_air_gap(cluster, tmp_path / "bundle", forwarder)
+        if "cluster_dns_cache" in cluster.variables:
+            dns_cache.keep_interfaces(cluster.nodes)
         succeed(cluster.run("site"))
         assert succeed(cluster.run("site")).changes == set()
 
         cluster.variables["cluster_kubernetes_version"] = upgrade_target()
         succeed(cluster.run("upgrade"))
-        assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
+        expect_answer_of_forwarder(cluster)
 
         snapshot = cluster.snapshot()
         cluster.restore(**snapshot)
         assert (cluster.has("before"), cluster.has("later")) == (True, False)
-        assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
+        expect_answer_of_forwarder(cluster)
         assert host("cp1").service("kubeadm-ha-certificates.timer").is_running
         succeed(cluster.run("health"))
         assert succeed(cluster.run("site")).changes == set()

@@ -26,7 +26,7 @@ from kubelab import chroot
 from kubelab.artifacts.images import Image
 from kubelab.settings import CONTROLLER_ADDRESS, HOSTS, REGISTRY_PORT, STATE, cache_directory
 from release import RELEASE, variables
-from support import host, served
+from support import host, playbook, served, succeed
 
 CHECKOUT = Path(os.environ["KUBESPRAY"]).absolute() if os.environ.get("KUBESPRAY") else None
 REGISTRY = f"{CONTROLLER_ADDRESS}:{REGISTRY_PORT}"
@@ -197,6 +197,16 @@ class Kubespray:
     def upgrade_arguments(self, version):
         """The arguments of upgrade-cluster.yml, for an inventory without the container runtime."""
         return "-e", json.dumps({"kube_version": version, **_downloads(self._files, {}, version)})
+
+    def export(self):
+        """Run export.yml, and return its folder."""
+        of_lab = {
+            name: value for name, value in variables().items() if re.search("_url|(l|ns|m)_version|_errors", name)
+        }
+        folder = self.folder / "exported"
+        given = json.dumps({**of_lab, "export_path": str(folder)})
+        succeed(playbook("-b", "-e", given, inventory=self.inventory, book="playbooks/export.yml", searched=False))
+        return folder
 
     def play(self, book, *argv):
         environment = {

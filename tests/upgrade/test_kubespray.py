@@ -18,7 +18,7 @@ import kubespray
 import pytest
 import yaml
 from kubelab.settings import HOSTS, STATE
-from release import older_release, upgrade_target, variables
+from release import older_release, upgrade_target
 from support import (
     KUBECONFIG,
     ROOT,
@@ -92,11 +92,7 @@ def cluster(boot, keeps_lab, tmp_path_factory):
     administrator = host(FIRST).file("/etc/kubernetes/admin.conf").content_string
     KUBECONFIG.touch(mode=0o600)
     KUBECONFIG.write_text(re.sub(r"server: .*", f"server: https://{HOSTS[FIRST].address}:6443", administrator))
-    of_lab = {name: value for name, value in variables().items() if re.search("_url|(l|ns|m)_version|_errors", name)}
-    folder = theirs.folder / "exported"
-    given = json.dumps({**of_lab, "export_path": str(folder)})
-    succeed(playbook("-b", "-e", given, inventory=theirs.inventory, book="playbooks/export.yml", searched=False))
-    exported = Exported(folder)
+    exported = Exported(theirs.export())
     exported.set(cluster_kubeconfig_path=str(KUBECONFIG))
     return exported
 

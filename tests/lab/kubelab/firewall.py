@@ -15,7 +15,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from . import packages, shell
-from .settings import BRIDGE, PREFIX6, SUBNET
+from .settings import BRIDGE, CONTROLLER_ADDRESS, PREFIX6, SUBNET
 
 CHAIN = "KUBELAB-OUTSIDE"
 GAP = "KUBELAB-GAP"
@@ -102,6 +102,11 @@ def isolate(addresses: Iterable[str]) -> None:
     """Refuse all connections from these addresses to this machine and beyond it, until ``down``."""
     for address in addresses:
         _ensure("filter", GAP, ("-s", address, "-j", "REJECT"))
+
+
+def spare_udp_port(port: str) -> None:
+    """Let isolated hosts reach a name server of a test, until ``down``."""
+    shell.output([*_IPTABLES, "-I", GAP, "-d", CONTROLLER_ADDRESS, "-p", "udp", "--dport", port, "-j", "RETURN"])
 
 
 def up6() -> None:
