@@ -85,6 +85,7 @@
       kubeadm.ha.kubelet_settings:
         configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
         removed_patches: "{{ cluster_plan_made.hosts[inventory_hostname].removed_patches }}"
+        removed_flags: "{{ cluster_plan_made.hosts[inventory_hostname].removed_kubelet_flags }}"
         patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 

@@ -225,7 +225,7 @@ hosts:
     - C(node_ip) is the address for the kubelet. If the node is registered with another address, C(kubelet_flags) is the
       new text of C(kubeadm-flags.env). C(kubelet_configuration) is the changed configuration of the kubelet, or empty.
       C(settings_parts) is for the option O(kubeadm.ha.control_plane_settings#module:parts).
-      C(removed_patches) is for both modules.
+      C(removed_patches) is for both modules, and C(removed_kubelet_flags) for M(kubeadm.ha.kubelet_settings).
     - C(runtime_version) is the version of the container runtime that the host gets, or empty if it keeps its own.
     - C(firewall) has the options for M(kubeadm.ha.host_firewall). It is empty if the firewall stays as it is.
     - C(images) is for the option O(kubeadm.ha.bundle_images#module:files).

@@ -11,7 +11,7 @@ short_description: Restart the kubelet with another configuration
 version_added: 1.0.0
 description:
   - Writes C(/var/lib/kubelet/config.yaml), restarts the kubelet, and waits until it serves and its node is Ready.
-    Otherwise, restores the old file, restarts the kubelet again, and fails.
+    Otherwise, restores the old files, restarts the kubelet again, and fails.
   - Also restarts a kubelet that started before the last change of this file.
   - Pods continue to run.
 author:
@@ -37,6 +37,12 @@ options:
   removed_patches:
     description:
       - Names of files in C(/etc/kubernetes/patches). The module deletes those for the kubelet when it is healthy.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.2.0
+  removed_flags:
+    description: Names of flags, such as V(max-pods), to remove from C(/var/lib/kubelet/kubeadm-flags.env).
     type: list
     elements: str
     default: []
@@ -81,7 +87,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded, own_node
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
@@ -107,8 +114,8 @@ def serves(configuration: str) -> bool:
     return True
 
 
-def apply(module: AnsibleModule, name: str, before: str, after: str) -> None:
-    """Run the kubelet with the new configuration, or else with the old one.
+def apply(module: AnsibleModule, name: str, before: str, after: str, flags: list[str]) -> None:
+    """Run the kubelet with the new configuration and without these flags, or else as before.
 
     Raises:
         Refusal: the kubelet or its node is not healthy with the new one.
@@ -119,7 +126,15 @@ def apply(module: AnsibleModule, name: str, before: str, after: str) -> None:
         return serves(after) and bool(kube_api.describe_node(api.get(f"/api/v1/nodes/{name}"))["ready"])
 
     mode = 0o600 if node.BENCHMARK in node.recorded() else 0o644
-    write_atomic(PATH, after.encode(), mode)
+    arguments = read_text(FLAGS_FILE) or ""
+
+    def write(configuration: str, new_arguments: str) -> None:
+        # After an interruption, the time of the first file shows that the kubelet needs a restart.
+        write_atomic(PATH, configuration.encode(), mode)
+        if flags:
+            write_atomic(FLAGS_FILE, new_arguments.encode(), mode)
+
+    write(after, kubelet_flags.without(arguments, flags))
     problem = Problem(
         host=name,
         subject="kubelet",
@@ -129,7 +144,7 @@ def apply(module: AnsibleModule, name: str, before: str, after: str) -> None:
         "journal, correct the settings, and run the same command again.",
         code="SettingsRejected",
     )
-    undo = partial(write_atomic, PATH, before.encode(), mode)
+    undo = partial(write, before, arguments)
     guarded.kubelet(name, module.run_command, seconds, api, works=is_healthy, put_back=undo, problems=lambda: [problem])
 
 
@@ -140,6 +155,7 @@ def main() -> None:
             "patch": {"type": "dict"},
             "endpoint": {"type": "str", "required": True},
             "removed_patches": {"type": "list", "elements": "str", "default": []},
+            "removed_flags": {"type": "list", "elements": "str", "default": []},
             "timeout_seconds": {"type": "int", "default": 60},
         },
         supports_check_mode=True,
@@ -147,17 +163,19 @@ def main() -> None:
     name, after = own_node.identity() or "", module.params["configuration"]
     with reported(module), alone(module.check_mode):
         before = read_text(PATH) or ""
-        changed = before != after or facts.kubelet_is_outdated()
+        present = dict(kubelet_flags.parse(read_text(FLAGS_FILE) or ""))
+        flags = [flag for flag in module.params["removed_flags"] if flag in present]
+        changed = before != after or bool(flags) or facts.kubelet_is_outdated()
         if changed and not module.check_mode:
-            apply(module, name, before, after)
+            apply(module, name, before, after, flags)
         kept = [] if module.params["patch"] is None else patches.node_changes(module.params["patch"])
         kept += patches.removal([file for file in module.params["removed_patches"] if file.startswith(patches.KUBELET)])
         for change in () if module.check_mode else kept:
             change.apply()
     diff = difference(PATH, before, after)
-    module.exit_json(
-        changed=changed or bool(kept), name=name, diff=[diff, *(change.diff() for change in kept)] if kept else diff
-    )
+    others = [change.diff() for change in kept]
+    others += [difference(f"kubelet --{flag}", "set\n", "") for flag in flags]  # a value can be a secret
+    module.exit_json(changed=changed or bool(kept), name=name, diff=[diff, *others] if others else diff)
 
 
 if __name__ == "__main__":

@@ -18,6 +18,8 @@ SETTINGS = {
     },
     "cluster_kubelet_configuration": {"maxPods": 77, "featureGates": {"GracefulNodeShutdown": False}},
     "cluster_kube_proxy_configuration": {"iptables": {"syncPeriod": "77s"}},
+    "cluster_init_configuration": {"nodeRegistration": {"kubeletExtraArgs": {"pods-per-core": "40"}}},
+    "cluster_join_configuration": {"nodeRegistration": {"kubeletExtraArgs": {"pods-per-core": "50"}}},
     "cluster_patches": {
         "kube-controller-manager.yaml": {"metadata": {"labels": {"team": "platform"}}},
         "kubeletconfiguration.yaml": {"containerLogMaxFiles": 7},
@@ -38,7 +40,7 @@ def flags(program):
 
 def kubelet(cluster, name):
     found = cluster.api.get(f"/api/v1/nodes/{name}/proxy/configz")["kubeletconfig"]
-    return found["maxPods"], found.get("featureGates"), found["containerLogMaxFiles"]
+    return found["maxPods"], found.get("featureGates"), found["containerLogMaxFiles"], found.get("podsPerCore")
 
 
 def test_check_mode_shows_the_removal_and_changes_nothing(cluster):
@@ -59,14 +61,14 @@ def test_run_on_the_control_plane_takes_its_settings_back(cluster):
     proxy = yaml.safe_load(cluster.api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["config.conf"])
     assert "syncPeriod" not in proxy["iptables"]
     assert (kubelet(cluster, "cp1"), kubelet(cluster, "w1")) == (
-        (110, None, 5),
-        (77, {"GracefulNodeShutdown": False}, 7),
+        (110, None, 5, None),
+        (77, {"GracefulNodeShutdown": False}, 7, 50),
     )
 
 
 def test_node_that_was_left_out_follows_in_the_next_run(cluster):
     run = succeed(cluster.run("site", "--diff"))
-    assert kubelet(cluster, "w1") == (110, None, 5)
+    assert kubelet(cluster, "w1") == (110, None, 5, None)
     assert {name for name, _subject in run.subjects} == {"w1"}
     assert "Not in the inventory" not in run.output
     assert not {"ChangedByHand", "SettingDiffers"} & findings(succeed(cluster.run("health")))

@@ -457,11 +457,18 @@ class Inventory:
         """``cluster_node_name`` by host, if it is set."""
         return self._by_host("cluster_node_name", self._all_with_kubelet)
 
-    def _gets_addresses_from_cloud(self, host: str) -> bool:
+    def _node_configurations(self, host: str) -> list[Any]:
+        """Those that a host can get. A restore can initialise any control plane."""
         names = ["cluster_join_configuration"]
         if host in self.groups["control_plane"]:
             names.append("cluster_init_configuration")
-        return any(kubeadm_input.gets_addresses_from_cloud(self.value(host, name)) for name in names)
+        return [self.value(host, name) for name in names]
+
+    def _gets_addresses_from_cloud(self, host: str) -> bool:
+        return any(map(kubeadm_input.gets_addresses_from_cloud, self._node_configurations(host)))
+
+    def _kubelet_flags(self, host: str) -> list[tuple[str, str]]:
+        return [flag for given in self._node_configurations(host) for flag in kubeadm_input.kubelet_flags(given)]
 
     def _by_host(self, name: str, hosts: Collection[str]) -> dict[str, Any]:
         found = {host: self.value(host, name) for host in hosts}
@@ -526,6 +533,7 @@ class Inventory:
             backup=bool(cluster["cluster_backup"]),
             backup_digest=backup.complete(cluster["cluster_backup"])["digest"] if cluster["cluster_backup"] else "",
             dead=self.dead,
+            kubelet_flags={host: self._kubelet_flags(host) for host in self.with_kubelet},
             cloud_hosts=frozenset(filter(self._gets_addresses_from_cloud, self.with_kubelet)),
             removed_settings=tuple(cluster["cluster_removed_settings"]),
             warnings=(

@@ -252,7 +252,11 @@ def _networks(text: Any) -> list[ipaddress.IPv4Network | ipaddress.IPv6Network]:
         return []
 
 
+def kubelet_flags(configuration: Any) -> list[tuple[str, str]]:
+    return arguments(find(configuration, "nodeRegistration.kubeletExtraArgs"))
+
+
 def gets_addresses_from_cloud(configuration: Any) -> bool:
     """Whether a node with this InitConfiguration or JoinConfiguration registers no address itself."""
-    flags = dict(arguments(find(configuration, "nodeRegistration.kubeletExtraArgs")))
+    flags = dict(kubelet_flags(configuration))
     return flags.get("cloud-provider") == "external" and "node-ip" not in flags

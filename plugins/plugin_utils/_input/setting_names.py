@@ -17,7 +17,7 @@ VARIABLE = "cluster_removed_settings"
 
 _PODS = "|".join(SECTIONS)
 _FORMS = (
-    rf"({_PODS}|etcd) --[a-z0-9-]+",
+    rf"({_PODS}|etcd|kubelet) --[a-z0-9-]+",
     rf"({_PODS}) volume [a-z0-9-]+",
     r"(kubelet|kube-proxy) [a-z][\w./-]*",
     r"patch [\w.+-]+",
@@ -30,6 +30,8 @@ _ESSENTIAL = (
     "kube-controller-manager --(.*cidr.*|service-cluster-ip-range|service-account-private-key-file)",
     f"etcd --(quota-backend-bytes|listen-client-urls|{'|'.join(sorted(FIXED_FOR_ETCD))})",
     "kubelet (cgroupDriver|cpuManagerPolicy|memoryManagerPolicy|failSwapOn|failCgroupV1|staticPodURLHeader.*)",
+    "kubelet --(cgroup.*|(cpu|memory)-manager-policy|fail-.*|cloud-.*|provider-id|.*-dir|config|.*kubeconfig)",
+    "kubelet --(cluster-(dns|domain)|image-(credential-provider-config|service-endpoint)|pod-manifest-path)",
     "kube-proxy (mode|ipvs|ipvs[.]strictARP)",
 )
 # kubeadm fills these in, mostly with other values than the defaults of the programs.
@@ -38,6 +40,8 @@ _OF_KUBEADM = (
     "kubelet (authentication|authorization)([.].*)?",
     "kubelet (cgroupDriver|clusterDNS|clusterDomain|containerRuntimeEndpoint|healthz.*)",
     "kubelet (resolvConf|rotateCertificates|staticPodPath)",
+    "kubelet --(container-runtime.*|hostname-override|network-plugin|node-ip|pod-infra-container-image)",
+    "kubelet --(register-with-taints|resolv-conf)",
     "kube-proxy (bindAddress|clientConnection|clientConnection[.]kubeconfig|clusterCIDR)",
 )
 

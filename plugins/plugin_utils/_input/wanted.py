@@ -92,6 +92,7 @@ class Details:
     first: str = ""
     warnings: tuple[Problem, ...] = ()
     removed_settings: tuple[str, ...] = ()
+    kubelet_flags: Mapping[str, list[tuple[str, str]]] = field(default_factory=dict)
     cloud_hosts: frozenset[str] = frozenset()
 
 

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.records import described
 
-from ..._subjects.control_plane import former_patches, ownership
+from ..._subjects.control_plane import former_kubelet_flags, former_patches, ownership
 from . import build, checks
 
 
@@ -36,9 +36,14 @@ def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
     joining = {*build.joining(run.plan), *run.doing(phases.INITIALISE, phases.RESUME)}
     written = str(record.get("patches", "")).split()
     made.patches = former_patches.decide(details.patches, nodes, joining, written, details.removed_settings)
+    written = str(record.get("kubelet flags", "")).split()
+    made.kubelet_flags = former_kubelet_flags.decide(
+        details.kubelet_flags, nodes, joining, written, details.removed_settings
+    )
 
-    of_patches = {"patches": " ".join(made.patches.record)} if made.patches.record else {}
-    records: dict[str, Document] = {"during": {**made.during, **of_patches}, "after": {**made.after, **of_patches}}
+    digests = {"patches": made.patches.record, "kubelet flags": made.kubelet_flags.record}
+    of_joins = {kind: " ".join(found) for kind, found in digests.items() if found}
+    records: dict[str, Document] = {"during": {**made.during, **of_joins}, "after": {**made.after, **of_joins}}
     if records["during"] == records["after"] == record:
         return made, {}
     return made, {moment: described(constants.SETTINGS_RECORD, content) for moment, content in records.items()}
@@ -46,9 +51,8 @@ def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
 
 def lines(plan: build.Plan, unwanted: Collection[str]) -> Iterator[str]:
     changing = {difference.setting for difference in plan.settings.differences}
-    if kept := [
-        name for name in (*plan.ownership.foreign, *sorted(plan.ownership.patches.kept)) if name not in changing
-    ]:
+    of_joins = sorted(plan.ownership.patches.kept | plan.ownership.kubelet_flags.kept)
+    if kept := [name for name in (*plan.ownership.foreign, *of_joins) if name not in changing]:
         yield f"Not in the inventory, and kept: {', '.join(kept)}"
     # The differences name a volume by its path.
     if idle := [name for name in unwanted if name not in changing and " volume " not in name]:

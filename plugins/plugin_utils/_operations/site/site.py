@@ -356,6 +356,7 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         **_kubelet(wanted, step, host, seen),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "removed_patches": plan.ownership.patches.removed.get(host, []),
+        "removed_kubelet_flags": plan.ownership.kubelet_flags.removed.get(host, []),
         "settings_parts": plan.settings.parts(host),
         "firewall": _firewall(wanted, seen, plan, host),
         "former_endpoint": plan.move.kept(host),

@@ -20,7 +20,7 @@ from ..._state.observation import Observation
 
 @dataclass
 class Decision:
-    """``removed`` has file names by host. ``record`` has the digests of the patches that joins have written."""
+    """``removed`` has names by host. ``record`` has the digests of what joins have written."""
 
     removed: dict[str, list[str]] = field(default_factory=dict)
     kept: set[str] = field(default_factory=set)

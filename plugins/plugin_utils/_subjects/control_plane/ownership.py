@@ -46,6 +46,7 @@ class Decision:
     during: Record = field(default_factory=dict)
     after: Record = field(default_factory=dict)
     patches: former_patches.Decision = field(default_factory=former_patches.Decision)
+    kubelet_flags: former_patches.Decision = field(default_factory=former_patches.Decision)
     errors: list[Problem] = field(default_factory=list)
 
     def with_removed(self, others: settings.Removed) -> settings.Removed:
@@ -58,6 +59,7 @@ class Decision:
             kubelet={*others.kubelet, *names("kubelet ")},
             kube_proxy=names("kube-proxy "),
             patches=self.patches.removed,
+            kubelet_flags=self.kubelet_flags.removed,
         )
 
 

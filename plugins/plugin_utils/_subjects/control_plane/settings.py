@@ -77,6 +77,7 @@ class Removed:
         kubelet: fields of its configuration, such as ``featureGates.NodeSwap``.
         kube_proxy: the same.
         patches: their file names, by host.
+        kubelet_flags: their names, by host.
     """
 
     flags: Mapping[str, Collection[str]] = field(default_factory=dict)
@@ -84,6 +85,7 @@ class Removed:
     kubelet: Collection[str] = ()
     kube_proxy: Collection[str] = ()
     patches: Mapping[str, Collection[str]] = field(default_factory=dict)
+    kubelet_flags: Mapping[str, Collection[str]] = field(default_factory=dict)
 
     def patches_of(self, host: str, *targets: str) -> dict[str, Difference]:
         names = (name for name in self.patches.get(host, ()) if name.startswith(targets))
@@ -448,7 +450,8 @@ def _kubelets(
     for host, look in sorted(nodes.items()):
         text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")
         files = removed.patches_of(host, KUBELET)
-        if not text or not (named or own or kept or removed.kubelet or files) or damage(text):
+        former_flags = [Difference(f"kubelet --{name}", "set", NONE) for name in removed.kubelet_flags.get(host, ())]
+        if not text or not (named or own or kept or removed.kubelet or files or former_flags) or damage(text):
             continue
         present, former = load(text), json.loads(kept or "{}")
         # A patch of kubeadm has precedence on its host.
@@ -467,6 +470,7 @@ def _kubelets(
         of_node = {one.setting for one in (*found, *_without(own, unpatched, "kubelet ")[1])}
         found += [one for one in _without(present, unpatched, "kubelet ")[1] if one.setting not in of_node]
         wanted = dump(after) if found else text
+        found += former_flags
         if former != own and not found and former.keys() <= own.keys():
             made.recorded[host], made.kubelets[host] = [name for name in own if former.get(name) != own[name]], text
         elif former != own and not found:

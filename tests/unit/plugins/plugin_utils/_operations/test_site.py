@@ -175,6 +175,7 @@ def test_return_value_for_a_host() -> None:
         "resolv_conf": "",
         "kubelet_configuration": "",
         "removed_patches": [],
+        "removed_kubelet_flags": [],
         "settings_parts": [],
         "firewall": {},
         "etcd_folder": "",
