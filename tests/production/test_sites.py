@@ -11,12 +11,13 @@ import cloud
 import dns_cache
 import pytest
 import sites
+import yaml
 from charts import PASSWORD, sample
 from kubelab import firewall
 from name_servers import answering, resolver
 from release import older_release, upgrade_target
 from restores import Cluster
-from support import ROOT, host, lab, succeed
+from support import ROOT, host, lab, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.variables import VARIABLES
 from inventories import load
@@ -60,6 +61,7 @@ def on_the_lab(site, worker, forwarder):
 
 def put_behind_air_gap(cluster, bundle, forwarder):
     cluster.variables |= {"cluster_bundle": str(bundle), "bundle_systems": ["debian-12"]}
+    sites.registry()  # with the lab's own images
     mirrors = sites.registry(*dns_cache.IMAGES)
     upgrade = {"cluster_kubernetes_version": upgrade_target(), "bundle_upgrade_from": older_release().version}
     succeed(cluster.run("bundle", **mirrors))
@@ -75,6 +77,14 @@ def expect_answer_of_forwarder(cluster):
     assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
     if has_cache:
         assert dns_cache.queries("w1") > before
+
+
+def expect_complete_export(cluster, folder):
+    succeed(cluster.run("export", export_path=str(folder)))
+    exported = yaml.safe_load((folder / "group_vars/all.yml").read_text())
+    assert exported.get("cluster_dns_cache") == cluster.variables.get("cluster_dns_cache")
+    run = succeed(playbook("--check", "--diff", inventory=folder / "hosts.yml"))
+    assert run.changes == set(), run.output
 
 
 @pytest.mark.parametrize(("site", "worker"), [("company", "w1"), ("home", "cp3"), ("research", "gpu1")])
@@ -105,3 +115,4 @@ def test_site_works_after_its_build_an_upgrade_and_a_restore(site, worker, tmp_p
         assert host("cp1").service("kubeadm-ha-certificates.timer").is_running
         succeed(cluster.run("health"))
         assert succeed(cluster.run("site")).changes == set()
+        expect_complete_export(cluster, tmp_path / "exported")

@@ -52,8 +52,12 @@ def look(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
         "faults": [[title, *fault] for title, one in found.items() if one for fault in faults(one)],
         "classes": [*map(describe_class, api.each(_CLASSES[name]))] if name in _CLASSES else [],
         **({"caches": _dns_caches(api)} if name == DNS_CACHE and not manifest else {}),
-        **({"is_own_cache": True} if f"# Source: {DNS_CACHE}/templates/objects.tpl" in manifest else {}),
+        **({"is_own_cache": True} if is_own_cache(manifest) else {}),
     }
+
+
+def is_own_cache(manifest: str) -> bool:
+    return f"# Source: {DNS_CACHE}/templates/objects.tpl" in manifest
 
 
 def _dns_caches(api: KubeApi) -> list[str]:

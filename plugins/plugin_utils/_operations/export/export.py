@@ -145,7 +145,11 @@ def _objects(made: Export, recorded: Mapping[str, Any], api: Found) -> None:
         managed.remove("addon/coredns")  # before 1.31, kubespray cannot record that it has its own
         made.note(SUPPLY, "An upgrade to 1.31 or older replaces kubespray's CoreDNS. Read docs/kubespray.md before it")
     made.variables["cluster_kubeadm_skip_phases"] = [phase for phase in _ADDONS if phase not in managed]
-    for name in sorted({*api["workloads"]} - {_ADDONS[phase] for phase in managed}):
+    own = {_ADDONS[phase] for phase in managed}
+    if api.get("dns_cache"):
+        made.variables["cluster_dns_cache"] = True
+        own.add("DaemonSet node-local-dns")
+    for name in sorted({*api["workloads"]} - own):
         made.note(UNMANAGED, f"The {name} in kube-system")
     coredns = api.get("coredns", {})
     named = {name: value for name, value in coredns.get("present", {}).items() if name in coredns["original"]}
