@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, hooks, pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import charts_and_images, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     UNCHANGED,
@@ -32,10 +32,9 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     registered,
     wanted_of,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import kubespray
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.steps import of_site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import kubespray, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads, manifests
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates, settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support, size
@@ -87,7 +86,7 @@ class ActionModule(PlanAction):
         if has_begun:
             wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
-        supplies.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
+        charts_and_images.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
         if has_begun:  # the run has prepared the hosts, and records that at its end
             made.steps = {
                 host: replace(one, prepared=True, reason=one.reason.split(";")[0]) for host, one in made.steps.items()
@@ -103,7 +102,7 @@ class ActionModule(PlanAction):
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         if alone:
             digests = [step["digest"] for step in (*made.charts, *made.manifests.get("steps", ()))]
-            notes.add(steps=[*map(vars, of_site(made))], charts=digests)
+            run_notes.add(steps=[*map(vars, of_site(made))], charts=digests)
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
         if recorded.get("paused"):  # only upgrade.yml goes on with a release that may have failed
             network["paused"] = True
@@ -117,7 +116,7 @@ def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any
         problems
         + manifests.read_all(inventory.manifests_of_role(), inventory_dir, inventory.cluster["cluster_bundle"])[1]
     )
-    notes.add(goal=inventory.digest(objects))
+    run_notes.add(goal=inventory.digest(objects))
     return {
         "checked_at": time.time(),
         "endpoint": inventory.cluster["cluster_control_plane_endpoint"],

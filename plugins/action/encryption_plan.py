@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints the state of encryption at rest, and returns its next stages; see ``_subjects/control_plane/rotation.py``."""
+"""Prints the state of encryption at rest, and returns its next stages; see ``_subjects/control_plane/key_rotation.py``."""
 
 from __future__ import annotations
 
@@ -15,24 +15,24 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.parts import ENCRYPTION
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import ENCRYPTION
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation
 
 
 class ActionModule(action.PlanAction):
     """See plugins/modules/encryption_plan.py for options and return values."""
 
     OPTIONS = {
-        "action": {"type": "str", "choices": [*rotation.ACTIONS], "default": rotation.SHOW},
+        "action": {"type": "str", "choices": [*key_rotation.ACTIONS], "default": key_rotation.SHOW},
         "scope": {"type": "list", "elements": "str", "required": True},
         "observation": {"type": "str", "required": True},
     }
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         # Ansible's own message would name the option, and not the user's variable.
-        if (given := self._task.args.get("action", rotation.SHOW)) not in rotation.ACTIONS:
-            expected = f"one of {', '.join(rotation.ACTIONS[:-1])}"
+        if (given := self._task.args.get("action", key_rotation.SHOW)) not in key_rotation.ACTIONS:
+            expected = f"one of {', '.join(key_rotation.ACTIONS[:-1])}"
             action.refuse(
                 [Problem(CLUSTER, "encryption_action", show(given), expected, "Correct it.", "InvalidVariable")]
             )
@@ -49,16 +49,16 @@ class ActionModule(action.PlanAction):
         absent = {name for look in looks.values() for name in look["others"] or ()} - {*nodes}
         absent |= {host for host in results.keys() - looks.keys() if not absent}
         used = next((look["secrets"] for look in looks.values() if look["secrets"] is not None), None)
-        provider = inventory.profile.on.get(ENCRYPTION, rotation.NONE)
-        made = rotation.decide(what, provider, rings, used or (), absent, secrets.token_hex(4))
-        if not looks or (used is None and what not in (rotation.SHOW, rotation.SHARE)):
+        provider = inventory.profile.on.get(ENCRYPTION, key_rotation.NONE)
+        made = key_rotation.decide(what, provider, rings, used or (), absent, secrets.token_hex(4))
+        if not looks or (used is None and what not in (key_rotation.SHOW, key_rotation.SHARE)):
             advice = "Start the control planes and etcd. recover.yml can help."
             made.refusals.append(Problem(CLUSTER, "etcd", "no answer", "its Secrets", advice, "EtcdUnreachable"))
-        if what == rotation.SHOW:
+        if what == key_rotation.SHOW:
             made.stages = []
-        Display().display(rotation.text(made, rings, used, absent))
-        if what == rotation.SHOW and looks:
-            for line in [*report(made.refusals), *rotation.advice(provider, rings)]:
+        Display().display(key_rotation.text(made, rings, used, absent))
+        if what == key_rotation.SHOW and looks:
+            for line in [*report(made.refusals), *key_rotation.advice(provider, rings)]:
                 Display().display(line)
         else:
             action.refuse(made.refusals)

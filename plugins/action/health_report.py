@@ -24,7 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
     causes,
     checks,
     formats,
-    outcomes,
+    pod_checks,
     report,
     restorable,
 )
@@ -38,7 +38,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, known_faults, notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, known_faults, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
 
@@ -81,7 +81,7 @@ class ActionModule(action.PlanAction):
         pod_probes: list[Mapping[str, Any]] = []
         if options["probes"]:
             results = action.registered({**options, "observation": options["probes"]}, task_vars)
-            findings += outcomes.of_probes(state, results, options["probes_end"])
+            findings += pod_checks.of_probes(state, results, options["probes_end"])
             pod_probes = [*results.values(), *(task_vars.get(name, {}) for name in _OTHER_STEPS)]
         findings += attempts.findings(state, pod_probes)
         backup = settings.of(inventory).get("digest", "")
@@ -101,7 +101,7 @@ class ActionModule(action.PlanAction):
         waived = causes.with_inherited(options["waivers"])
         wrong = [one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in waived]
         command = advice.after("health", wrong, [*state.unfinished.values()])
-        notes.add(status="done", next=command and vars(command))
+        run_notes.add(status="done", next=command and vars(command))
         paths = []
         if options["directory"] and not self._task.check_mode:
             paths = _write(options["directory"], formats.files(made, warnings_fail=options["fail_on"] == "warn"))

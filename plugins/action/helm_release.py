@@ -15,13 +15,13 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import PAUSED_DIGEST
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import presets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import presets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import ABSENT
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import ABSENT
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.helm import Helm
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.chart_steps import REPAIR
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts.chart_steps import REPAIR
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import rollout
 
 FOLDER = "/opt/kubeadm-ha/helm"

@@ -26,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.parts import dump
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import dump
 
 try:
     from cryptography import x509

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings the newest snapshot to the controller. ``_subjects/control_plane/latest.py`` decides which one it is."""
+"""Brings the newest snapshot to the controller. ``_subjects/snapshots/latest.py`` decides which one it is."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import latest
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import latest
 
 
 class ActionModule(Delivering):

@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, making
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, bundle_options
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
     debs,
     needs,
@@ -60,7 +60,7 @@ class ActionModule(action.PlanAction):
         inventory = Inventory.of_groups(hosts, task_vars, self._templar)
         action.refuse(action.input_problems(inventory))
         cluster, downloads = inventory.cluster, options["state"] == "present"
-        problems = [*making.check(options, versions.parse(cluster["cluster_kubernetes_version"]))]
+        problems = [*bundle_options.check(options, versions.parse(cluster["cluster_kubernetes_version"]))]
         action.refuse(problems + [*_lacking(inventory, options, task_vars)] * downloads)
         options = {**options, "systems": options["systems"] or ["debian-12"]}
         writes = downloads and not self._task.check_mode
@@ -69,7 +69,7 @@ class ActionModule(action.PlanAction):
                 cluster["cluster_bundle"] if writes else store.cache(), online=True, announce=_announce
             )
             listed = needs.collect(
-                inventory, making.ask(inventory, options, partial(_newest, inventory, folder)), folder
+                inventory, bundle_options.ask(inventory, options, partial(_newest, inventory, folder)), folder
             )
             if listed.problems:
                 raise Refusal(listed.problems)
@@ -81,8 +81,8 @@ class ActionModule(action.PlanAction):
                     listed,
                     folder if writes else store.Store(cluster["cluster_bundle"], online=True),
                 )
-            Display().display(making.text(everything))
-            records = making.as_records(everything)
+            Display().display(bundle_options.text(everything))
+            records = bundle_options.as_records(everything)
             return {"changed": self._write(options["dest"], records), "artifacts": records}
         except Refusal as refusal:
             raise AnsibleActionFail(
@@ -122,7 +122,7 @@ class ActionModule(action.PlanAction):
         lacking = [one for one in wanted if not folder.has(one)]
         pushed: list[str] = []
         if self._task.check_mode:
-            Display().display(making.text(lacking))
+            Display().display(bundle_options.text(lacking))
         else:
             downloads = _downloads(wanted, lacking, folder, Registries(access, folder), options["sources"])
             failed = _each([*downloads], {str(one): optional[one.name] for one in lacking if one.name in optional})
@@ -145,7 +145,7 @@ class ActionModule(action.PlanAction):
         Display().display(f"The bundle {folder.folder} has {len(folder.files)} files with {size} MB, {done}.")
         return {
             "changed": bool(lacking or folder.fetched or pushed),
-            "artifacts": making.as_records(listed),
+            "artifacts": bundle_options.as_records(listed),
             "fetched": folder.fetched,
             "pushed": pushed,
         }
@@ -173,7 +173,7 @@ def _lacking(inventory: Inventory, options: Mapping[str, Any], task_vars: Mappin
             CLUSTER, "cluster_bundle", "none", "the folder to write", "Set it to an absolute path.", "MissingVariable"
         )
     if not options["systems"]:
-        expected = f"those of the hosts, from {', '.join(making.SYSTEMS)}"
+        expected = f"those of the hosts, from {', '.join(bundle_options.SYSTEMS)}"
         yield Problem(
             CLUSTER, "bundle_systems", "none", expected, "Set it. This run contacts no host.", "MissingVariable"
         )

@@ -26,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.variables import DEFAULTS
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     PlanAction,
     gather,
@@ -45,7 +45,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame impor
     steps,
     strategy,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import Unfinished, unfinished
 
 STEPS = ("open", "lease", "check", "approve", "report", "gate", "close")
@@ -65,7 +65,7 @@ class ActionModule(PlanAction):
     OPTIONS = {"step": {"type": "str", "required": True, "choices": [*STEPS]}, "name": {"type": "str"}}
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        self.vars, self.noted = task_vars, notes.read()
+        self.vars, self.noted = task_vars, run_notes.read()
         self.name: str = options["name"] or self._value("__operation") or self.noted.get("operation") or "plan"
         self.record = records.OPERATIONS[self.name]
         # --skip-tags or a condition of the user can leave out the first play.
@@ -85,11 +85,13 @@ class ActionModule(PlanAction):
         place = f"in job {job}" if (job := self._value("awx_job_id")) else f"on {socket.gethostname()}"
         own = lease.of_this_run(self.name, f"{user} {place}")
         early = {} if "lease" in self.noted or is_first else self.noted
-        notes.write(**early | {"operation": self.name, "lease": own, "began": time.time(), "status": "refused"})
-        notes.add(widened=bool(self.record.widened_by) and str(self._value(self.record.widened_by)).lower() not in _OFF)
+        run_notes.write(**early | {"operation": self.name, "lease": own, "began": time.time(), "status": "refused"})
+        run_notes.add(
+            widened=bool(self.record.widened_by) and str(self._value(self.record.widened_by)).lower() not in _OFF
+        )
         if is_first:
-            notes.write("turns")
-        self.noted = notes.read()
+            run_notes.write("turns")
+        self.noted = run_notes.read()
 
     def _open(self) -> None:
         limit = self.vars["ansible_play_hosts_all"] if "ansible_limit" in self.vars else None
@@ -138,7 +140,7 @@ class ActionModule(PlanAction):
         if state == lease_file.OTHER:
             Display().warning(str(lease_file.problem(found, "Stop it. A repair without a quorum does not wait.")))
         elif found.get("operation") == self.name:
-            notes.add(approved=True, **({"stored": found} if found["digest"] == self._approved else {}))
+            run_notes.add(approved=True, **({"stored": found} if found["digest"] == self._approved else {}))
         lease.keep(self._shell, own, had=state == lease_file.HELD)
         # All runs ask the control planes in the same order, so that they meet on the first one that answers.
         return {
@@ -163,7 +165,7 @@ class ActionModule(PlanAction):
     def _approve(self) -> None:
         self._check()
         if not self.record.result:
-            return notes.add(status="started")
+            return run_notes.add(status="started")
         found = [approval.Step(**one) for one in self.noted.get("steps", ())]
         if self.name in steps.OF_RESULT:
             found += steps.OF_RESULT[self.name](self.vars[self.record.result])
@@ -178,7 +180,7 @@ class ActionModule(PlanAction):
         given = [str(self._value(f"{self.name}_{name}") or "").lower() for name in self.record.options]
         goal = [self.record.result, self.noted.get("goal"), scope, ["" if one in _OFF else one for one in given]]
         digest = approval.digest(goal, [cluster, self.noted.get("charts")], found)
-        notes.add(digest=digest, cluster_id=cluster, steps=[*map(asdict, found)])
+        run_notes.add(digest=digest, cluster_id=cluster, steps=[*map(asdict, found)])
         others = [one for one in self._work if one.playbook != self.name]
         lines = [
             f"Unfinished: {one.name}. Repeat its command, or run {advice.Command(one.playbook, one.variables)}"
@@ -197,7 +199,7 @@ class ActionModule(PlanAction):
                 Display().display(f"This is the rest of the approved plan {self._approved}.")
             stored = self.noted.get("stored") or approval.record(self._approved, found)
             lease.order(self.noted["lease"], approval=json.dumps(stored | {"operation": self.name}))
-        return notes.add(
+        return run_notes.add(
             status="started" if applies else "planned",
             approved=self.noted.get("approved") or bool(self._approved),
             unfinished=[one.name for one in self._work],
@@ -214,10 +216,10 @@ class ActionModule(PlanAction):
         if command:
             Display().display(f"Next, run {command}")
         if "unfinished" not in noted:
-            notes.add(
+            run_notes.add(
                 unfinished=[one.name for one in self._work], cluster_id=noted.get("cluster_id") or self._cluster_id
             )
-        notes.add(next=command and asdict(command))
+        run_notes.add(next=command and asdict(command))
         return _result()
 
     def _gate(self) -> None:
@@ -237,12 +239,12 @@ class ActionModule(PlanAction):
         self._gate()
         is_used = self.noted.get("approved") or self.name == "reset"
         lease.order(self.noted["lease"], ends=True, approval="" if is_used else "keep")
-        notes.add(status="planned" if self.noted["status"] == "planned" or self._task.check_mode else "done")
-        if later := notes.read("turns").get("later"):
+        run_notes.add(status="planned" if self.noted["status"] == "planned" or self._task.check_mode else "done")
+        if later := run_notes.read("turns").get("later"):
             Display().display(f"Left for the next run: {some(later)}. To continue, run the same command again.")
-            notes.add(next=asdict(advice.Command(self.name, repeat=True)))
+            run_notes.add(next=asdict(advice.Command(self.name, repeat=True)))
         result = _result()
-        notes.write()
+        run_notes.write()
         return result
 
     def _value(self, name: str) -> Any:
@@ -286,7 +288,7 @@ class ActionModule(PlanAction):
         return gather({"scope": scope, "observation": name, "outside_scope": outside}, self.vars)
 
     @cached_property
-    def _looks(self) -> sides.Looks:
+    def _looks(self) -> split_brain.Looks:
         return {host: look for host, look in sorted(self._seen.items()) if look}
 
     @cached_property
@@ -295,7 +297,7 @@ class ActionModule(PlanAction):
 
     @property
     def _has_quorum(self) -> bool:
-        return bool(sides.with_quorum(self._looks)) or any(look.api_answers for look in self._looks.values())
+        return bool(split_brain.with_quorum(self._looks)) or any(look.api_answers for look in self._looks.values())
 
     @property
     def _cluster_id(self) -> str:
@@ -304,7 +306,7 @@ class ActionModule(PlanAction):
 
 def _result() -> dict[str, Any]:
     """The statistic, as set_stats returns it."""
-    noted = notes.read()
+    noted = run_notes.read()
     command = noted.get("next") or (noted["status"] == "started" and {"playbook": noted["operation"], "repeat": True})
     following = advice.Command(**command) if command else None
     result = {

@@ -14,7 +14,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, reboot, rolling, turns
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order, reboot, rolling, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -49,10 +49,10 @@ class ActionModule(PlanAction):
         given = (options[name] for name in ("force", "batch", "max_nodes", "include_load_balancers"))
         made = reboot.decide(wanted, seen, reboot.Ask(reasons, updates, *given))
         names = {host: made.names[host] for host in wanted.scope & made.names.keys()}
-        made.refusals += turns.without_file(seen.get(made.api_host), names, files)
+        made.refusals += drain_order.without_file(seen.get(made.api_host), names, files)
         Display().display(reboot.text(made))
         refuse(made.refusals)
-        notes.write("turns", **({} if self._task.check_mode else made.order.answer(made.names)))
+        run_notes.write("turns", **({} if self._task.check_mode else made.order.answer(made.names)))
         return {
             "hooks": {host: files[host] for host in files if host in made.names},
             **rolling.answer(wanted, seen, made),

@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes, recover, supplies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import charts_and_images, recover, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -33,7 +33,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore imp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import report as restore_report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 
@@ -101,7 +101,7 @@ class ActionModule(PlanAction):
             found = diagnosis.Diagnosis(repair(seen, ask))
         made, restore, lines = found.made, found.restore, []
         if restore and not restore.refusals:
-            supplies.add_to_site(restore.built, inventory, restore.wanted, restore.seen, repairs=True)
+            charts_and_images.add_to_site(restore.built, inventory, restore.wanted, restore.seen, repairs=True)
             restore.refusals += restore.built.refusals
         if restore:
             made.refusals += restore.refusals if found.restores else ()
@@ -111,19 +111,21 @@ class ActionModule(PlanAction):
                 *report({*restore.warnings} - {*(made.after or build.Plan()).warnings}, others),
             ]
         if not found.restores:
-            made.refusals += supplies.of_site(inventory, wanted, seen, made.after or build.Plan(), repairs=True).errors
+            made.refusals += charts_and_images.of_site(
+                inventory, wanted, seen, made.after or build.Plan(), repairs=True
+            ).errors
         Display().display(recover.text(wanted, made, apply=options["apply"], restore=lines))
         planned = steps.of_repair(made)
         if restore and not restore.refusals and (found.restores or not options["apply"]):
             revision = f" with the revision {restore.source.revision}" if restore.source.path else ""
             texts = [f"use {restore.source.title}{revision}", *restore_report.steps(restore)]
             planned = (steps.Step(CLUSTER, text, rebuilds=True) for text in texts)
-        notes.add(steps=[*map(vars, planned)])
+        run_notes.add(steps=[*map(vars, planned)])
         if made.refusals or not options["apply"]:
             command = advice.of_diagnosis(
                 made, unfinished({host: look for host, look in seen.items() if look}, wanted.endpoint)
             )
-            notes.add(next=command and vars(command))
+            run_notes.add(next=command and vars(command))
         refuse(made.refusals if options["apply"] else ())
         result = answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)
         return result | _of_restore(found, inventory, wanted, seen, result)
@@ -145,7 +147,7 @@ def _of_restore(
         values["restore"]["build"] = site.result(restore.wanted, restore.seen, restore.built)
         values["groups"] = result["groups"] | restore_report.groups(restore)
     elif found.back.record and result["applied"]:
-        open_records = {host for host, record in sides.records(looks).items() if record.get("unfinished")}
+        open_records = {host for host, record in split_brain.records(looks).items() if record.get("unfinished")}
         told = looks.keys() if found.back.hosts else open_records
         hosts = {host: restore_report.of_host(wanted, host, looks[host]) for host in told}
         values["returned"] = {"plan": {"record": found.back.record}, "hosts": hosts}

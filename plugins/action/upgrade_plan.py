@@ -20,12 +20,12 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, sn
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
+    charts_and_images,
+    drain_order,
     network_upgrade,
     new_version,
-    notes,
     rolling,
-    supplies,
-    turns,
+    run_notes,
     upgrade,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
@@ -74,12 +74,12 @@ class ActionModule(PlanAction):
         if not options["decide"]:
             return {"api_host": made.api_host, "between": made.between}
         names = {host: made.names[host] for host in wanted.scope & made.names.keys()}
-        made.refusals += turns.without_file(seen.get(made.api_host), names, files)
+        made.refusals += drain_order.without_file(seen.get(made.api_host), names, files)
         looks = {host: look for host, look in seen.items() if look}
         network = None
         if made.api_host:
             network = network_upgrade.add_to_plan(made, inventory, State(wanted, seen), is_requested=options["network"])
-        supplied = supplies.of_upgrade(inventory, wanted, seen, made, network)
+        supplied = charts_and_images.of_upgrade(inventory, wanted, seen, made, network)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
         made.warnings += runtime_support.warnings(wanted, seen, datetime.date.today())
@@ -108,10 +108,10 @@ class ActionModule(PlanAction):
         pulls = new_version.pulls(looks[made.api_host], made.path, made.rounds, made.kubelets)
         result |= {"network": vars(network) if network else {}}
         if network:
-            notes.add(charts=[network.chart.get("digest")])
+            run_notes.add(charts=[network.chart.get("digest")])
             pulls |= {host: [*network.images, *pulls.get(host, ())] for host in made.network_hosts}
         result |= {"pulls": {} if inventory.cluster["cluster_bundle"] else pulls}
-        notes.write("turns", **({} if self._task.check_mode else result["turns"]))
+        run_notes.write("turns", **({} if self._task.check_mode else result["turns"]))
         for host, names in () if self._task.check_mode else supplied.groups.items():
             result["groups"][host] += [
                 f"upgrade_{name}" for name in names if name != "old_images" or host not in made.order.later

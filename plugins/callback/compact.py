@@ -32,7 +32,7 @@ from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.waiting import Watch
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.progress_lines import Watch
 
 MESSAGES = ("debug", "ansible.builtin.debug")
 # The values of a task that failed with a message, and returned nothing else. The first task on a host also has a fact,

@@ -31,7 +31,7 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
 
 
@@ -40,5 +40,5 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[Any]:
         if part := kwargs.get("turns"):
-            return [[*notes.read("turns").get(part, ())] or ([1] if part == "sizes" else ["all:!all"])]
-        return [OPERATIONS[name].widened(notes.read().get("widened", False)).hosts for name in terms]
+            return [[*run_notes.read("turns").get(part, ())] or ([1] if part == "sizes" else ["all:!all"])]
+        return [OPERATIONS[name].widened(run_notes.read().get("widened", False)).hosts for name in terms]

@@ -26,7 +26,7 @@ from kubelab.settings import cache_directory
 from kubelab.shell import output
 from support import ROOT, STATE, eventually, served
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.presets import PRESETS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.presets import PRESETS
 
 FOLDER = Path(os.environ.get("ADDONS", "")).resolve()
 PRESENT = (FOLDER / "standard-install.yaml").exists()

@@ -18,7 +18,7 @@ from typing import Any
 
 from .._common.https_json import Document, RequestFailed
 from .._kubernetes.client import KubeApi
-from . import add_ons
+from . import preset_objects
 
 DEPLOYED, FAILED, UNINSTALLED = "deployed", "failed", "uninstalled"
 UNFINISHED = ("pending-install", "pending-upgrade", "pending-rollback", "uninstalling")
@@ -58,7 +58,7 @@ def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
 
     Those with the name of an add-on are also in ``add_ons``; see ``add_ons.look``.
     """
-    manifests = {key: "" for key in asked if key.partition("/")[2] in add_ons.NAMES}
+    manifests = {key: "" for key in asked if key.partition("/")[2] in preset_objects.NAMES}
     revisions = {}
     try:
         for key, metadata in last_secrets(api).items():
@@ -66,7 +66,7 @@ def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
             revisions[key] = asdict(revision(metadata, content))
             if key in manifests:
                 manifests[key] = content.get("manifest", "")
-        states = {key: add_ons.look(api, key, manifest) for key, manifest in manifests.items()}
+        states = {key: preset_objects.look(api, key, manifest) for key, manifest in manifests.items()}
     except RequestFailed as error:
         return {"revisions": {}, "error": str(error)}
     return {"revisions": revisions, "error": "", **({"add_ons": states} if states else {})}

@@ -23,7 +23,7 @@ from .._kubernetes import disruptions, dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
 from .._networks import descriptions
-from . import add_ons, components, permissions, stuck_pods
+from . import components, permissions, preset_probes, stuck_pods
 
 ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
@@ -130,9 +130,9 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
         stuck, full = stuck_pods.look(api, {name: nodes[name] for name in up})
         found = Cluster(
             dns_policies=policies_for_dns(api),
-            waiting_claims=[*add_ons.waiting_claims(api)],
-            lost_volumes=[*add_ons.lost_volumes(api)],
-            closed_ports=add_ons.closed_ports(api, {pod.name.partition("/")[0] for pod in critical}, sample),
+            waiting_claims=[*preset_probes.waiting_claims(api)],
+            lost_volumes=[*preset_probes.lost_volumes(api)],
+            closed_ports=preset_probes.closed_ports(api, {pod.name.partition("/")[0] for pod in critical}, sample),
             network_addresses={network.name: _published_addresses(network, nodes) for network in descriptions.ALL},
             kube_vip_leader=(api.find(kube_vip.LEASE) or {}).get("spec", {}).get("holderIdentity") or "",
             stuck=stuck,

@@ -17,7 +17,7 @@ from .._common import constants, versions
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
 from .._coredns import installed as coredns
-from .._helm import add_ons
+from .._helm import preset_objects
 from .._helm import releases as helm_releases
 from .._host import (
     cluster_facts,
@@ -116,9 +116,9 @@ def _objects(timeout: float) -> dict[str, Any]:
 
 def _has_plain_dns_cache(api: kube_api.KubeApi) -> bool:
     """The variable alone would take back the values that an entry of ``cluster_charts`` has added."""
-    metadata = helm_releases.last_secrets(api, "kube-system").get(f"kube-system/{add_ons.DNS_CACHE}")
+    metadata = helm_releases.last_secrets(api, "kube-system").get(f"kube-system/{preset_objects.DNS_CACHE}")
     release = helm_releases.stored(api, metadata) if metadata else {}
-    return add_ons.is_own_cache(release.get("manifest", "")) and set(release.get("config") or ()) == {
+    return preset_objects.is_own_cache(release.get("manifest", "")) and set(release.get("config") or ()) == {
         "addresses",
         "domain",
     }

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import DEPLOYED, UNFINISHED
 
-from .._input.release import ABSENT
-from .._subjects import chart_steps as steps
+from .._input.charts.release import ABSENT
+from .._subjects.charts import chart_steps as steps
 from .._subjects.manifest_steps import is_chart_handed_over
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 

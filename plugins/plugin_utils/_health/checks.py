@@ -11,64 +11,64 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from .._state import unfinished
 from . import (
-    add_ons,
+    capacity,
     certificate_timer,
     charts,
+    connectivity,
     coredns,
     drift,
+    liveness,
     manifests,
     next_upgrade,
-    outcomes,
+    pod_checks,
     pod_networks,
-    reserves,
+    preset_checks,
     restarts,
-    running,
     security,
     standby,
-    working,
 )
 from .finding import FAIL, WARN, Check, Finding, NotObserved, State
 from .restart_advice import without_harm
 
 ALL: Sequence[Check] = (
-    running.hosts,
-    running.work,
-    running.api_servers,
-    running.programs,
-    running.settings,
-    running.leaders,
-    running.nodes,
-    running.pods,
-    running.kube_proxy,
-    running.cluster_dns,
-    running.dns_service,
-    running.aggregated_apis,
+    liveness.hosts,
+    liveness.work,
+    liveness.api_servers,
+    liveness.programs,
+    liveness.settings,
+    liveness.leaders,
+    liveness.nodes,
+    liveness.pods,
+    liveness.kube_proxy,
+    liveness.cluster_dns,
+    liveness.dns_service,
+    liveness.aggregated_apis,
     charts.releases,
     manifests.applied,
-    working.new_pods,
-    working.webhooks,
-    working.budgets,
-    working.endpoint,
-    working.open_ports,
-    working.services,
-    working.routes,
-    working.pod_network,
-    working.names,
-    working.plugins,
-    working.kubelets,
-    outcomes.pods,
-    outcomes.reserves,
-    outcomes.places,
-    outcomes.packet_sizes,
-    outcomes.keys,
-    reserves.zones,
-    reserves.etcd,
-    reserves.etcd_space,
-    reserves.load_balancers,
-    reserves.certificates,
-    reserves.requests,
-    reserves.machines,
-    reserves.skew,
+    connectivity.new_pods,
+    connectivity.webhooks,
+    connectivity.budgets,
+    connectivity.endpoint,
+    connectivity.open_ports,
+    connectivity.services,
+    connectivity.routes,
+    connectivity.pod_network,
+    connectivity.names,
+    connectivity.plugins,
+    connectivity.kubelets,
+    pod_checks.pods,
+    pod_checks.reserves,
+    pod_checks.places,
+    pod_checks.packet_sizes,
+    pod_checks.keys,
+    capacity.zones,
+    capacity.etcd,
+    capacity.etcd_space,
+    capacity.load_balancers,
+    capacity.certificates,
+    capacity.requests,
+    capacity.machines,
+    capacity.skew,
     drift.stray_manifests,
     drift.processes,
     drift.changed_by_hand,
@@ -95,12 +95,12 @@ ALL: Sequence[Check] = (
 def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
     """The findings of these checks, or of all that concern the inventory. The worst come first."""
     if checks is None:
-        checks = [*ALL, *(one for one, name in add_ons.PRESETS.items() if state.wanted.preset(name))]
+        checks = [*ALL, *(one for one, name in preset_checks.PRESETS.items() if state.wanted.preset(name))]
         checks += [coredns.settings] if state.wanted.coredns else []
         checks += [certificate_timer.timers] if certificate_timer.is_used(state) else []
         checks += pod_networks.ALL if pod_networks.networks(state) else ()
     # The members of an etcd outside of the inventory are not asked for their sizes.
-    apply = [one for one in checks if one is not reserves.etcd_space or not state.wanted.foreign_etcd]
+    apply = [one for one in checks if one is not capacity.etcd_space or not state.wanted.foreign_etcd]
     found = without_harm({finding for one in apply for finding in one(state)})
     return sorted(found, key=lambda finding: finding.order)
 
@@ -114,7 +114,7 @@ def problems(state: State, checks: Iterable[Check], hosts: Collection[str]) -> l
 def before_drains(state: State, nodes: Collection[str]) -> list[Finding]:
     """Why pods cannot leave these nodes, or cannot start again."""
     try:
-        found = [*working.new_pods.function(state), *working.waiting_budgets(state, nodes)] if nodes else []
+        found = [*connectivity.new_pods.function(state), *connectivity.waiting_budgets(state, nodes)] if nodes else []
         found += [*drift.mounted_config_maps.function(state), *restarts.permissions.function(state)] if nodes else []
     except NotObserved:  # the run finds out itself, when it waits for the evicted pods
         return []
@@ -130,7 +130,7 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
         system_pods: the run also replaces the pods of kube-system.
     """
     found = run(
-        state, [running.programs, drift.stray_manifests, drift.processes, reserves.etcd, restarts.missing_files]
+        state, [liveness.programs, drift.stray_manifests, drift.processes, capacity.etcd, restarts.missing_files]
     )
     ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
     # A member on a host that does not answer also keeps the others from restarting.
@@ -140,6 +140,6 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
     # The kubelet is restarted, too, if it is slow to start a pod.
     ours += [finding for finding in restarts.unsupported_kubelets(state) if finding.problem.host in hosts]
     if system_pods:
-        needed = [working.new_pods, drift.mounted_config_maps, restarts.permissions]
+        needed = [connectivity.new_pods, drift.mounted_config_maps, restarts.permissions]
         ours += [one for one in run(state, needed) if one.status == FAIL]
     return ours

@@ -12,10 +12,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import digest, is_below
 
-from .._input.parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
+from .._input.profile_parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
 from .._state.observation import Observation
 from .._state.unfinished import KEY_ROTATION
-from .._subjects.control_plane import audit_policy, rotation
+from .._subjects.control_plane import audit_policy, key_rotation
 from .finding import FAIL, PASS, WARN, Finding, NotObserved, State, check, each
 
 _RUN = "Run site.yml."
@@ -84,8 +84,8 @@ def files(state: State) -> Iterator[Finding]:
 @check("EncryptionIncomplete", ENCRYPTION, "as in the inventory")
 def encryption(state: State) -> Iterator[Finding]:
     rings = {host: look.security.keyring for host, look in _planes(state).items()}
-    provider = state.wanted.profile.on.get(ENCRYPTION, rotation.NONE)
-    yield from each(FAIL, rotation.problems(rings))
+    provider = state.wanted.profile.on.get(ENCRYPTION, key_rotation.NONE)
+    yield from each(FAIL, key_rotation.problems(rings))
     for host, look in state.looks.items():
         if name := look.security.unreadable:
             action = f"Its keys differ from those that have encrypted it. {_RUN} Or restore them from a snapshot."
@@ -102,20 +102,20 @@ def encryption(state: State) -> Iterator[Finding]:
                 FAIL,
                 Problem(host, "encryption keys", f"no {some(sorted(lacking))}", expected, action, "EncryptionKeyLost"),
             )
-    found = {label.partition(":")[0] for label in writers} or {rotation.NONE}
+    found = {label.partition(":")[0] for label in writers} or {key_rotation.NONE}
     in_use = any(ring.in_use for ring in rings.values())
     if own:
         yield Finding(PASS, Problem(CLUSTER, ENCRYPTION, "your own configuration", "", "", "EncryptionIncomplete"))
     elif found != {provider}:
         action = "Set cluster_encryption, or run encryption.yml with encryption_action=disable."
-        action = action if provider == rotation.NONE else _RUN
+        action = action if provider == key_rotation.NONE else _RUN
         shown, expected = " and ".join(sorted(found)), f"{provider}, as in the inventory"
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, expected, action, "EncryptionIncomplete"))
     elif KEY_ROTATION in state.unfinished:
         yield from each(WARN, state.unfinished[KEY_ROTATION].problems)
     elif any(ring.damaged for ring in rings.values()):
         return
-    elif in_use and not rotation.is_finished(provider, rings):
+    elif in_use and not key_rotation.is_finished(provider, rings):
         shown, action = "an unfinished change of keys", "Run encryption.yml with encryption_action=rewrite."
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, shown, "one key on all", action, "EncryptionIncomplete"))
     else:

@@ -27,16 +27,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import user
 
 from . import (
     calico,
-    contents,
     etcd_settings,
-    forms,
     installation,
     kubeadm_input,
     local_proxy,
-    look_alikes,
     machine_needs,
+    misspelt_names,
+    passed_through,
     pod_network,
     subnets,
+    value_formats,
     virtual_ip,
 )
 from .variables import DEFAULTS, as_role_reads, convert
@@ -110,12 +110,12 @@ def _for_clients(variables: Mapping[str, Any], groups: Mapping[str, frozenset[st
 
 def check_role_name(name: str, value: Any, version: Any) -> list[Problem]:
     """The problems of a role's own name for a ``cluster_`` variable. It has the rules that need no other variable."""
-    variable = forms.STANDS_FOR[name]
+    variable = value_formats.STANDS_FOR[name]
     if isinstance(value, str) and "://" in value:
         value = value.replace("@", "%40")  # refused_by_role has found no login, so it is a part of the path
     try:
         value = convert(CLUSTER, variable, as_role_reads(name, value))
-        problems = [*contents.check(variable, value), *_alone(variable, value, version)] if value else []
+        problems = [*passed_through.check(variable, value), *_alone(variable, value, version)] if value else []
     except Refusal as refusal:
         problems = refusal.problems
     return [replace(one, subject=one.subject.replace(variable, name)) for one in problems]
@@ -409,12 +409,12 @@ def unused_groups(groups: Mapping[str, Collection[str]], used: Collection[str]) 
     warnings: list[Problem] = []
     for group, hosts in groups.items():
         left_out = sorted(set(hosts) - known)
-        near = look_alikes.group(group) if left_out else None
+        near = misspelt_names.group(group) if left_out else None
         if near:
             others -= {*left_out}
             found, action = f"{some(left_out)}, which no playbook uses", f"Put them into the group {near}."
             problem = Problem(CLUSTER, f"group {group}", found, f"the group {near}", action, "UnusedGroup")
-            is_meant = look_alikes.misspelt_group(group) or re.fullmatch(r"kube[-_]nodes?", group)
+            is_meant = misspelt_names.misspelt_group(group) or re.fullmatch(r"kube[-_]nodes?", group)
             (errors if near == "workers" and not groups.get(near) and is_meant else warnings).append(problem)
     if others:
         found, expected = f"{some(sorted(others))}, which no playbook uses", "each host in a group of the cluster"
@@ -429,7 +429,7 @@ def no_control_plane(groups: Mapping[str, Collection[str]]) -> list[Problem]:
     action = f"Put hosts into this group. The inventory has {', '.join(others) or 'no groups'}."
     problems = [Problem(CLUSTER, "group control_plane", "no host", "at least one", action, "MissingHosts")]
     for group in others:
-        near = look_alikes.group(group)
+        near = misspelt_names.group(group)
         if near and near != group and groups[group] and not groups.get(near):
             found, action = some(sorted(groups[group])), f"Rename the group to {near}."
             problems.append(Problem(CLUSTER, f"group {group}", found, f"the group {near}", action, "UnusedGroup"))
@@ -460,7 +460,7 @@ def _groups(groups: Mapping[str, frozenset[str]]) -> list[Problem]:
                 CLUSTER, "group control_plane", "no host", "at least one", "Add hosts to this group.", "MissingHosts"
             )
         )
-    name, balancers = forms.SERVER_NAME, groups.get("load_balancers", ())
+    name, balancers = value_formats.SERVER_NAME, groups.get("load_balancers", ())
     for host in sorted(groups["control_plane"]) if balancers else ():
         if not name.accepts(host):
             problems.append(Problem(host, "inventory name", show(host), name.expected, name.action, "Hostname"))

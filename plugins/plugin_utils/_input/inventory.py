@@ -26,32 +26,31 @@ from . import (
     backup,
     cluster_input,
     codes,
-    contents,
-    dns_cache,
     documents,
-    doubts,
-    entries,
     etcd_settings,
-    forms,
     host_additions,
+    input_warnings,
     installation,
     kubeadm_input,
     limits,
+    local_files,
     local_proxy,
     lost_values,
     old_plans,
+    passed_through,
     pod_network,
-    presets,
     proxied_registries,
     security,
-    sharing,
+    shared_values,
+    value_formats,
     variables,
     virtual_ip,
 )
+from .charts import dns_cache, presets
+from .charts.release import Release
 from .manifests.entry import Entry
-from .parts import VARIABLES as PARTS
-from .parts import Profile
-from .release import Release
+from .profile_parts import VARIABLES as PARTS
+from .profile_parts import Profile
 from .wanted import APPLIED, Details
 
 # Of ansible-core from 2.19 on. Older versions return the text of the variable "omit".
@@ -91,7 +90,7 @@ class Inventory:
         self._templar = templar
         self._templars: dict[str, Templar] = {}
         self._values: dict[tuple[str, str], Any] = {}
-        self._sources = sharing.Sources()
+        self._sources = shared_values.Sources()
         self._shared: dict[Hashable, Any] = {}
         self._problems: list[Problem] = []
         self._checked: dict[tuple[str, str], list[Problem]] = {}
@@ -211,11 +210,11 @@ class Inventory:
                 return f" in {name}[{index}]"
         return ""
 
-    def reader(self, host: str = CLUSTER) -> entries.Reader:
+    def reader(self, host: str = CLUSTER) -> local_files.Reader:
         def decrypt(content: bytes) -> bytes:
             return bytes(self._hostvars._loader._vault.decrypt(content))
 
-        return entries.Reader(host, self.folder, decrypt)
+        return local_files.Reader(host, self.folder, decrypt)
 
     def _entries(self, host: str, name: str, listed: list[Any]) -> list[Any]:
         reader = self.reader(host)
@@ -292,12 +291,12 @@ class Inventory:
         key = (name, repr(value))
         if key not in self._checked:
             if name in variables.VARIABLES:
-                found = contents.check(name, value)
+                found = passed_through.check(name, value)
             else:
                 # Kubespray has some of the same names. They have no effect without hosts for the role.
                 is_read = all(self.groups[group] for role, group in _ONLY_FOR.items() if name.startswith(role))
                 found = variables.refused_by_role(host, name, value, is_read=is_read)
-                if not found and is_read and name in forms.STANDS_FOR:
+                if not found and is_read and name in value_formats.STANDS_FOR:
                     found = cluster_input.check_role_name(name, value, self.value(host, "cluster_kubernetes_version"))
             self._checked[key] = found
         return [replace(problem, host=host) for problem in self._checked[key]]
@@ -420,13 +419,17 @@ class Inventory:
     def charts(self) -> tuple[Release, ...]:
         """The releases of Helm, with the presets. None with wrong entries, which do not concern certificates.yml."""
         names = (_CHARTS, "cluster_metallb_addresses")
-        return () if any(contents.check(name, self.cluster[name]) for name in names) else self.charts_of(self.cluster)
+        return (
+            ()
+            if any(passed_through.check(name, self.cluster[name]) for name in names)
+            else self.charts_of(self.cluster)
+        )
 
     @cached_property
     def manifests(self) -> list[Entry]:
         """Like ``charts``, it is empty if an entry is wrong."""
         listed = [given for host in self._first_control_plane() for given in self.value(host, _MANIFESTS) or ()]
-        return [] if contents.check(_MANIFESTS, listed) else [Entry.of(given) for given in listed]
+        return [] if passed_through.check(_MANIFESTS, listed) else [Entry.of(given) for given in listed]
 
     def charts_of(self, cluster: Mapping[str, Any]) -> tuple[Release, ...]:
         """The same with other variables. Dead hosts count, so that a repair changes no preset."""
@@ -539,7 +542,7 @@ class Inventory:
             warnings=(
                 *kubeadm_input.warnings(cluster),
                 *self.misspelt(),
-                *doubts.check(cluster, self.charts if cluster[_CHARTS] else ()),
+                *input_warnings.check(cluster, self.charts if cluster[_CHARTS] else ()),
                 *dns_cache.warnings({**cluster, **self.applied}),
                 *self._lost_values(),
                 *codes.misspelt_ignored(cluster["cluster_kubeadm_ignore_preflight_errors"] or ()),

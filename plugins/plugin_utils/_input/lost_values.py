@@ -16,8 +16,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
 from . import documents
-from .presets import PRESETS
-from .release import ABSENT, Release
+from .charts.presets import PRESETS
+from .charts.release import ABSENT, Release
 
 
 def in_charts(

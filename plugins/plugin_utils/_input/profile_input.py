@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 
-from .parts import ANONYMOUS, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
+from .profile_parts import ANONYMOUS, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
 
 _DISABLED_BY = {
     ("disable-admission-plugins", "PodSecurity"): POD_SECURITY,

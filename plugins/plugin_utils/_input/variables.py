@@ -34,7 +34,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
     show,
 )
 
-from . import advice, calico, forms, installation, limits, look_alikes, pod_network, virtual_ip
+from . import advice, calico, installation, limits, misspelt_names, pod_network, value_formats, virtual_ip
 
 # What Ansible's filter "bool", which the roles use, accepts as well.
 _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "no": False, "off": False, "0": False}
@@ -66,7 +66,7 @@ _RUNTIME_RELEASE = Type(
     like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}")),
     action="Write three numbers, without a v.",
 )
-_LISTENS = Type("an IP address without a port, or *", forms.is_bind_address)
+_LISTENS = Type("an IP address without a port, or *", value_formats.is_bind_address)
 # A reset empties the folder of etcd's data.
 _SYSTEM_FOLDERS = {
     *("", "bin", "boot", "dev", "etc", "home", "lib", "mnt", "opt", "proc", "root", "run", "sbin", "srv", "sys", "tmp"),
@@ -124,7 +124,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_audit_log": Variable(bool, shared=True),
     "cluster_backup": Variable(dict, secret=True, groups=_CONTROL_PLANE),
-    "cluster_bin_dir": Variable(str, "/usr/local/bin", form=forms.PROGRAMS),
+    "cluster_bin_dir": Variable(str, "/usr/local/bin", form=value_formats.PROGRAMS),
     "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
     "cluster_bundle_images": Variable(list, shared=True),
     "cluster_bundle_skip_images": Variable(list, shared=True),
@@ -154,7 +154,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_coredns": Variable(dict, shared=True),
     "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),
     "cluster_crictl_version": Variable(str, "v1.34.0", form=_RELEASE),
-    "cluster_cri_socket": Variable(str, form=forms.SOCKET),
+    "cluster_cri_socket": Variable(str, form=value_formats.SOCKET),
     "cluster_crio_key": Variable(str, form=_KEY),
     "cluster_crio_repository": Variable(str, can_be_empty=True, form=_SERVER),
     "cluster_crio_settings": Variable(dict),
@@ -234,10 +234,10 @@ VARIABLES: dict[str, Variable] = {
     "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
     "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
     "cluster_storage": Variable(str, "none", ("none", "local-path"), shared=True),
-    "cluster_sysctls": Variable(dict, form=forms.OF_ROLES["preflight_sysctls"], groups=_WITH_KUBELET),
+    "cluster_sysctls": Variable(dict, form=value_formats.OF_ROLES["preflight_sysctls"], groups=_WITH_KUBELET),
     "cluster_users": Variable(list, shared=True),
     "cluster_virtual_ip": Variable(str, shared=True),
-    "cluster_virtual_ip_interface": Variable(str, form=forms.INTERFACE),
+    "cluster_virtual_ip_interface": Variable(str, form=value_formats.INTERFACE),
     "cluster_virtual_ip_password": Variable(str, secret=True),
     "cluster_virtual_ip_provider": Variable(str, "keepalived", tuple(virtual_ip.PROVIDERS), shared=True),
     "cluster_virtual_router_id": Variable(int, form=_ROUTER_ID, shared=True),
@@ -437,8 +437,8 @@ def unknown(host: str, name: str) -> Problem:
     # The common prefix would make all names similar.
     own = _usual(name)[len("cluster_") :]
     near = difflib.get_close_matches(own, [known[len("cluster_") :] for known in VARIABLES], n=1)
-    same = look_alikes.safeguard(name) or look_alikes.other_name(own, all_names())
-    same = same or look_alikes.reworded(own, all_names())
+    same = misspelt_names.safeguard(name) or misspelt_names.other_name(own, all_names())
+    same = same or misspelt_names.reworded(own, all_names())
     action = "Look the setting up there. If it is your own variable, name it without cluster_."
     if same or near:
         action = advice.rename(name, same or f"cluster_{near[0]}")
@@ -500,7 +500,7 @@ def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -
         found, expected = "a URL with a password", "one without"
         return [Problem(host, name, found, expected, _SERVER.action, "InvalidVariable")]
     if _is_accepted(name, value, option):
-        form = forms.OF_ROLES.get(name)
+        form = value_formats.OF_ROLES.get(name)
         if form is None or not is_read or value == "" or form.accepts(value):
             return []
         return [Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")]
@@ -568,16 +568,16 @@ def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem
         given: the names of all variables of this host.
     """
     known, found = all_names(), "an unknown name"
-    ours = look_alikes.SET_BY_THE_PLAN.get(name)
+    ours = misspelt_names.SET_BY_THE_PLAN.get(name)
     if not ours and (name in known or name.startswith(("ansible_", "_"))):
         return []
     if name.startswith(ROLES) and name not in known and (of_role := misspelt(host, name)):
         return of_role
-    if ours := ours or look_alikes.other_name(name, known):
+    if ours := ours or misspelt_names.other_name(name, known):
         ours, found = None if ours in given else ours, "a name that has no effect"
     else:
-        reworded = look_alikes.safeguard(name) or look_alikes.reworded(name, known)
-        ours = look_alikes.misspelt(name, known) or (None if reworded in given else reworded)
+        reworded = misspelt_names.safeguard(name) or misspelt_names.reworded(name, known)
+        ours = misspelt_names.misspelt(name, known) or (None if reworded in given else reworded)
     if not ours:
         return [unknown(host, name)] if name.startswith(_OTHERS) and name not in _REGISTERED else []
     expected = "a variable of this collection"

@@ -13,11 +13,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .charts.release import ABSENT, Release
 from .etcd_settings import EtcdSettings
 from .installation import Installation
 from .machine_needs import Needs
-from .parts import Profile
-from .release import ABSENT, Release
+from .profile_parts import Profile
 from .runtimes import Runtime
 from .subnets import Network
 

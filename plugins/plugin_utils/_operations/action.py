@@ -33,7 +33,6 @@ from .._input import (
     local_proxy,
     machine_needs,
     old_plans,
-    presets,
     profile_input,
     runtimes,
     schedules,
@@ -41,12 +40,13 @@ from .._input import (
     variables,
     virtual_ip,
 )
+from .._input.charts import presets
+from .._input.charts.release import ABSENT
 from .._input.inventory import GROUPS, Inventory
-from .._input.release import ABSENT
 from .._input.wanted import Details, Wanted
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
-from . import notes
+from . import run_notes
 
 UNCHANGED = "Nothing was changed."
 
@@ -105,7 +105,7 @@ def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
 def note_errors(problems: Collection[Problem]) -> None:
     """For ``operation_result``."""
     found = map(vars, sorted({*problems}))
-    notes.add(errors=[{name: without_secrets(str(text)) for name, text in one.items()} for one in found])
+    run_notes.add(errors=[{name: without_secrets(str(text)) for name, text in one.items()} for one in found])
 
 
 def refuse_self_hosted(results: Iterable[Mapping[str, Any] | None]) -> None:

@@ -19,14 +19,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import
 from .._health import standby
 from .._health.finding import State
 from .._input import calico, pod_network, subnets, variables
+from .._input.charts.release import Release
 from .._input.inventory import Inventory
-from .._input.release import Release
 from .._input.wanted import Wanted
 from .._state import unfinished
 from .._state.observation import Observation
-from .._subjects import chart_steps
 from .._subjects.bundle import artifacts, helm, manifests
 from .._subjects.bundle.store import Store
+from .._subjects.charts import chart_steps
 from .._subjects.network import rollout
 from .upgrade import Upgrade
 

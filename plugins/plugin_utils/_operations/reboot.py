@@ -12,15 +12,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.reboot import POSTPONED_REASON
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import capacity, drift, liveness, restarts, standby
 from .._health import checks as health
-from .._health import drift, reserves, restarts, running, standby
 from .._health.finding import State
 from .._health.restart_advice import without_harm
 from .._input.wanted import Wanted
 from .._state import conflicts
 from .._state.findings import FAIL, each
 from .._state.observation import Observation
-from . import rolling, turns
+from . import drain_order, rolling
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     """
     made, nodes = Reboot(), wanted.control_plane | wanted.workers
     scope = wanted.scope & (nodes | wanted.etcd | (wanted.load_balancers if ask.balancers else frozenset()))
-    made.refusals += turns.check("reboot", ask.batch, ask.max_nodes)
+    made.refusals += drain_order.check("reboot", ask.batch, ask.max_nodes)
     state = State(wanted, seen)
     looks, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
@@ -115,7 +115,7 @@ def _check_balancers(made: Reboot, state: State) -> None:
     made.refusals += map(conflicts.silent, wanted.load_balancers & wanted.scope - state.looks.keys())
     for host in rebooted:
         others = wanted.load_balancers - {host}
-        made.add(each(FAIL, health.problems(state, [running.programs, reserves.load_balancers], others)), wanted.needs)
+        made.add(each(FAIL, health.problems(state, [liveness.programs, capacity.load_balancers], others)), wanted.needs)
         if not others or not wanted.virtual_ip:
             action = "Its clients do not reach the API during its reboot."
             made.warnings.append(Problem(host, "load balancer", "none that takes over", "one", action, "NoRedundancy"))

@@ -24,11 +24,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._health import capacity, formats, liveness, restarts
 from .._health import checks as health
-from .._health import formats, reserves, restarts, running
 from .._health.finding import State, as_record
 from .._input.wanted import Wanted
-from .._state import conflicts, sides
+from .._state import conflicts, split_brain
 from .._state.findings import FAIL, PASS, UNKNOWN, Finding
 from .._state.observation import EtcdLook, Observation
 from .._state.unfinished import CA_ROTATION
@@ -332,7 +332,7 @@ def diagnose(
     elif several := conflicts.several_clusters(authorities, nodes):
         made.refusals += several
         return made
-    if not ask.rebuilds and (split := sides.problems({**nodes, **looks})):
+    if not ask.rebuilds and (split := split_brain.problems({**nodes, **looks})):
         action = "Switch off the hosts whose data you do not want, and run again. Reset them before they return."
         made.refusals += [replace(one, action=action) if one.code == "EtcdClusterMismatch" else one for one in split]
         return made
@@ -668,7 +668,7 @@ def _alive(title: str) -> Problem:
 def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Sequence[Problem] = ()) -> None:
     """Faulty clocks, disks and certificates, and other problems of hosts."""
     state = State(diagnosis.wanted, diagnosis.seen, looked_for_seconds)
-    found = health.run(state, [running.settings, restarts.keys, reserves.machines])
+    found = health.run(state, [liveness.settings, restarts.keys, capacity.machines])
     for problem in sorted({*others, *(one.problem for one in found if one.status == FAIL)}):
         evidence = f"{problem.subject}: found {problem.found}, expected {problem.expected}"
         diagnosis.report(UNHEALTHY, problem.host, evidence, problem.action, repaired=False)
@@ -796,7 +796,7 @@ def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Obs
 
 def _way_back(made: Recovery, look: Observation) -> str:
     """The confirmation. A restore gives etcd another ID, so the same command does not restore a second time."""
-    return sides.confirmation(made.cluster_id, look)
+    return split_brain.confirmation(made.cluster_id, look)
 
 
 def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence[Problem]) -> None:

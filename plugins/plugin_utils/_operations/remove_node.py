@@ -25,7 +25,7 @@ from .._health import standby
 from .._health.finding import State
 from .._input import advice
 from .._input.wanted import VirtualIp, Wanted
-from .._state import conflicts, sides
+from .._state import conflicts, split_brain
 from .._state.observation import Observation
 from .._state.unfinished import open_hook, open_hooks
 from .._subjects.network import endpoint as endpoint_checks
@@ -432,8 +432,8 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
 def _replaced_by_restore(request: Request, looks: Mapping[str, Observation | None], api_host: str) -> list[Problem]:
     """Lost hosts that return take the restored ones for dead, so that only the load balancers may show these."""
     source, answering = _source(api_host, looks), {host: look for host, look in looks.items() if look}
-    if sides.unfinished(answering) or api_host in sides.stale(answering):
-        return sides.problems(answering)
+    if split_brain.unfinished(answering) or api_host in split_brain.stale(answering):
+        return split_brain.problems(answering)
     used = {one for host in request.group("load_balancers") if host in answering for one in answering[host].back_ends}
     own = {source.address}.union(*(_at(one) for one in source.members if one.healthy))
     if not source.members or used & own or not any(used & _at(one) for one in source.members):

@@ -14,16 +14,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verd
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from .._health import checks as health
-from .._health import working
+from .._health import connectivity
 from .._health.finding import State
 from .._input.machine_needs import Needs
 from .._input.wanted import Wanted
-from .._state import conflicts, sides
+from .._state import conflicts, split_brain
 from .._state.findings import FAIL, Finding, each
 from .._state.observation import Observation
 from .._state.unfinished import cordoned
 from .._subjects.hosts.machine_checks import sort_out
-from . import turns
+from . import drain_order
 
 _DEAD_WORKER = " If it stays down, put it into the group cluster_dead."
 _DEAD_SERVER = "Start the host, or replace it with recover.yml. Until then, only workers can be taken down."
@@ -55,7 +55,7 @@ class Rolling:
     cordoned: list[str] = field(default_factory=list)
     nodes: list[str] = field(default_factory=list)
     members: list[str] = field(default_factory=list)
-    order: turns.Turns = field(default_factory=turns.Turns)
+    order: drain_order.Turns = field(default_factory=drain_order.Turns)
     refusals: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
 
@@ -81,7 +81,7 @@ def begin(made: Rolling, state: State) -> Observation | None:
         for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.looks.keys())
     ]
     able = [host for host, look in state.control_planes.items() if look.node_name in look.nodes]
-    emptied = sides.problems(state.looks) or conflicts.empty_etcd(state.looks)
+    emptied = split_brain.problems(state.looks) or conflicts.empty_etcd(state.looks)
     if emptied or not able:
         made.refusals += emptied or [conflicts.no_api_server(wanted.control_plane)]
         return None
@@ -151,8 +151,8 @@ def take_turns(
     made: Rolling, state: State, hosts: dict[str, str], batch: str, most: str, *, begins_here: bool = True
 ) -> None:
     """Order these hosts, and remove those from them that wait for the next run."""
-    if not turns.check("", batch, most):
-        made.order = turns.decide(state, hosts, batch, most, begins_here=begins_here)
+    if not drain_order.check("", batch, most):
+        made.order = drain_order.decide(state, hosts, batch, most, begins_here=begins_here)
     made.refusals += made.order.refusals
     made.warnings += made.order.warnings
     for host in made.order.later:
@@ -167,7 +167,7 @@ def unhealthy_members(state: State, awaited: Collection[str] = ()) -> list[Probl
 
 def check_budgets(made: Rolling, cluster: Observation, nodes: Collection[str], needs: Needs) -> None:
     """Refuse PodDisruptionBudgets with which these nodes cannot be drained."""
-    made.add(each(FAIL, working.strict_budgets(cluster, nodes)), needs)
+    made.add(each(FAIL, connectivity.strict_budgets(cluster, nodes)), needs)
 
 
 def look_first(made: Rolling, state: State, found: Iterable[Finding], drained: Collection[str]) -> None:

@@ -40,7 +40,7 @@ from .._state.observation import Observation
 from .._subjects.bundle import downloads, software
 from .._subjects.control_plane import etcd_hosts, removed_settings, settings
 from .._subjects.hosts import machine_checks
-from . import new_version, rolling, turns
+from . import drain_order, new_version, rolling
 
 MOST_ROUNDS = 3
 """How many minor versions one run can cross: as many as a kubelet may be older than its API server."""
@@ -114,7 +114,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         seen: the state of each checked host; None if it did not answer.
         ask: the user's options.
     """
-    made, state = Upgrade(refusals=turns.check("upgrade", ask.batch, ask.max_nodes)), State(wanted, seen)
+    made, state = Upgrade(refusals=drain_order.check("upgrade", ask.batch, ask.max_nodes)), State(wanted, seen)
     everyone, members, cluster = state.looks, state.members, rolling.begin(made, state)
     if cluster is None:
         return made

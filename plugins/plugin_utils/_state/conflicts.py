@@ -28,7 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._input import advice as advise
 from .._input.machine_needs import OWN_ADDRESS
 from .._input.wanted import Wanted
-from . import sides
+from . import split_brain
 from .node_registration import KEEP_ADDRESS, has_own_name, lost_address, restore_name
 from .observation import Observation
 
@@ -270,13 +270,13 @@ def lone_members(looks: Mapping[str, Observation]) -> set[str]:
     if not any(len(membership.voters(members)) > 1 and membership.has_quorum(members) for members in led.values()):
         return set()
     alone = {host for host, members in led.items() if [member.name for member in members] == [looks[host].node_name]}
-    return alone.difference(*sides.with_quorum(looks))  # a restored member is alone, too
+    return alone.difference(*split_brain.with_quorum(looks))  # a restored member is alone, too
 
 
 def showing_cluster(looks: Mapping[str, Observation]) -> dict[str, Observation]:
     """The hosts whose API server shows the cluster. One with an etcd of its own would show an empty or a former one."""
     able = {host: look for host, look in sorted(looks.items()) if look.api_answers and not look.api_emptied}
-    apart = lone_members(looks) | sides.stale(looks)
+    apart = lone_members(looks) | split_brain.stale(looks)
     return {host: look for host, look in able.items() if host not in apart}
 
 

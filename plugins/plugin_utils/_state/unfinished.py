@@ -19,9 +19,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import publ
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import agents
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from . import conflicts, sides
+from . import conflicts, split_brain
 from .observation import Observation
-from .sides import Looks
+from .split_brain import Looks
 
 RESTORE, SELF_HOSTED, CA_ROTATION, TAKEOVER = "restore", "self_hosted", "ca_rotation", "takeover"
 UPGRADE, ENDPOINT, KEY_ROTATION, DRAIN = "upgrade", "endpoint", "key_rotation", "drain"
@@ -76,9 +76,9 @@ def network_upgrade(cluster: Observation) -> list[Unfinished]:
 
 
 def _restore(looks: Looks) -> Iterator[Unfinished]:
-    if problems := sides.problems(looks):
-        record, variables = sides.unfinished(looks), {"recover_apply": "true"} if sides.stale(looks) else {}
-        yield Unfinished(RESTORE, tuple(problems), "recover", sides.continuation(record) if record else variables)
+    if problems := split_brain.problems(looks):
+        record, variables = split_brain.unfinished(looks), {"recover_apply": "true"} if split_brain.stale(looks) else {}
+        yield Unfinished(RESTORE, tuple(problems), "recover", split_brain.continuation(record) if record else variables)
 
 
 def _self_hosted(looks: Looks) -> Iterator[Unfinished]:

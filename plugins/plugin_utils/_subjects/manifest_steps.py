@@ -14,10 +14,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import recor
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Manifest
 
 from .._input import pod_network
+from .._input.charts.release import ABSENT, Release
 from .._input.manifests.entry import Entry
-from .._input.release import ABSENT, Release
 from .._state.observation import Observation
-from . import chart_steps
+from .charts import chart_steps
 
 APPLY, COMPARE, REMOVE = "apply", "compare", "remove"
 

@@ -11,17 +11,21 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, invalid_variable
 
-from .. import charts, security
-from ..release import ABSENT, PRESENT
+from .. import security
+from ..charts import chart_checks
+from ..charts.release import ABSENT, PRESENT
 
 _FIELDS = {
     **{
-        name: charts.FIELDS[name]
+        name: chart_checks.FIELDS[name]
         for name in ("name", "namespace", "checksum", "early", "once", "state", "timeout_seconds")
     },
-    "source": (charts.like(r"https?://[^\s@?#]+|(?!.*://)[^\x00-\x1f]+"), "a path, or a URL without login and query"),
+    "source": (
+        chart_checks.like(r"https?://[^\s@?#]+|(?!.*://)[^\x00-\x1f]+"),
+        "a path, or a URL without login and query",
+    ),
     "objects": (
-        lambda value: isinstance(value, list) and charts.is_json({"objects": value}),
+        lambda value: isinstance(value, list) and chart_checks.is_json({"objects": value}),
         "a list of objects, in which dates with a time are in quotes",
     ),
 }
@@ -79,7 +83,7 @@ def _wrong_fields(subject: str, given: Any) -> Iterator[Problem]:
     for name, (accepts, expected) in _FIELDS.items():
         if given.get(name) is not None and not accepts(given[name]):
             yield invalid_variable(f"{subject}.{name}", "another form", expected, "Correct it.")
-    yield from charts.empty_once(subject, given)
+    yield from chart_checks.empty_once(subject, given)
 
 
 def _wrong_source(subject: str, entry: Entry) -> Iterator[Problem]:

@@ -18,9 +18,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.apply import BOOKKEEPING
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Manifest
 
-from .. import charts, documents, limits, pod_network
-from ..entries import Reader, as_json
-from ..release import ABSENT
+from .. import documents, limits, pod_network
+from ..charts import chart_checks
+from ..charts.release import ABSENT
+from ..local_files import Reader, as_json
 from .entry import Entry
 
 Download = Callable[[str, str], str]
@@ -105,7 +106,7 @@ def _check_identity(subject: str, document: Any) -> None:
         raise _invalid(subject, "another form", "a mapping with apiVersion, kind and metadata.name", "Correct it.")
     if not _API_VERSION.fullmatch(document["apiVersion"]):
         raise _invalid(subject, "another apiVersion", "one such as v1 or apps/v1", "Correct it.")
-    accepts, expected = charts.FIELDS["namespace"]
+    accepts, expected = chart_checks.FIELDS["namespace"]
     if not accepts(document["metadata"].get("namespace") or "default"):
         raise _invalid(subject, "another metadata.namespace", expected, "Correct it.")
 

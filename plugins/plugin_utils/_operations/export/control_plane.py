@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import pod_security
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import is_below
 
-from ..._input import parts
+from ..._input import profile_parts
 from ..._subjects.control_plane import settings
 from . import fields
 from .result import LEFT_OUT, SUPPLY, UNMANAGED, Export, Found, Template
@@ -37,23 +37,25 @@ _DEFAULTS = {
 _PUBLIC_ENVIRONMENT = re.compile(r"GO(GC|MEMLIMIT|MAXPROCS|DEBUG)|TZ|(HTTPS?|NO)_PROXY", re.IGNORECASE)
 
 
-def profile(made: Export, planes: Mapping[str, Found]) -> list[parts.Part]:
+def profile(made: Export, planes: Mapping[str, Found]) -> list[profile_parts.Part]:
     """Set the variables of the parts that a run has turned on, and return these parts."""
     on: dict[str, Any] = {}
     for found in planes.values():
         contents = {path: one["content"] or "" for path, one in found["files"].items()}
-        on |= {name: True for name in found["security"] if name in parts.VARIABLES}
-        on |= {parts.ENCRYPTION: found["encryption"]} if found["encryption"] else {}
+        on |= {name: True for name in found["security"] if name in profile_parts.VARIABLES}
+        on |= {profile_parts.ENCRYPTION: found["encryption"]} if found["encryption"] else {}
         if level := re.search(r"enforce: (\w+)", contents.get(pod_security.FILE, "")):
-            on |= {parts.POD_SECURITY: level[1]} if parts.POD_SECURITY in on else {}
-        if parts.OIDC in on:
-            (file,) = parts.Profile().part(parts.OIDC).files
-            on[parts.OIDC] = _oidc(settings.load(contents.get(file.path, ""))) or on[parts.OIDC]
-    for name in [name for name, value in on.items() if value is True and parts.VARIABLES[name][2] is not True]:
-        made.note(SUPPLY, f"Set {parts.VARIABLES[name][0]}, whose file is missing. Otherwise site.yml turns it off")
+            on |= {profile_parts.POD_SECURITY: level[1]} if profile_parts.POD_SECURITY in on else {}
+        if profile_parts.OIDC in on:
+            (file,) = profile_parts.Profile().part(profile_parts.OIDC).files
+            on[profile_parts.OIDC] = _oidc(settings.load(contents.get(file.path, ""))) or on[profile_parts.OIDC]
+    for name in [name for name, value in on.items() if value is True and profile_parts.VARIABLES[name][2] is not True]:
+        made.note(
+            SUPPLY, f"Set {profile_parts.VARIABLES[name][0]}, whose file is missing. Otherwise site.yml turns it off"
+        )
         del on[name]
-    made.variables |= {parts.VARIABLES[name][0]: value for name, value in on.items()}
-    return [parts.Profile(on).part(name) for name in on]
+    made.variables |= {profile_parts.VARIABLES[name][0]: value for name, value in on.items()}
+    return [profile_parts.Profile(on).part(name) for name in on]
 
 
 def _oidc(authentication: Mapping[str, Any]) -> dict[str, Any]:
@@ -66,7 +68,7 @@ def _oidc(authentication: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def configuration(
-    made: Export, recorded: Mapping[str, Any], planes: Mapping[str, Found], added: list[parts.Part]
+    made: Export, recorded: Mapping[str, Any], planes: Mapping[str, Found], added: list[profile_parts.Part]
 ) -> None:
     """Take what kubeadm-config and all control planes agree on. With anything else, a run would change one of them."""
     others = {name: one for name, one in recorded.items() if name not in _ELSEWHERE and one != _DEFAULTS.get(name)}

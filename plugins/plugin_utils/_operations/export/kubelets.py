@@ -15,10 +15,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_host_address
 
 from ..._input import kubeadm_input
-from ..._input.parts import Part
+from ..._input.profile_parts import Part
 from ..._subjects.control_plane import settings
+from ..site.kubespray import OF_KUBEADM
 from . import fields
-from .kubespray import OF_KUBEADM
 from .result import LEFT_OUT, Export, Found
 
 _SHARED = "cluster_kubelet_configuration"

@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
 from ..._input.local_proxy import DEFAULT_ENDPOINT, ENDPOINT, EXTERNAL, LOCAL, MODE
-from . import kubespray
+from ..site import kubespray
 from .result import SUPPLY, Export, Found
 
 _PORT = "cluster_load_balancer_port"

@@ -32,7 +32,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.lease_file impo
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from .. import notes
+from .. import run_notes
 
 REBOOT_SECONDS = 120
 
@@ -74,13 +74,13 @@ def take(
         other = parsed(seen, [*own, "renewal"])
         has_ended = own["machine"] and other.get("machine") == own["machine"] and not _runs(other["process"])
         # The run has already waited for this lease on another host, and it was not renewed here meanwhile.
-        last = notes.read("expired")
+        last = run_notes.read("expired")
         has_ended = has_ended or (
             last and last["id"] == other.get("id") and other["renewal"] < last["renewal"] + 2 * RENEWAL_SECONDS
         )
         if expired != seen and (has_ended or now > changed + LIFETIME_SECONDS):
             expired = seen
-            notes.write("expired", **other)
+            run_notes.write("expired", **other)
         elif waits(other, is_alive):
             time.sleep(2)
         else:
@@ -91,7 +91,7 @@ def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
     """Renew the lease of one host in a process that outlives this task, or take it as soon as that is possible."""
     name = f"lease-{own['id']}-{uuid.uuid4().hex}"
     renewed = time.time() if had else None  # the monotonic clock stops while a laptop sleeps
-    notes.write(name, order={}, holds=had, lost=False, renewed=renewed)
+    run_notes.write(name, order={}, holds=had, lost=False, renewed=renewed)
     if os.fork():
         return
     try:
@@ -105,7 +105,11 @@ def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
         lost, done, due = False, dict[str, Any](), time.monotonic() + RENEWAL_SECONDS
         while not done.get("ends"):
             time.sleep(0.1)
-            asked = notes.read(f"order-{own['id']}") if _runs(own["process"]) and notes.read(name) else {"ends": True}
+            asked = (
+                run_notes.read(f"order-{own['id']}")
+                if _runs(own["process"]) and run_notes.read(name)
+                else {"ends": True}
+            )
             if not had and asked.get("ends"):
                 break
             if asked != done or time.monotonic() > due:
@@ -115,18 +119,18 @@ def keep(shell: Shell, own: Mapping[str, Any], *, had: bool = True) -> None:
                 if state in (HELD, NEW):
                     renewed = time.time()
                 with contextlib.suppress(OSError):  # Ansible has deleted the folder
-                    notes.write(name, order=done, holds=state in (HELD, NEW), lost=lost, renewed=renewed)
+                    run_notes.write(name, order=done, holds=state in (HELD, NEW), lost=lost, renewed=renewed)
     finally:
         os._exit(0)
 
 
 def _keepers(own: Mapping[str, Any]) -> list[dict[str, Any]]:
-    return [notes.read(path.name) for path in notes.folder().glob(f"lease-{own['id']}-*")]
+    return [run_notes.read(path.name) for path in run_notes.folder().glob(f"lease-{own['id']}-*")]
 
 
 def order(own: Mapping[str, Any], **asked: Any) -> None:
     """Let these processes store an ``approval``, or tell them that the run ``ends``."""
-    notes.write(f"order-{own['id']}", **asked)
+    run_notes.write(f"order-{own['id']}", **asked)
     wait.until(lambda: all(one["order"] == asked for one in _keepers(own) if one["holds"]), RENEWAL_SECONDS, 0.02)
 
 

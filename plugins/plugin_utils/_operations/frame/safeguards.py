@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from ..._input import advice, look_alikes, readers, variables
+from ..._input import advice, misspelt_names, unread_variables, variables
 from ..._input.inventory import Inventory
 from . import options, records
 from .approval import VARIABLE as APPROVAL
@@ -38,7 +38,7 @@ def warnings(operation: str, inventory: Inventory) -> list[Problem]:
         problems += options.misplaced(checked, inventory)
         problems += _null_limit(checked, inventory)
     if checks_all or operation in LIMITS:
-        problems += readers.unread({host: inventory.given(host) for host in inventory.hosts}, inventory.groups)
+        problems += unread_variables.unread({host: inventory.given(host) for host in inventory.hosts}, inventory.groups)
     if checks_all:
         for host in inventory.scope:
             problems += variables.doubtful_types(host, inventory.given(host))
@@ -60,7 +60,7 @@ def _misspelt(safeguard: str, inventory: Inventory) -> Iterator[Problem]:
 
 def _can_replace(safeguard: str, name: str, value: object) -> bool:
     """A similar name with another kind of value is the user's own variable, such as ``plan_approver: alice``."""
-    if look_alikes.misspelt(name, frozenset({safeguard})) or name.startswith("cluster_") or safeguard in _HOOKS:
+    if misspelt_names.misspelt(name, frozenset({safeguard})) or name.startswith("cluster_") or safeguard in _HOOKS:
         return True
     if safeguard == APPROVAL:
         return name == "approved_plan" or variables.DIGEST.accepts(str(value).strip())
@@ -72,7 +72,7 @@ def _meant_by(name: str, inventory: Inventory) -> str | None:
         return None
     if APPROVAL not in inventory.given_names and variables.DIGEST.accepts(inventory.extra_variables.get(name)):
         return APPROVAL
-    return look_alikes.safeguard(name)
+    return misspelt_names.safeguard(name)
 
 
 def _unread_approval(inventory: Inventory) -> Iterator[Problem]:
@@ -104,7 +104,7 @@ def _unread_limits(operation: str, inventory: Inventory) -> Iterator[Problem]:
         return
     # In an inventory, a name such as max_nodes can belong to anything.
     for name, value in inventory.extra_variables.items():
-        if look_alikes.safeguard(f"{operation}_{name}") == limit and str(value).isdigit():
+        if misspelt_names.safeguard(f"{operation}_{name}") == limit and str(value).isdigit():
             action = advice.rename(name, limit)
             yield Problem(CLUSTER, f"variable {name}", "an unknown name", limit, action, "UnknownVariable")
 

@@ -23,10 +23,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import publ
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild.steps import KEY_NAME
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files, keys
 
-from ..._input import parts, pod_network, subnets
+from ..._input import pod_network, profile_parts, subnets
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
-from ..._state.sides import Looks
+from ..._state.split_brain import Looks
 from ..._subjects.control_plane import settings
 from ..site.effective import Effective
 from .source import Source, loaded
@@ -83,7 +83,9 @@ class Configuration:
         details, profile = self.given.details, self.given.profile
         cluster = control_plane.extended(details.applied["cluster_configuration"], self._kept)
         if self.first.security.keyring.labels or self.source.labels or self._own_labels:
-            profile = replace(profile, on={parts.ENCRYPTION: "none", **profile.on})  # only encryption.yml decrypts
+            profile = replace(
+                profile, on={profile_parts.ENCRYPTION: "none", **profile.on}
+            )  # only encryption.yml decrypts
         details = replace(details, applied={**details.applied, "cluster_configuration": cluster})
         return replace(self.given, details=details, profile=profile)
 
@@ -105,7 +107,7 @@ class Configuration:
 
     def keys_to_read(self) -> dict[str, Any]:
         """Empty if the API servers do not use the collection's keys."""
-        found = {"provider": self.wanted.profile.on.get(parts.ENCRYPTION), "used": [*self.source.used_keys]}
+        found = {"provider": self.wanted.profile.on.get(profile_parts.ENCRYPTION), "used": [*self.source.used_keys]}
         return found if self._effective.encrypts else {}
 
     @cached_property
@@ -133,7 +135,7 @@ class Configuration:
     def for_init(self) -> dict[str, Any]:
         """Options of ``kubeadm_init``. CoreDNS and kube-proxy stay as they are, unless their images change."""
         source, version, added = self.source, self.given.version, self._effective.additions
-        of_profile = {name for part in parts.VARIABLES for name in self.given.profile.part(part).kubelet}
+        of_profile = {name for part in profile_parts.VARIABLES for name in self.given.profile.part(part).kubelet}
         kubelet = {name: one for name, one in self._fields("Kubelet", source.kubelet).items() if name not in of_profile}
         repository = self.images({})["imageRepository"] or versions.image_repository(version)
         is_same = source.version == version and source.configuration.get("imageRepository") == repository
@@ -235,7 +237,7 @@ class Configuration:
         named = _flags(self._cluster).keys()
         of_profile = {
             f"{pod} --{flag}"
-            for part in parts.VARIABLES
+            for part in profile_parts.VARIABLES
             for pod, flags in self.given.profile.part(part).flags.items()
             for flag in flags
         }

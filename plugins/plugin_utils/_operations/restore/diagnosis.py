@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import hex
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._input.wanted import Wanted
-from ..._state import conflicts, sides
+from ..._state import conflicts, split_brain
 from ..._state.observation import Observation
 from .. import recover
 from ..recover import Action, Case, Recovery
@@ -68,7 +68,7 @@ def diagnose(wanted: Wanted, seen: Seen, ask: recover.Ask, found: Found, repair:
         made = repair(seen, ask)
         made.refusals += found.problems if ask.snapshot else ()
         return Diagnosis(made)
-    begun = sides.unfinished(looks)
+    begun = split_brain.unfinished(looks)
     back = returned.Returned() if begun else returned.decide(wanted, looks, ask)
     result = Diagnosis(repair(back.applied(seen), replace(ask, snapshot=False, rebuilds=True)), back=back)
     made = result.made
@@ -87,7 +87,7 @@ def diagnose(wanted: Wanted, seen: Seen, ask: recover.Ask, found: Found, repair:
     if ask.snapshot:
         _with_snapshot(result, wanted, looks, ask, found, is_lost=is_lost)
     elif begun and (begun["source"] or begun["data_host"] not in found.sources):
-        result.made = Recovery(ca=made.ca, refusals=sides.problems(looks))
+        result.made = Recovery(ca=made.ca, refusals=split_brain.problems(looks))
     elif begun or made.restores or (made.survivors and [one.code for one in made.refusals] == ["Confirmation"]):
         host = begun.get("data_host") or made.restores or ask.survivor or made.survivors[0].host
         _restore(result, wanted, looks, ask, found, [host], is_lost=False)
@@ -100,20 +100,22 @@ def diagnose(wanted: Wanted, seen: Seen, ask: recover.Ask, found: Found, repair:
     return result
 
 
-def _needs_its_files(wanted: Wanted, looks: sides.Looks, found: Found) -> bool:
+def _needs_its_files(wanted: Wanted, looks: split_brain.Looks, found: Found) -> bool:
     """Whether the control planes cannot be built again, so that only etcd's data can be replaced under them."""
     planes = [look for host, look in looks.items() if host in wanted.control_plane and look.has_run]
     holders: list[Observation | Source] = [*looks.values(), *found.sources.values()]
     can_sign = any(identity.key_of(holder, pki.CLUSTER_CA) for holder in holders)
     is_of_another_tool = any(look.preparation is None or "kubespray" in look.kubelet_unit for look in planes)
-    return bool(wanted.foreign_etcd or (planes and not sides.records(looks) and (is_of_another_tool or not can_sign)))
+    return bool(
+        wanted.foreign_etcd or (planes and not split_brain.records(looks) and (is_of_another_tool or not can_sign))
+    )
 
 
 def _with_snapshot(
-    result: Diagnosis, wanted: Wanted, looks: sides.Looks, ask: recover.Ask, found: Found, *, is_lost: bool
+    result: Diagnosis, wanted: Wanted, looks: split_brain.Looks, ask: recover.Ask, found: Found, *, is_lost: bool
 ) -> None:
     members = sorted(recover.member_hosts(wanted))
-    places = ["", *([ask.survivor] if ask.survivor else [sides.unfinished(looks).get("data_host", ""), *members])]
+    places = ["", *([ask.survivor] if ask.survivor else [split_brain.unfinished(looks).get("data_host", ""), *members])]
     is_emptied = any(look.api_emptied for look in looks.values()) and "EtcdDataLost" in {
         one.code for one in result.made.refusals
     }
@@ -133,7 +135,7 @@ def _with_snapshot(
 def _restore(
     result: Diagnosis,
     wanted: Wanted,
-    looks: sides.Looks,
+    looks: split_brain.Looks,
     ask: recover.Ask,
     found: Found,
     places: list[str],
@@ -142,7 +144,7 @@ def _restore(
     live: Observation | None = None,
 ) -> None:
     """Plan the restore of the first of these sources. ``live`` is a member of the working cluster, if any."""
-    before, begun = result.made, sides.unfinished(looks)
+    before, begun = result.made, split_brain.unfinished(looks)
     source = next((found.sources[place] for place in places if place in found.sources), None)
     if (refusals := _obstacles(wanted, looks, ask, found, source)) or source is None:
         result.made = Recovery(ca=before.ca, refusals=refusals)
@@ -150,7 +152,7 @@ def _restore(
     absent = {host: name for host, name in found.absent.items() if name not in ask.forget}
     request = Request(source, ask.survivor, absent, found.key_names, found.looked_for_seconds)
     made = result.restore = plan.make(wanted, looks, request)
-    word = sides.confirmation(made.cluster_id, live) if live else made.cluster_id
+    word = split_brain.confirmation(made.cluster_id, live) if live else made.cluster_id
     named, _dash, etcd = ask.confirm.partition("-")
     result.restores = named in made.keys.clusters and (not live or etcd == word.partition("-")[2])
     command = f"-e recover_apply=true -e recover_confirm={word}"
@@ -208,7 +210,7 @@ def _still_joining(made: Restore, ask: recover.Ask) -> Problem | None:
     """While hosts join, one reboot costs the quorum. The repeated command must not discard what was written since."""
     own = made.looks[made.data_host]
     same = [look for look in made.nodes.values() if look.etcd.restore.get("plan", "") == made.record.get("plan")]
-    word = sides.confirmation(made.cluster_id, own)
+    word = split_brain.confirmation(made.cluster_id, own)
     if own.etcd.cluster_id != own.etcd.restore.get("etcd") or all(one.has_run for one in same) or ask.confirm == word:
         return None
     action = f"Wait a minute, and run the same command again. To restore it once more, set -e recover_confirm={word}."
@@ -216,7 +218,7 @@ def _still_joining(made: Restore, ask: recover.Ask) -> Problem | None:
 
 
 def _obstacles(
-    wanted: Wanted, looks: sides.Looks, ask: recover.Ask, found: Found, source: Source | None
+    wanted: Wanted, looks: split_brain.Looks, ask: recover.Ask, found: Found, source: Source | None
 ) -> list[Problem]:
     members = recover.member_hosts(wanted)
     for subject, hosts in (("control planes", wanted.control_plane), ("etcd hosts", members)):

@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import files,
 
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
-from ..._state.sides import Looks
+from ..._state.split_brain import Looks
 from .source import Source
 
 _NEW = {

@@ -24,9 +24,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ..._input import installation
 from ..._input.inventory import GROUPS
 from ..._input.wanted import Wanted
-from ..._state import conflicts, preparation, sides
+from ..._state import conflicts, preparation, split_brain
 from ..._state.observation import Observation
-from ..._state.sides import Looks
+from ..._state.split_brain import Looks
 from ..._subjects.control_plane import settings
 from ..site import build, site
 from . import identity
@@ -121,7 +121,7 @@ def has_other_version(wanted: Wanted, look: Observation) -> bool:
 
 def make(wanted: Wanted, looks: Looks, request: Request) -> Restore:
     """Plan the restore on the hosts that answer. Among them are a control plane, and a host for etcd."""
-    wanted, source, begun = among(wanted, looks), request.source, sides.unfinished(looks)
+    wanted, source, begun = among(wanted, looks), request.source, split_brain.unfinished(looks)
     members = wanted.etcd or wanted.control_plane
     best = identity.best_control_plane(wanted, looks, source)
     choices = (source.host, request.survivor, begun.get("data_host"), best, min(members))
@@ -134,8 +134,8 @@ def make(wanted: Wanted, looks: Looks, request: Request) -> Restore:
         return made
     _sort_nodes(made, request)
     _record(made, request, begun)
-    stale = set() if begun else sides.stale(looks)
-    live = [host for side in sides.with_quorum(looks) for host in side if host not in stale]
+    stale = set() if begun else split_brain.stale(looks)
+    live = [host for side in split_brain.with_quorum(looks) for host in side if host not in stale]
     live = [host for host in live if looks[host].etcd.cluster_id != made.record.get("etcd")]
     made.saves = data_host if data_host in live else next(iter(live), "")
     made.refusals += made.configuration.refusals(request.key_names.get(first, ()))
@@ -192,7 +192,7 @@ def _can_stay(made: Restore, host: str, look: Observation) -> bool:
     return is_intact and not expires and not differs and look.address in addresses
 
 
-def _record(made: Restore, request: Request, begun: sides.Record) -> None:
+def _record(made: Restore, request: Request, begun: split_brain.Record) -> None:
     hosts = sorted(
         (look.node_name, look.address)
         for host, look in made.looks.items()
@@ -201,7 +201,9 @@ def _record(made: Restore, request: Request, begun: sides.Record) -> None:
     inputs = (made.source.digest, made.wanted.version, made.wanted.endpoint, made.data_host, *hosts)
     digest = hashlib.sha256(" ".join(map(str, inputs)).encode()).hexdigest()[:16]
     former = {look.etcd.cluster_id for look in made.looks.values()}
-    former |= {one for record in sides.records(made.looks).values() for one in (record["etcd"], *record["replaces"])}
+    former |= {
+        one for record in split_brain.records(made.looks).values() for one in (record["etcd"], *record["replaces"])
+    }
     made.record = {
         "plan": digest,
         "clusters": sorted(made.keys.clusters),
@@ -264,7 +266,7 @@ def _warnings(made: Restore) -> Iterator[Problem]:
 def _build(made: Restore, request: Request) -> None:
     wanted = made.configuration.wanted
     wanted = replace(wanted, details=replace(wanted.details, first=made.first, recovers=True))
-    made.seen = {host: sides.cleared(look) for host, look in made.looks.items()}
+    made.seen = {host: split_brain.cleared(look) for host, look in made.looks.items()}
     first = made.seen[made.first]
     kinds = dict.fromkeys(made.keys.receives[made.first], "file") | first.security.kinds
     if made.source.host:  # it has no files, and the inventory may not name this one

@@ -14,9 +14,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._input.wanted import Wanted
-from ..._state import sides
+from ..._state import split_brain
 from ..._state.observation import Observation
-from ..._state.sides import Looks
+from ..._state.split_brain import Looks
 from .. import recover
 
 
@@ -40,7 +40,7 @@ class Returned:
         for host, look in seen.items() if self.hosts else ():
             if look and host in self.hosts:
                 found[host] = replace(
-                    sides.cleared(look), endpoint_answers=bool(self.record) and not look.endpoint_error
+                    split_brain.cleared(look), endpoint_answers=bool(self.record) and not look.endpoint_error
                 )
             elif look:
                 found[host] = replace(look, endpoint_ca=None)
@@ -49,8 +49,8 @@ class Returned:
 
 def decide(wanted: Wanted, looks: Looks, ask: recover.Ask) -> Returned:
     """``recover_survivor`` and the confirmation with the ID of its etcd choose a side."""
-    running, stale = sides.with_quorum(looks), sides.stale(looks)
-    known = sides.records(looks).values()
+    running, stale = split_brain.with_quorum(looks), split_brain.stale(looks)
+    known = split_brain.records(looks).values()
     ids = {one for record in known for one in record["clusters"]}
     fronts = {
         look.public_keys.get(pki.FRONT_PROXY_CA.public) or look.ca
@@ -64,7 +64,7 @@ def decide(wanted: Wanted, looks: Looks, ask: recover.Ask) -> Returned:
     planes = [look.ca for host, look in sorted(looks.items()) if host in wanted.control_plane and look.ca]
 
     def word(side: list[str]) -> str:
-        return sides.confirmation(pki.cluster_id(looks[side[0]].ca or next(iter(planes), "")), looks[side[0]])
+        return split_brain.confirmation(pki.cluster_id(looks[side[0]].ca or next(iter(planes), "")), looks[side[0]])
 
     chosen = [side for side in running if ask.survivor in side and ask.confirm == word(side) and not ask.snapshot]
     live = chosen or [side for side in running if not stale.intersection(side)]
@@ -80,7 +80,7 @@ def decide(wanted: Wanted, looks: Looks, ask: recover.Ask) -> Returned:
             "Compare their objects, and choose." if live else "A restore has replaced it. Start the restored members."
         )
         action = " ".join([advice, *ways, "The other data is moved aside."])
-        return Returned(stale, refusals=[sides.undecided(running, action)])
+        return Returned(stale, refusals=[split_brain.undecided(running, action)])
     etcd = looks[live[0][0]].etcd.cluster_id
     others = {host for host, look in looks.items() if look.etcd.cluster_id not in ("", etcd)}
     hosts = (others if chosen else stale) | {host for side in running if side != live[0] for host in side}

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import upgrade_
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._input.wanted import Wanted
-from ..._state import sides
+from ..._state import split_brain
 from ..._subjects.control_plane import etcd_hosts
 from .. import recover, upgrade
 from .source import loaded
@@ -42,7 +42,7 @@ class Rollback:
 
 def of(
     wanted: Wanted,
-    looks: sides.Looks,
+    looks: split_brain.Looks,
     made: upgrade.Upgrade,
     stamp: str,
     inventories: Sequence[str],
@@ -80,16 +80,16 @@ def of(
         obsolete = {host: _obsolete(looks[host].etcd.snapshots, cluster_id, restored) for host in hosts}
     if not restored or not members:
         return Rollback(path, hosts, obsolete=obsolete)
-    confirmation = sides.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id
+    confirmation = split_brain.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id
     return Rollback(path, hosts, _advice(restored, cluster_id, confirmation, inventories), obsolete)
 
 
-def _server_versions(looks: sides.Looks, api_host: str) -> set[versions.Version | None]:
+def _server_versions(looks: split_brain.Looks, api_host: str) -> set[versions.Version | None]:
     shown = looks[api_host].versions.get("control_planes", {}) if api_host else {}
     return {versions.find(text) for text in shown.values()}
 
 
-def _restorable(looks: sides.Looks, members: sides.Looks) -> Iterable[str]:
+def _restorable(looks: split_brain.Looks, members: split_brain.Looks) -> Iterable[str]:
     for host, look in looks.items():
         for path in look.etcd.snapshots:
             if host in members or path.endswith(upgrade_snapshots.ENCRYPTED):

@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import POLICIES
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import POLICIES
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
@@ -30,7 +30,7 @@ from ..._health import drift, restarts
 from ..._health.finding import State
 from ..._input import calico, installation, pod_network, runtimes, subnets, variables
 from ..._input.wanted import Wanted
-from ..._state import conflicts, node_registration, sides
+from ..._state import conflicts, node_registration, split_brain
 from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 from ..._state.unfinished import cordoned, left_cordoned
@@ -38,8 +38,7 @@ from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import certificates, etcd_hosts, settings
 from ..._subjects.hosts import host_changes, host_software, machine_checks, open_firewalls
 from ..._subjects.network import coredns, endpoint, endpoint_move, node_proxies, proxy_move, virtual_ip_placement
-from ..export import kubespray
-from . import build, profile_steps
+from . import build, kubespray, profile_steps
 from .effective import Effective
 
 
@@ -119,7 +118,7 @@ def _identities(run: Run) -> Found:
 
 def _one_etcd(run: Run) -> Found:
     split = [] if run.wanted.external_etcd else conflicts.split_etcd(run.nodes, run.wanted.control_plane)
-    return sides.problems(run.with_kubelet) or split or conflicts.empty_etcd(run.nodes), []
+    return split_brain.problems(run.with_kubelet) or split or conflicts.empty_etcd(run.nodes), []
 
 
 def _one_cluster(run: Run) -> Found:

@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files, keys
 
-from ..._input.parts import (
+from ..._input.profile_parts import (
     ANONYMOUS,
     API_SERVER,
     ENCRYPTION,

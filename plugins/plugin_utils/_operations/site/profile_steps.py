@@ -20,9 +20,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
 
-from ..._input.parts import BENCHMARK, ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, POD_SECURITY, VARIABLES, Profile
+from ..._input.profile_parts import (
+    BENCHMARK,
+    ENCRYPTION,
+    KUBELET_CA,
+    KUBELET_CERTIFICATES,
+    POD_SECURITY,
+    VARIABLES,
+    Profile,
+)
 from ..._state.findings import FAIL, each
-from ..._subjects.control_plane import audit_policy, rotation, settings
+from ..._subjects.control_plane import audit_policy, key_rotation, settings
 from ..._subjects.hosts import machine_checks
 from . import build
 from .effective import Effective
@@ -127,8 +135,8 @@ def _hosts(made: Steps, effective: Effective, plan: build.Plan) -> None:
 
 def _encryption(made: Steps, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
     rings = {host: effective.nodes[host].security.keyring for host in hosts}
-    provider = effective.wanted.profile.on.get(ENCRYPTION, rotation.NONE)
-    if not effective.encrypts or not rings or rotation.is_finished(provider, rings):
+    provider = effective.wanted.profile.on.get(ENCRYPTION, key_rotation.NONE)
+    if not effective.encrypts or not rings or key_rotation.is_finished(provider, rings):
         return
     made.groups["plan_encryption_keys"] = hosts
     is_bare = is_new and all(ring.configuration is None and not ring.labels for ring in rings.values())
@@ -212,7 +220,7 @@ def _contradictions(effective: Effective, plan: build.Plan) -> Iterator[Problem]
                 yield Problem(CLUSTER, name, found, "no such flag beside it", action, "ConflictingVariables")
     rings = {host: look.security.keyring for host, look in effective.planes.items()}
     if effective.encrypts:
-        yield from rotation.problems(rings)
+        yield from key_rotation.problems(rings)
     elif effective.has_own_encryption and any(
         ring.in_use and {*ring.labels} != {"identity"} for ring in rings.values()
     ):

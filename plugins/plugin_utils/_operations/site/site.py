@@ -28,13 +28,12 @@ from ..._input import pod_network, variables, virtual_ip
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
-from ..._subjects import add_ons
+from ..._subjects.charts import preset_conflicts
 from ..._subjects.control_plane import certificates, settings
 from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls
 from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
-from ..export import kubespray
-from . import build, checks, own_settings, profile_steps
+from . import build, checks, kubespray, own_settings, profile_steps
 from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
@@ -259,7 +258,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines = [f"Plan for Kubernetes {version}, {kind} etcd, endpoint {wanted.endpoint}{cluster}"]
     if plan.refusals:
         return "\n".join([*lines, *report(plan.warnings)])
-    lines += add_ons.network_lines(wanted, plan.network)
+    lines += preset_conflicts.network_lines(wanted, plan.network)
     if wanted.local_proxy:
         lines.append(f"A proxy on each node. Other clients use {wanted.external_endpoint or 'one control plane'}")
     if behind := sorted(host for host in plan.proxies.hosts if plan.steps[host].prepared):

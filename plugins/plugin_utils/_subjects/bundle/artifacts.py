@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..._input.release import Release
+from ..._input.charts.release import Release
 
 PROGRAM, PACKAGE, IMAGE, MANIFEST, CHART = KINDS = ("program", "package", "image", "manifest", "chart")
 

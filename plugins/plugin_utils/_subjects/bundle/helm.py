@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases, rendered
 
 from ..._input import documents, limits
-from ..._input.release import Release
+from ..._input.charts.release import Release
 from . import artifacts, tools
 from .store import Store, download, sha256
 

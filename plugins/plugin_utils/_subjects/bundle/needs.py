@@ -20,9 +20,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_tool
 
 from ..._input import documents, limits, pod_network, variables, virtual_ip
+from ..._input.charts.release import ABSENT, Release
 from ..._input.inventory import Inventory
 from ..._input.manifests import reading
-from ..._input.release import ABSENT, Release
 from . import artifacts, later_images, manifests, software, tools
 from .artifacts import IMAGE, Artifact, Platform, Reference
 from .helm import Helm

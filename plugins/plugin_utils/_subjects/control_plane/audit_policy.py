@@ -11,7 +11,7 @@ from functools import cache
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import digest
 
-from ..._input.parts import AUDIT, Profile
+from ..._input.profile_parts import AUDIT, Profile
 from ..._state.observation import Observation
 
 (FILE,) = Profile().part(AUDIT).files

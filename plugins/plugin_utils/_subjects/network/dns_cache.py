@@ -9,14 +9,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import DNS_CACHE
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import DNS_CACHE
 
+from ..._input.charts.dns_cache import CODE, VARIABLE
 from ..._input.coredns import CACHE_ADDRESSES
-from ..._input.dns_cache import CODE, VARIABLE
 from ..._input.wanted import Wanted
 from ..._state.findings import FAIL, Finding
 from ..._state.observation import Observation
-from ..chart_steps import UNINSTALL, Step
+from ..charts.chart_steps import UNINSTALL, Step
 from ..control_plane import settings
 
 

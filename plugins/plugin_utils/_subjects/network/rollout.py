@@ -22,8 +22,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import CODE, PAUSED
 
-from ..._input import presets
-from ..._input.release import Release
+from ..._input.charts import presets
+from ..._input.charts.release import Release
 
 _ON_DELETE = {"updateStrategy": {"type": "OnDelete"}}
 

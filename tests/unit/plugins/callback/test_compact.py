@@ -11,7 +11,7 @@ import pytest
 from ansible.executor.stats import AggregateStats
 
 from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, _grouped, durations
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import waiting
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import progress_lines
 
 
 @pytest.fixture
@@ -57,7 +57,7 @@ def test_batches_of_a_play_share_one_duration() -> None:
 
 def test_long_task_shows_what_it_waits_for_every_30_seconds_until_it_ends():
     now = [0.0]
-    watch = waiting.Watch(print, lambda: now[0])
+    watch = progress_lines.Watch(print, lambda: now[0])
     watch._thread = "not started"
     for host in ("w2", "w1"):
         watch.begin(host, "Drain the node", "kubeadm.ha.node_drain")
@@ -79,9 +79,9 @@ def test_long_task_shows_what_it_waits_for_every_30_seconds_until_it_ends():
 
 
 def test_each_module_with_a_timeout_says_what_it_waits_for():
-    modules = Path(waiting.__file__).parents[2] / "modules"
+    modules = Path(progress_lines.__file__).parents[2] / "modules"
     waits = {path.stem for path in modules.glob("*.py") if '"timeout_seconds": {' in path.read_text()}
-    assert waits - waiting.AWAITED.keys() == set()
+    assert waits - progress_lines.AWAITED.keys() == set()
 
 
 @pytest.mark.parametrize(("count", "lines"), [(20, 20), (200, 2)])

@@ -28,7 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore imp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.source import Source
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import ca_rotation, rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import ca_rotation, key_rotation
 
 from .simulated_cluster import ENDPOINT, Damaged, Host
 
@@ -388,12 +388,14 @@ class Life(Damaged):
         if not rings:
             yield [conflicts.no_api_server(self.control_plane)]
         absent = [name for name, node in self.nodes.items() if node["control_plane"] and name not in rings]
-        made = rotation.decide(self.options["encryption_action"], PROVIDER, rings, self.stored.keys, absent, "0" * 8)
+        made = key_rotation.decide(
+            self.options["encryption_action"], PROVIDER, rings, self.stored.keys, absent, "0" * 8
+        )
         yield made.refusals
         for stage in made.stages:
-            if stage == rotation.REWRITE:
+            if stage == key_rotation.REWRITE:
                 self.stored.keys = (made.target,)
-            for host in rings if stage in (rotation.SHARE, rotation.WRITE, rotation.DROP) else ():
+            for host in rings if stage in (key_rotation.SHARE, key_rotation.WRITE, key_rotation.DROP) else ():
                 options = {"stage": stage, "target": made.target, "needed": made.needed}
                 self.disks[host].keys = tuple(labels_after(options, [*self.disks[host].keys]))
                 yield

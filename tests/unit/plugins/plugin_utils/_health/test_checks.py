@@ -16,9 +16,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.cluster imp
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import Pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED, Host, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import INIT_PHASES
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, report, working
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, connectivity, drift, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import Release
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
@@ -83,7 +83,7 @@ def test_healthy_cluster_passes_every_check():
 def test_advice_for_a_kubelet_that_does_not_run_is_not_about_its_port():
     def advice(**hosts):
         given = state({"kubelets": {"w1": "connection refused"}}, **hosts)
-        return next(one.problem.action for one in working.kubelets.function(given))
+        return next(one.problem.action for one in connectivity.kubelets.function(given))
 
     assert "port 10250" in advice()
     for programs in ({"kubelet": Program("no process", "", [])}, {}):

@@ -11,21 +11,21 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.node_network import NodeNetwork
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
+    capacity,
     checks,
+    connectivity,
     formats,
-    outcomes,
+    liveness,
+    pod_checks,
     pod_networks,
     report,
-    reserves,
-    running,
-    working,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 
 from .test_checks import HOST, NOW, PLANES, PROXY, WANTED, state
 
 RECORDS = Path(__file__).parents[3] / "fixtures/networks"
-CHECKS = (*pod_networks.ALL, working.pod_network, working.names, outcomes.pods, running.pods)
+CHECKS = (*pod_networks.ALL, connectivity.pod_network, connectivity.names, pod_checks.pods, liveness.pods)
 
 
 def recorded(name, *, crashing=(), blocking=(), **cluster):
@@ -129,4 +129,4 @@ def test_hosts_that_are_cut_off(failing, blamed):
 def test_holder_is_stale_only_if_the_leader_has_the_address_too(changes, blamed):
     observed = recorded("kube-vip-stale-holder", **changes)
     wanted = replace(observed.wanted, virtual_ip=SimpleNamespace(address="10.210.0.10", in_pods=True))
-    assert [one.problem.host for one in reserves.load_balancers(replace(observed, wanted=wanted))] == [blamed]
+    assert [one.problem.host for one in capacity.load_balancers(replace(observed, wanted=wanted))] == [blamed]

@@ -3,7 +3,8 @@
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import coredns, dns_cache, presets, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import coredns, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import dns_cache, presets
 
 CLUSTER = {**variables.DEFAULTS, "cluster_kubernetes_version": "1.34.3", "cluster_dns_cache": True}
 

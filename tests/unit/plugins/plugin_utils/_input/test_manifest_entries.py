@@ -5,11 +5,11 @@ import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.entries import Reader
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import passed_through
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import Release
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.local_files import Reader
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.manifests import reading
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.manifests.entry import Entry
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects import manifest_steps
 
@@ -41,7 +41,7 @@ def read(tmp_path):
     ],
 )
 def test_wrong_entry_is_named_without_its_values(fields, message):
-    (problem,) = contents.check("cluster_manifests", [{"name": "a", **fields}])
+    (problem,) = passed_through.check("cluster_manifests", [{"name": "a", **fields}])
     assert message in str(problem)
     assert "geheim" not in str(problem)
 

@@ -24,7 +24,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import kube_vip_manifest, runtime_files, settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RuntimeVersion
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import advice, contents, forms, variables, virtual_ip
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import (
+    advice,
+    passed_through,
+    value_formats,
+    variables,
+    virtual_ip,
+)
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import ROLES, evaluator
 
 PIECES = [*" \t\n\r'\"\\%$#!;:,&*?[]{}()<>|~@=`^+-._/", "%h", "${a}", "\\n", ": ", " #", "é", "日", "\u00a0", "\u2028"]
@@ -83,7 +89,7 @@ def test_systemd_starts_the_kubelet_from_each_folder(tmp_path: Path) -> None:
 
 
 def test_each_exception_of_the_proxy_is_one_word() -> None:
-    for text in texts(lambda text: not contents.check("cluster_proxy", {"no_proxy": text})):
+    for text in texts(lambda text: not passed_through.check("cluster_proxy", {"no_proxy": text})):
         assert len(shlex.split(proxy.environment({"https": "a", "no_proxy": text})["no_proxy"])) == 1
 
 
@@ -98,7 +104,7 @@ def test_crictl_and_containerd_read_each_text() -> None:
 
 
 def test_each_name_is_one_entry_of_etc_hosts() -> None:
-    names = texts(lambda name: forms.OF_ROLES["preflight_hosts"].accepts({name: "192.0.2.1"}))
+    names = texts(lambda name: value_formats.OF_ROLES["preflight_hosts"].accepts({name: "192.0.2.1"}))
     lines = settings.with_hosts("", dict.fromkeys(names, "192.0.2.1"), complete=True).splitlines()
     entries = [entry for line in lines if (entry := line.partition("#")[0].split())]
     assert entries == [["192.0.2.1", name] for name in sorted(names)]
@@ -112,14 +118,16 @@ def haproxy(tmp_path: Path, **given: Any) -> tuple[int, str]:
 
 
 def test_haproxy_accepts_each_name_of_a_control_plane(tmp_path: Path) -> None:
-    code, output = haproxy(tmp_path, load_balancer_backends=dict.fromkeys(texts(forms.SERVER_NAME.accepts), "::1"))
+    code, output = haproxy(
+        tmp_path, load_balancer_backends=dict.fromkeys(texts(value_formats.SERVER_NAME.accepts), "::1")
+    )
     assert code == 0, output
 
 
 def test_haproxy_accepts_each_timeout(tmp_path: Path) -> None:
     numbers = ("0", "1", "01", "1.5", "-1", "24", "25", "596", "597", "600000", "2147483", "2147484", "2147483647")
     times = [number + end for number in numbers for end in ("", "us", "ms", "s", "m", "h", "d", "H", "min", "h1m")]
-    accepted = filter(forms.OF_ROLES["load_balancer_idle_timeout"].accepts, times)
+    accepted = filter(value_formats.OF_ROLES["load_balancer_idle_timeout"].accepts, times)
     sections = (f"global\n hard-stop-after {one}\ndefaults\n timeout client {one}\n" for one in accepted)
     (tmp_path / "haproxy.cfg").write_text("".join(sections) + "listen a\n bind 127.0.0.1:6443\n")
     code, output = run("haproxy", "-c", "-f", tmp_path / "haproxy.cfg")

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.sharing import Sources
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.shared_values import Sources
 
 
 def is_shared(value):

@@ -13,7 +13,12 @@ from ansible.template import Templar
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, forms, look_alikes, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import (
+    cluster_input,
+    misspelt_names,
+    value_formats,
+    variables,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
@@ -246,8 +251,8 @@ def test_none_of_an_ini_inventory_is_a_warning_for_the_network() -> None:
 
 
 def test_tables_have_only_variables_that_exist() -> None:
-    assert {*forms.OF_ROLES, *forms.STANDS_FOR} <= variables._role_options().keys()
-    assert {*forms.STANDS_FOR.values(), *look_alikes._OF_KUBESPRAY} <= variables.VARIABLES.keys()
+    assert {*value_formats.OF_ROLES, *value_formats.STANDS_FOR} <= variables._role_options().keys()
+    assert {*value_formats.STANDS_FOR.values(), *misspelt_names._OF_KUBESPRAY} <= variables.VARIABLES.keys()
 
 
 @pytest.mark.parametrize(
@@ -261,7 +266,7 @@ def test_tables_have_only_variables_that_exist() -> None:
     ],
 )
 def test_group_of_another_installer_has_its_name_here(name: str, right: str | None) -> None:
-    assert look_alikes.group(name) == right
+    assert misspelt_names.group(name) == right
 
 
 def test_each_host_in_none_of_the_groups_is_named_once() -> None:

@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, approval, records, rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.approval import Step
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 
@@ -73,7 +73,9 @@ def test_rollback_is_never_the_next_command_after_a_mistyped_version():
 
 
 def test_advice_keeps_a_snapshot_with_a_space_in_its_path(monkeypatch):
-    monkeypatch.setattr(sides, "unfinished", lambda looks: {"clusters": ["1234"], "source": "/my backups/a, b.tar"})
+    monkeypatch.setattr(
+        split_brain, "unfinished", lambda looks: {"clusters": ["1234"], "source": "/my backups/a, b.tar"}
+    )
     [work] = unfinished({})
     command = advice.after("site", work.problems, [work])
     assert command.variables["recover_snapshot"] == "/my backups/a, b.tar"

@@ -12,8 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import kubespray_
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import comparison, kubelet
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import installation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import kubespray
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import kubespray, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 

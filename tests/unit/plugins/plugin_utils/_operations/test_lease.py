@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file, wait
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import lease, strategy
 
 
@@ -22,7 +22,7 @@ def shell(command):
 def file(tmp_path, monkeypatch):
     monkeypatch.setattr(lease_file, "FOLDER", str(tmp_path))
     monkeypatch.setattr(lease, "RENEWAL_SECONDS", 0.3)
-    monkeypatch.setattr(notes, "folder", lambda: tmp_path / "notes")
+    monkeypatch.setattr(run_notes, "folder", lambda: tmp_path / "notes")
     return tmp_path / "kubeadm.ha.lease"
 
 

@@ -15,8 +15,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption im
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, security
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import contents, profile_input, variables
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.parts import Profile
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import passed_through, profile_input, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import Profile
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import APPLIED, Details, Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
@@ -267,8 +267,8 @@ def test_parts_need_their_version_and_exclude_some_flags():
     ids=lambda change: str(change)[:50],
 )
 def test_wrong_file_is_refused_without_its_content(change):
-    assert contents.check("cluster_control_plane_files", [FILE]) == []
-    (problem,) = contents.check("cluster_control_plane_files", [FILE | change])
+    assert passed_through.check("cluster_control_plane_files", [FILE]) == []
+    (problem,) = passed_through.check("cluster_control_plane_files", [FILE | change])
     assert "hidden" not in str(problem)
 
 
@@ -286,8 +286,8 @@ def test_wrong_file_is_refused_without_its_content(change):
 )
 def test_wrong_issuer_is_refused(change):
     right = {"issuer": "https://login.example.com/realms/a", "client_id": "kubernetes", "groups_prefix": ""}
-    assert contents.check("cluster_oidc", right) == []
-    assert len(contents.check("cluster_oidc", right | change)) == 1
+    assert passed_through.check("cluster_oidc", right) == []
+    assert len(passed_through.check("cluster_oidc", right | change)) == 1
 
 
 @pytest.mark.parametrize("turns_on", [True, False])

@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reco
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import diagnosis, report, rollback
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.source import Source
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import sides
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import ENDPOINT, SimulatedCluster
 
@@ -318,7 +318,7 @@ def test_user_chooses_between_two_quorums_without_a_record(world, etcd):
 
 def test_record_of_a_former_cluster_means_nothing(world):
     world.etcd("w1", restore={"etcd": "2", "clusters": [LATER_ID], "replaces": ["1"], "unfinished": True})
-    assert sides.problems(world.seen) == []
+    assert split_brain.problems(world.seen) == []
 
 
 def test_mixed_versions_block_no_repair_and_it_changes_no_binary(world):

@@ -14,14 +14,14 @@ from steps import FAULTS, OPERATIONS, READING, Step
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, drift, reserves, running
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import capacity, checks, drift, liveness
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import FAIL, WARN, State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, records, rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.advice import Command
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_life import Life
 
-CHECKS = (running.work, running.api_servers, running.nodes, reserves.etcd, reserves.skew, drift.endpoints)
+CHECKS = (liveness.work, liveness.api_servers, liveness.nodes, capacity.etcd, capacity.skew, drift.endpoints)
 # They change nothing that the simulation has, so only the frame decides about them.
 WITHOUT_EFFECT = {*READING, "etcd_maintenance", "self_hosting", "take_over_etcd"}
 

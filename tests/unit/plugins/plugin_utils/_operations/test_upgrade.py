@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.machine_needs import Needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import new_version, reboot, turns, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order, new_version, reboot, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.plan import among
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
@@ -322,7 +322,7 @@ def test_control_planes_on_a_full_disk_are_refused() -> None:
     ("batch", "right"), [("1", True), ("20%", True), ("0", False), ("101%", False), ("all", False)]
 )
 def test_batch_is_a_number_or_a_percentage(batch: str, right: bool) -> None:
-    assert (turns.check("upgrade", batch, "") == []) is right
+    assert (drain_order.check("upgrade", batch, "") == []) is right
 
 
 def test_finishes_a_node_that_has_the_new_version_and_is_still_drained() -> None:

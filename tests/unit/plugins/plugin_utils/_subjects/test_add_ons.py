@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm import add_ons as objects
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import preset_objects as objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects import add_ons, chart_steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts, helm
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts import chart_steps, preset_conflicts
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
 
 ALL = {"cluster_network_policy": True, "cluster_storage": "local-path", "cluster_gateway": "traefik"}
@@ -85,35 +85,37 @@ def test_what_cannot_work_is_refused(given, subject):
 )
 def test_class_is_the_default_unless_there_is_one(present, coming, values, is_default):
     step, *rest = installation(STORAGE, present, coming, values=values)
-    release = add_ons.beside_others(step, *rest).release
+    release = preset_conflicts.beside_others(step, *rest).release
     assert json.loads(release.for_helm)["storageClass"]["defaultClass"] is is_default
     assert helm.digest(release) == helm.digest(step.release)  # a class that appears later causes no upgrade
 
 
 def test_other_ingress_controller_keeps_its_ingresses():
     given = installation(GATEWAY, [a_class("ingress-nginx", False, "IngressClass")])
-    values = json.loads(add_ons.beside_others(*given).release.for_helm)
+    values = json.loads(preset_conflicts.beside_others(*given).release.for_helm)
     assert values["ingressClass"] == {"isDefaultClass": False}
     assert values["providers"]["kubernetesIngress"]["ingressClass"] == "traefik"
-    assert [one.status for one in add_ons.conflicts(*given)] == ["warn"]
+    assert [one.status for one in preset_conflicts.conflicts(*given)] == ["warn"]
 
 
 def test_class_of_kubespray_with_the_same_name_is_refused_by_the_plan():
-    assert [one.status for one in add_ons.conflicts(*installation(STORAGE, [a_class("local-path", True)]))] == ["fail"]
+    assert [
+        one.status for one in preset_conflicts.conflicts(*installation(STORAGE, [a_class("local-path", True)]))
+    ] == ["fail"]
 
 
 def test_gateway_never_takes_the_port_of_the_api():
     found = replace(wanted(**ALL), endpoint="192.0.2.10:443", load_balancers=frozenset({"cp1"}))
     seen = {"w1": Observation("w1", "", machine={"listening": [22, 80]})}
-    taken = [(one.status, one.problem.host, one.problem.subject) for one in add_ons.taken_ports(found, seen)]
+    taken = [(one.status, one.problem.host, one.problem.subject) for one in preset_conflicts.taken_ports(found, seen)]
     assert taken == [("fail", "cp1", "port 443"), ("warn", "w1", "port 80")]
 
 
 def test_plan_lists_each_policy_and_tells_that_a_removed_variable_uninstalls_nothing():
     names = [f"shop/policy-{number}" for number in range(30)]
-    lines = add_ons.network_lines(wanted(**ALL), {"network": "bridge", "ignored_policies": names})
+    lines = preset_conflicts.network_lines(wanted(**ALL), {"network": "bridge", "ignored_policies": names})
     assert [line.split()[2] for line in lines[1:]] == names
-    assert "It stays" in add_ons.network_lines(wanted(), {"network": "bridge"})[0]
+    assert "It stays" in preset_conflicts.network_lines(wanted(), {"network": "bridge"})[0]
 
 
 @pytest.mark.parametrize(("variables", "actions"), [(ALL, ["repair"]), ({}, [])])
@@ -122,7 +124,7 @@ def test_deleted_objects_are_restored_only_for_a_preset(variables, actions):
     release = wanted(**variables, cluster_charts=[entry]).charts[-1]
     source = Observation("cp1", "", releases={"add_ons": {release.key: {"missing": ["Service traefik/traefik"]}}})
     found = {release.key: Revision(1, "deployed", 0, "1.0.0", "same")}
-    steps = chart_steps.decide([release], {release.key: "same"}, found, add_ons.missing([release], source))
+    steps = chart_steps.decide([release], {release.key: "same"}, found, preset_conflicts.missing([release], source))
     assert [one.action for one in steps] == actions
 
 

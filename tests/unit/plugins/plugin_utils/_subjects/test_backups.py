@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups as health
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import backup
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import latest
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import latest
 
 PRIVATE = age.new_identity()
 S3 = {"endpoint": "https://s3.example.com", "bucket": "b", "access_key": "hunter2", "secret_key": "hunter2"}

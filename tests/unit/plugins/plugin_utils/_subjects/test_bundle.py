@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import making
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import bundle_options
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
     artifacts,
@@ -175,7 +175,7 @@ def test_placeholder_that_a_webhook_replaces_is_no_image():
 
 def test_bundle_can_have_the_packages_of_ubuntu_26_04():
     options = {"systems": ["ubuntu-26.04"], "architectures": [], "upgrade_from": "", "versions": [], "sources": {}}
-    assert [*making.check(options, Version(34, 3))] == []
+    assert [*bundle_options.check(options, Version(34, 3))] == []
     assert " resolute " in debs.sources(artifacts.Platform("ubuntu-26.04", "amd64"))[0]
 
 

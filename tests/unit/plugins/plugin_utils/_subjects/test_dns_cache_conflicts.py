@@ -4,10 +4,10 @@
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import Release
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.chart_steps import Step
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts.chart_steps import Step
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import dns_cache
 
 CACHE = Release("node-local-dns", "kube-system", preset="node-local-dns")

@@ -5,8 +5,8 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import presets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.release import Release
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import presets
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import rollout
 
 

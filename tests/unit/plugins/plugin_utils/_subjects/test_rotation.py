@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.modules.encryption_keys import labels_after
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation
 
 HOSTS = ("cp1", "cp2", "cp3")
 OLD, NEW = "secretbox:key1-00000000", "secretbox:key2-00000001"
@@ -41,7 +41,7 @@ class Cluster:
 
     def plan(self, action, provider):
         rings = {host: ring(*self.files[host], confirmed=self.files[host] == self.loaded[host]) for host in HOSTS}
-        return rotation.decide(action, provider, rings, self.etcd, (), f"{next(self.salts):08x}")
+        return key_rotation.decide(action, provider, rings, self.etcd, (), f"{next(self.salts):08x}")
 
     def steps(self, made, order):
         options = {"target": made.target, "needed": made.needed}
@@ -85,7 +85,7 @@ def test_every_server_can_always_read_every_secret_and_the_last_run_finishes(fir
 
 
 def decide(action="rotate", provider="secretbox", used=(OLD,), absent=(), **rings):
-    return rotation.decide(action, provider, dict.fromkeys(HOSTS, ring(OLD)) | rings, used, absent, "00000001")
+    return key_rotation.decide(action, provider, dict.fromkeys(HOSTS, ring(OLD)) | rings, used, absent, "00000001")
 
 
 def test_repeated_command_finishes_a_rotation_without_another_key():

@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 
-from . import coredns
+from .. import coredns
 
 VARIABLE, CODE = "cluster_dns_cache", "DNSCache"
 

@@ -16,7 +16,7 @@ from ansible.utils.vars import merge_hash
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import (
     DNS_CACHE,
     GATEWAY,
     GATEWAY_API,
@@ -27,8 +27,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 
-from . import add_ons, dns_cache, pod_network, subnets
-from .add_ons import ON_CONTROL_PLANES
+from .. import pod_network, subnets
+from . import dns_cache, preset_values
+from .preset_values import ON_CONTROL_PLANES
 from .release import ABSENT, Release
 
 CILIUM, METRICS_SERVER, METALLB, POOL = pod_network.CILIUM, "metrics-server", "metallb", "metallb-pool"
@@ -157,9 +158,11 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
     replicas = min(2, len(groups["control_plane"]) + len(groups["workers"]))
     if cluster["cluster_network"] == CILIUM and pod_network.is_chart(cluster):
         yield _preset(CILIUM, minor, _cilium(cluster, replicas))
-    if add_ons.needs_enforcer(cluster):
+    if preset_values.needs_enforcer(cluster):
         chart = str(_OWN_CHARTS / POLICIES)
-        yield Release(POLICIES, PRESETS[POLICIES].namespace, chart, values=add_ons.policies(cluster), preset=POLICIES)
+        yield Release(
+            POLICIES, PRESETS[POLICIES].namespace, chart, values=preset_values.policies(cluster), preset=POLICIES
+        )
     if cluster[dns_cache.VARIABLE]:
         chart = str(_OWN_CHARTS / DNS_CACHE)
         yield Release(
@@ -175,15 +178,21 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
         pool = {"addresses": [*map(_as_range, cluster["cluster_metallb_addresses"])]}
         yield Release(POOL, PRESETS[METALLB].namespace, str(_OWN_CHARTS / POOL), values=pool)
     if cluster["cluster_metrics_server"]:
-        values = {"replicas": replicas, "tolerations": ON_CONTROL_PLANES, "affinity": add_ons.apart(METRICS_SERVER)}
+        values = {
+            "replicas": replicas,
+            "tolerations": ON_CONTROL_PLANES,
+            "affinity": preset_values.apart(METRICS_SERVER),
+        }
         unverified = {"args": ["--kubelet-insecure-tls"]} if cluster["cluster_kubelet_certificates"] is False else {}
         yield _preset(METRICS_SERVER, minor, values | unverified)
     if cluster["cluster_storage"] == "local-path":  # its helper pods mount a folder of the node
-        yield replace(_preset(STORAGE, minor, add_ons.storage()), namespace_labels=_PRIVILEGED)
+        yield replace(_preset(STORAGE, minor, preset_values.storage()), namespace_labels=_PRIVILEGED)
     if cluster["cluster_gateway"] == GATEWAY:
         yield _preset(GATEWAY_API, minor, {})
         labels = {} if cluster["cluster_metallb_addresses"] else _PRIVILEGED  # for the ports of the nodes
-        yield replace(_preset(GATEWAY, minor, add_ons.gateway(cluster, groups, replicas)), namespace_labels=labels)
+        yield replace(
+            _preset(GATEWAY, minor, preset_values.gateway(cluster, groups, replicas)), namespace_labels=labels
+        )
 
 
 def _preset(name: str, minor: int, values: Mapping[str, Any]) -> Release:
@@ -251,7 +260,7 @@ def unsupported(release: Release, number: str, kubernetes: versions.Version) -> 
 
 def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Problem]:
     """What is wrong with the releases of an inventory, whose entries each have a valid form."""
-    yield from add_ons.check(cluster)
+    yield from preset_values.check(cluster)
     seen: set[str] = set()
     for one in wanted:
         is_archive = one.chart.startswith(("http://", "https://"))

@@ -14,7 +14,7 @@ from typing import Any
 
 from ansible.utils.vars import merge_hash
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import GATEWAY_API
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import GATEWAY_API
 
 PRESENT, ABSENT = "present", "absent"
 

@@ -15,11 +15,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import DEPLOYED, UNINSTALLED, Revision
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_address
 
-from .._input import pod_network, presets
-from .._input.charts import address_range
-from .._input.release import ABSENT, Release
-from .._input.wanted import Wanted
-from .._state.observation import Observation
+from ..._input import pod_network
+from ..._input.charts import presets
+from ..._input.charts.chart_checks import address_range
+from ..._input.charts.release import ABSENT, Release
+from ..._input.wanted import Wanted
+from ..._state.observation import Observation
 
 INSTALL, UPGRADE, REPAIR, UNINSTALL = "install", "upgrade", "repair", "uninstall"
 

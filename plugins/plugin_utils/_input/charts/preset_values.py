@@ -10,10 +10,10 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import GATEWAY
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import GATEWAY
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
 
-from . import machine_needs, pod_network, subnets
+from .. import machine_needs, pod_network, subnets
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 ON_CONTROL_PLANES = [{"key": _CONTROL_PLANE, "effect": "NoSchedule"}]

@@ -15,7 +15,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from . import schedules
-from .release import ABSENT, Release
+from .charts.release import ABSENT, Release
 
 _NETWORK = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
 _ENDINGS = r"\.(ini|ya?ml|json|toml|conf|cfg|xml|properties|txt|csv|pem|crt|key|j2)"

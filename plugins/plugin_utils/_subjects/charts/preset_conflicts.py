@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import (
     GATEWAY,
     GATEWAY_API,
     POLICIES,
@@ -21,12 +21,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
 
-from .._input.release import Release
-from .._input.wanted import Wanted
-from .._state.findings import FAIL, WARN, Finding
-from .._state.observation import Observation
+from ..._input.charts.release import Release
+from ..._input.wanted import Wanted
+from ..._state.findings import FAIL, WARN, Finding
+from ..._state.observation import Observation
+from ..hosts.open_firewalls import balancer_port
 from .chart_steps import INSTALL, UNINSTALL, Step
-from .hosts.open_firewalls import balancer_port
 
 Rendered = Mapping[str, Sequence[Document]]
 """By release, the objects of those that a run changes."""

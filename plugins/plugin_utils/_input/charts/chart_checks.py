@@ -14,7 +14,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 
-from . import security
+from .. import security
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address
 IMAGE = re.compile(

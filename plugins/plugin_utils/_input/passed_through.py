@@ -17,7 +17,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
-from . import backup, charts, coredns, documents, limits, schedules, security, setting_names
+from . import backup, coredns, documents, limits, schedules, security, setting_names
+from .charts import chart_checks
 from .manifests import entry as manifest_entry
 
 # Of ``kubeadm init --help``, also those that only some versions have.
@@ -206,13 +207,13 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     **dict.fromkeys(("cluster_configuration", "cluster_init_configuration"), _configuration),
     **dict.fromkeys(("cluster_containerd_cri_settings", "cluster_containerd_settings"), _tables),
     "cluster_backup": backup.check,
-    "cluster_bundle_images": charts.images,
-    "cluster_bundle_skip_images": charts.images,
+    "cluster_bundle_images": chart_checks.images,
+    "cluster_bundle_skip_images": chart_checks.images,
     "cluster_certificate_renewal": _schedule,
-    "cluster_charts": charts.entries,
+    "cluster_charts": chart_checks.entries,
     "cluster_coredns": coredns.check,
     "cluster_manifests": manifest_entry.check,
-    "cluster_metallb_addresses": charts.addresses,
+    "cluster_metallb_addresses": chart_checks.addresses,
     "cluster_crio_settings": _tables,
     "cluster_etcd_extra_args": lambda variable, flags: _flags(variable, flags, "etcd"),
     "cluster_join_configuration": _configuration,

@@ -12,18 +12,20 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 
-from .._input import pod_network, presets, variables
+from .._input import pod_network, variables
+from .._input.charts import presets
+from .._input.charts.release import ABSENT, Release
 from .._input.inventory import Inventory
 from .._input.manifests import reading
-from .._input.release import ABSENT, Release
 from .._input.wanted import Wanted
 from .._state import unfinished
 from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
-from .._subjects import add_ons, manifest_steps
-from .._subjects import chart_steps as steps
+from .._subjects import manifest_steps
 from .._subjects.bundle import artifacts, helm, needs, verification
 from .._subjects.bundle.store import Store
+from .._subjects.charts import chart_steps as steps
+from .._subjects.charts import preset_conflicts
 from .._subjects.hosts import machine_checks
 from .._subjects.network import dns_cache, proxy_move
 from . import upgrade
@@ -113,7 +115,7 @@ def of_site(
     waiting = repairs
     if store and plan.api_host and not repairs:
         made.errors += steps.pool_conflicts(inventory.cluster["cluster_metallb_addresses"], wanted, plan.addresses)
-        made.add(add_ons.taken_ports(wanted, seen), wanted)
+        made.add(preset_conflicts.taken_ports(wanted, seen), wanted)
         managed = [release for release in releases if not manifest_steps.is_chart_handed_over(release, source)]
         waiting = _charts(made, inventory, wanted, source, managed, store)
         waiting |= _manifests(made, inventory, wanted, source, store)
@@ -142,7 +144,7 @@ def _charts(
     readable = [one for one in releases if one.key in digests or one.state == ABSENT]
     if unfinished.network_upgrade(source):  # only upgrade.yml goes on with a release that may have failed
         readable = [one for one in readable if not one.is_network]
-    decided = [*steps.decide(readable, digests, steps.installed(source), add_ons.missing(readable, source))]
+    decided = [*steps.decide(readable, digests, steps.installed(source), preset_conflicts.missing(readable, source))]
     if needed := _left_out(wanted, source, store):
         made.warnings += steps.postponed("charts", [step.release.key for step in decided], needed)
         return bool(decided)
@@ -150,9 +152,9 @@ def _charts(
     made.warnings += [*steps.warnings(decided, source), *steps.namesakes(releases, steps.installed(source))]
     rendered, findings = _rendered(inventory, wanted, decided, store)
     made.add(findings, wanted)
-    made.add((one for step in decided for one in add_ons.conflicts(step, source, rendered)), wanted)
+    made.add((one for step in decided for one in preset_conflicts.conflicts(step, source, rendered)), wanted)
     made.add((one for step in decided for one in dns_cache.conflicts(step, wanted, source)), wanted)
-    decided = [add_ons.beside_others(step, source, rendered) for step in decided]
+    decided = [preset_conflicts.beside_others(step, source, rendered) for step in decided]
     made.charts = [{**step.as_dict(), "is_new_cluster": not source.api_answers} for step in decided]
     made.lines += steps.lines(decided)
     return False
@@ -205,7 +207,7 @@ def _manifests(made: Supplies, inventory: Inventory, wanted: Wanted, source: Obs
 
 def _rendered(
     inventory: Inventory, wanted: Wanted, decided: Sequence[steps.Step], store: Store
-) -> tuple[add_ons.Rendered, list[Finding]]:
+) -> tuple[preset_conflicts.Rendered, list[Finding]]:
     """Fetch Helm and the charts, and let Helm check the values."""
     rendered = {}
     findings: list[Finding] = []

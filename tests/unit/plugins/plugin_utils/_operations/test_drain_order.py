@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import turns
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 WORKERS = ("w1", "w2", "w3", "w4")
@@ -21,7 +21,7 @@ def decide(hosts=HOSTS, batch="1", most="", scope=HOSTS, **changes):
     seen["cp1"] = replace(seen["cp1"], api_answers=True, nodes=nodes)
     groups = {"workers": frozenset(WORKERS), "load_balancers": frozenset({"lb1", "lb2"}), "scope": frozenset(scope)}
     groups["details"] = Details(nodes={name: {"labels": one.get("labels", {})} for name, one in changes.items()})
-    return turns.decide(State(Wanted(Version(34, 0), "", frozenset({"cp1"}), **groups), seen), hosts, batch, most)
+    return drain_order.decide(State(Wanted(Version(34, 0), "", frozenset({"cp1"}), **groups), seen), hosts, batch, most)
 
 
 @pytest.mark.parametrize("batch", ["3", "100%"])

@@ -8,17 +8,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm.add_ons import (
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import (
     DNS_CACHE,
     GATEWAY,
     GATEWAY_API,
     POLICIES,
     STORAGE,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.add_ons import TIMEOUT
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.preset_probes import TIMEOUT
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import ENFORCER
 
-from .._subjects import add_ons, chart_steps
+from .._subjects.charts import chart_steps, preset_conflicts
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
 _POLICIES, _STORAGE, _GATEWAY = "PolicyEnforcement", "LocalStorage", "GatewayController"
@@ -32,9 +32,9 @@ def _objects(state: State, preset: str, code: str) -> Iterator[Finding]:
     if release.key not in chart_steps.installed(state.api):
         yield Finding(WARN, Problem(CLUSTER, preset, "no release", "an installed one", "Run site.yml.", code))
         return
-    found = add_ons.state(release, state.api)
+    found = preset_conflicts.state(release, state.api)
     if found["missing"]:
-        can = add_ons.missing([release], state.api)
+        can = preset_conflicts.missing([release], state.api)
         action = "Run site.yml, which creates them again." if can else "Install them, or remove skip_crds."
         what = f"that it lacks {some(found['missing'])}"
         yield Finding(FAIL, Problem(CLUSTER, release.subject, what, "all its objects", action, code))
@@ -60,7 +60,7 @@ def policies(state: State) -> Iterator[Finding]:
 def storage(state: State) -> Iterator[Finding]:
     yield from _objects(state, STORAGE, _STORAGE)
     release = state.wanted.preset(STORAGE)
-    classes = add_ons.state(release, state.api)["classes"] if release else []
+    classes = preset_conflicts.state(release, state.api)["classes"] if release else []
     if len(defaults := [one["name"] for one in classes if one["default"]]) > 1:
         action = "Set the annotation storageclass.kubernetes.io/is-default-class of the others to false."
         yield Finding(WARN, Problem(CLUSTER, "default StorageClass", some(defaults), "only one", action, _STORAGE))
