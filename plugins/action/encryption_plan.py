@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints the state of encryption at rest, and returns its next stages; see ``_subjects/control_plane/key_rotation.py``."""
+"""Prints the state of encryption at rest, and returns its next stages, which ``key_rotation.py`` decides."""
 
 from __future__ import annotations
 

@@ -9,7 +9,6 @@ again. That takes longer than the module's call. It loads this file only once, b
 
 from __future__ import annotations
 
-import gc
 import importlib
 import json
 from collections.abc import Mapping
@@ -37,7 +36,6 @@ class ActionModule(Normal):
     """See plugins/modules/node_info.py for options and return values."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        gc.set_threshold(200_000)  # Ansible parses all files of this large module, in a process that then ends
         given = task_vars or {}
         if CHECK not in given:
             return dict(super().run(tmp, task_vars))

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import gc
 import getpass
 import json
 import os
@@ -51,12 +50,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished impor
 STEPS = ("open", "lease", "check", "approve", "report", "gate", "close")
 WAIT = "cluster_lease_wait_seconds"
 _OFF = ("none", "", "false", "no", "off", "0", "show")
-
-# Ansible loads this file once, and then forks for each task and host. Each of these processes would search all that is
-# loaded for garbage, and so copy its memory.
-gc.freeze()
-# They end after one task. The first one for each module parses all its files, which makes many objects and no garbage.
-os.register_at_fork(after_in_child=lambda: gc.set_threshold(200_000))
 
 
 class ActionModule(PlanAction):

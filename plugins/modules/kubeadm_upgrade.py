@@ -81,7 +81,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     guarded,
     images,
     init_phase,
-    mirror_pods,
     own_node,
     pod_restart,
     signing,
@@ -227,7 +226,7 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
         if dns.stays_in_upgrade(configuration, version.minor):
             options += flags(skip_phases=["addon/coredns"])
-        with guarded.turn(module.params["lock_timeout_seconds"], others_seconds=60), mirror_pods.hurried(api, host):
+        with guarded.turn(module.params["lock_timeout_seconds"], others_seconds=60):
             kubeadm.run(["upgrade", *command, *options])
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
         kept_changes.apply(api)

@@ -10,10 +10,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
-from . import compile_once
-
-compile_once.install(getattr(__spec__, "loader", None))  # each module imports this file early
-
 CLUSTER = "cluster"
 MANY = 20
 """With more hosts than this, messages and plans do not name each of them."""
