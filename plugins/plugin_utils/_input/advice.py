@@ -41,13 +41,13 @@ _MEANINGS = {
 UNKNOWN_KEY = "Use the expected key that has this meaning. If none has, this setting is not supported."
 
 
-def rename(given: str, right: str) -> str:
+def rename(written: str, suggested: str) -> str:
     """Suggest another name, and say so if the same value would mean something else there."""
-    question = f"Did you mean {right}?"
-    if right in _MEANINGS:
-        return f"{question} {_MEANINGS[right]}"
-    given_words, right_words = set(words(given)), set(words(right))
-    removed, added = given_words - right_words, right_words - given_words
+    question = f"Did you mean {suggested}?"
+    if suggested in _MEANINGS:
+        return f"{question} {_MEANINGS[suggested]}"
+    written_words, suggested_words = set(words(written)), set(words(suggested))
+    removed, added = written_words - suggested_words, suggested_words - written_words
     misspelt = {word for word in added if difflib.get_close_matches(word, removed, cutoff=0.75)}
     if bool(removed & _NEGATIONS) != bool((added - misspelt) & _NEGATIONS):
         return f"{question} Check the value, because this name can mean the opposite."
@@ -62,34 +62,37 @@ def words(name: str) -> list[str]:
 
 
 def choice(value: object, choices: Collection[str]) -> str | None:
-    """The choice that a value probably means."""
-    word = str(value).lower()
-    same = [one for one in choices if word in _SYNONYMS.get(one, ())]
-    if not same and any(re.fullmatch(rf"(un|no[nt]?)[-_ ]?{re.escape(name)}", word) for name in choices):
+    """Return the choice that a value probably means."""
+    text = str(value).lower()
+    synonyms = [name for name in choices if text in _SYNONYMS.get(name, ())]
+    if not synonyms and any(re.fullmatch(rf"(un|no[nt]?)[-_ ]?{re.escape(name)}", text) for name in choices):
         return None  # the most similar choice is the opposite
-    return next(iter(same or difflib.get_close_matches(word, choices, n=1)), None)
+    candidates = synonyms or difflib.get_close_matches(text, choices, n=1)
+    return candidates[0] if candidates else None
 
 
 def only(hosts: Iterable[str]) -> str:
-    """The argument that limits a run to these hosts."""
+    """Return the argument that limits a run to these hosts."""
     patterns = [*map(_pattern, hosts)]
     is_plain = len(patterns) > 1 or _PLAIN.fullmatch(patterns[0])
     return f"--limit {shlex.quote(','.join(patterns) + ('' if is_plain else ','))}"
 
 
 def without(host: str) -> str:
-    """The argument that leaves a host out."""
-    return "--limit " + shlex.quote(f"all{':' if _PLAIN.fullmatch(host) else ','}!{_pattern(host)}")
+    """Return the argument that leaves a host out."""
+    separator = ":" if _PLAIN.fullmatch(host) else ","
+    return "--limit " + shlex.quote(f"all{separator}!{_pattern(host)}")
 
 
 def _pattern(host: str) -> str:
-    """Ansible's pattern for exactly this host. It needs a comma beside it, or Ansible splits it at colons."""
+    """Return Ansible's pattern for exactly this host. It needs a comma beside it, or Ansible splits it at colons."""
     if _PLAIN.fullmatch(host) or (find_address(host) and "%" not in host):
         return host
-    return "~" + re.sub(r"[^\w\x80-\U0010ffff]", lambda found: f"\\x{ord(found[0]):02x}", host) + r"\Z"
+    return "~" + re.sub(r"[^\w\x80-\U0010ffff]", lambda match: f"\\x{ord(match[0]):02x}", host) + r"\Z"
 
 
 def extra_variable(name: str, value: str) -> str:
-    """The argument that sets a variable. Ansible splits ``name=value`` at spaces."""
-    is_plain = re.fullmatch(r"[\w./:-]+", value)
-    return f"-e {name}={value}" if is_plain else f"-e {shlex.quote(json.dumps({name: value}, ensure_ascii=False))}"
+    """Return the argument that sets a variable. Ansible splits ``name=value`` at spaces."""
+    if re.fullmatch(r"[\w./:-]+", value):
+        return f"-e {name}={value}"
+    return f"-e {shlex.quote(json.dumps({name: value}, ensure_ascii=False))}"

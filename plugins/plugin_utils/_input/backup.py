@@ -21,10 +21,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import 
 from . import advice, schedules
 
 # A reset or a reboot empties them.
-_NOT_KEPT = (constants.KUBERNETES, constants.KUBELET, constants.ETCD_DATA_DIR, installed.FOLDER, "/run", "/dev")
+_VOLATILE_FOLDERS = (constants.KUBERNETES, constants.KUBELET, constants.ETCD_DATA_DIR, installed.FOLDER, "/run", "/dev")
 
 
-def _keys(value: Any) -> list[str]:
+def _parse_public_keys(value: Any) -> list[str]:
     try:
         return age.recipients("\n".join(value if isinstance(value, list) else [value]))
     except (age.AgeError, TypeError):
@@ -35,11 +35,13 @@ def _is_folder(value: Any) -> bool:
     if not isinstance(value, str) or not value.startswith("/") or not value.isprintable():
         return False
     path = posixpath.normpath(value).strip("/")
-    return bool(path) and not is_below(f"/{path}", _NOT_KEPT)
+    return bool(path) and not is_below(f"/{path}", _VOLATILE_FOLDERS)
 
 
 def _is_prefix(value: Any) -> bool:
-    return isinstance(value, str) and value.isprintable() and not {"", ".", ".."} & {*value.strip("/").split("/")}
+    if not isinstance(value, str) or not value.isprintable():
+        return False
+    return all(part not in ("", ".", "..") for part in value.strip("/").split("/"))
 
 
 def _is_ca(value: Any) -> bool:
@@ -54,7 +56,7 @@ def _is_ca(value: Any) -> bool:
 
 def _public_keys_advice(value: Any) -> str:
     for index, key in enumerate(value if isinstance(value, list) else [value]):
-        if _keys(key):
+        if _parse_public_keys(key):
             continue
         item = f"public_keys[{index}]"
         if re.search("AGE-SECRET-KEY|PRIVATE KEY", str(key)):
@@ -63,7 +65,7 @@ def _public_keys_advice(value: Any) -> str:
             return f"{item} is an SSH key, which backups do not support. Let its owner create a key with `age-keygen`."
         if str(key).startswith("age1"):
             return f"{item} is damaged, or needs a plugin of age. Copy the output of `age-keygen -y key.txt`."
-        return f"{item} is no key. Write the key itself, which `age-keygen -y key.txt` prints."
+        return f"{item} is not a key. Write the key itself, which `age-keygen -y key.txt` prints."
     return "Add a key. `age-keygen -y key.txt` prints one."
 
 
@@ -94,11 +96,11 @@ _SYNONYMS = {
     "ca": "ca cacert cert certificate",
     "prefix": "folder dir directory",
 }
-_QUOTED = "Correct it. In YAML, put digits in quotes."
+_QUOTE_DIGITS = "Correct it. In YAML, put digits in quotes."
 _FIELDS = {
     "public_keys": Type(
         "a list of public keys age1…",
-        lambda value: bool(_keys(value)),
+        lambda value: bool(_parse_public_keys(value)),
         secret=True,  # it may be the private key
     ),
     "schedule": Type("a calendar event of systemd that repeats", lambda value: not schedules.advice(value)),
@@ -114,16 +116,18 @@ _S3_FIELDS = {
     "bucket": Type(
         "only the name of a bucket", like(re.compile(r"\w[\w.-]*", re.ASCII)), action="Put a path into s3.prefix."
     ),
-    "prefix": Type("a path in the bucket, such as clusters/production", _is_prefix, action=_QUOTED),
+    "prefix": Type("a path in the bucket, such as clusters/production", _is_prefix, action=_QUOTE_DIGITS),
     "region": Type("a name such as eu-central-1", like(re.compile(r"[\w-]+", re.ASCII))),
-    "access_key": Type("text without spaces and commas", like(re.compile(r"[!-+\--~]+")), secret=True, action=_QUOTED),
-    "secret_key": Type("text without a line end", like(re.compile(r"\S(?:.*\S)?")), secret=True, action=_QUOTED),
+    "access_key": Type(
+        "text without spaces and commas", like(re.compile(r"[!-+\--~]+")), secret=True, action=_QUOTE_DIGITS
+    ),
+    "secret_key": Type("text without a line end", like(re.compile(r"\S(?:.*\S)?")), secret=True, action=_QUOTE_DIGITS),
     "ca": Type("certificates in PEM", _is_ca, secret=True, action="Write the content of the file, and not its path."),
 }
 
 
-def _set(given: Mapping[str, Any]) -> dict[str, Any]:
-    return {name: value for name, value in given.items() if value not in (None, "")}
+def _without_empty(settings: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in settings.items() if value not in (None, "")}
 
 
 def _unknown_key_advice(key: str, known: Collection[str]) -> str:
@@ -138,52 +142,50 @@ def _unknown_key_advice(key: str, known: Collection[str]) -> str:
         return "Move it into s3."
     if key in _FIELDS and key != "folder":
         return "Move it out of s3, directly below cluster_backup."
-    synonyms = (name for name, others in _SYNONYMS.items() if name in known and words & set(others.split()))
-    right = next(synonyms, None) or advice.choice(key, known)
-    return advice.rename(key, right) if right else advice.UNKNOWN_KEY
+    synonyms = (name for name, other_words in _SYNONYMS.items() if name in known and words & set(other_words.split()))
+    suggested = next(synonyms, None) or advice.choice(key, known)
+    return advice.rename(key, suggested) if suggested else advice.UNKNOWN_KEY
 
 
-def _fields(
-    subject: str, given: Mapping[str, Any], types: Mapping[str, Type], required: Collection[str]
+def _check_fields(
+    subject: str, settings: Mapping[str, Any], types: Mapping[str, Type], required: Collection[str]
 ) -> Iterator[Problem]:
-    for name in given.keys() - types.keys():
+    for name in settings.keys() - types.keys():
         # Without a space after the colon, YAML makes a password a part of the name.
-        word = re.split(r"\W", str(name))[0]
-        action = _unknown_key_advice(word, types)
-        yield Problem(
-            CLUSTER, subject, f"the unknown key {word}", f"only {', '.join(types)}", action, "InvalidVariable"
-        )
-    for name, kind in types.items():
-        value = _set(given).get(name)
+        key = re.split(r"\W", str(name))[0]
+        action = _unknown_key_advice(key, types)
+        yield Problem(CLUSTER, subject, f"the unknown key {key}", f"only {', '.join(types)}", action, "InvalidVariable")
+    for name, field_type in types.items():
+        value = _without_empty(settings).get(name)
         if value is None and name in required:
-            yield Problem(CLUSTER, f"{subject}.{name}", "none", kind.expected, "Set it.", "MissingVariable")
-        elif value is not None and not kind.accepts(value):
-            found = "another value" if kind.secret else show(value)
-            action = _ADVICE[name](value) if name in _ADVICE else kind.action
-            yield Problem(CLUSTER, f"{subject}.{name}", found, kind.expected, action, "InvalidVariable")
+            yield Problem(CLUSTER, f"{subject}.{name}", "none", field_type.expected, "Set it.", "MissingVariable")
+        elif value is not None and not field_type.accepts(value):
+            found = "another value" if field_type.secret else show(value)
+            action = _ADVICE[name](value) if name in _ADVICE else field_type.action
+            yield Problem(CLUSTER, f"{subject}.{name}", found, field_type.expected, action, "InvalidVariable")
 
 
-def check(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:
-    """An empty mapping means no backups."""
-    if not given:
+def check(variable: str, settings: Mapping[str, Any]) -> Iterator[Problem]:
+    """Check ``cluster_backup``. An empty mapping means no backups."""
+    if not settings:
         return
-    yield from _fields(variable, given, _FIELDS, ["public_keys"])
-    if isinstance(given.get("s3"), Mapping):
-        yield from _fields(
-            f"{variable}.s3", given["s3"], _S3_FIELDS, ["endpoint", "bucket", "access_key", "secret_key"]
+    yield from _check_fields(variable, settings, _FIELDS, ["public_keys"])
+    if isinstance(settings.get("s3"), Mapping):
+        yield from _check_fields(
+            f"{variable}.s3", settings["s3"], _S3_FIELDS, ["endpoint", "bucket", "access_key", "secret_key"]
         )
-    places = _set(given).keys() & {"folder", "s3"}
-    if len(places) != 1:
-        found = "both folder and s3" if places else "neither folder nor s3"
+    stores = _without_empty(settings).keys() & {"folder", "s3"}
+    if len(stores) != 1:
+        found = "both folder and s3" if stores else "neither folder nor s3"
         yield Problem(CLUSTER, variable, found, "one of them", "Choose where the snapshots go.", "InvalidVariable")
 
 
-def complete(given: Mapping[str, Any]) -> dict[str, Any]:
-    """A mapping without problems, with its defaults, and with a ``digest`` of it all."""
-    found = {"schedule": "daily", "keep": 14, "folder": "", "s3": {}, **_set(given)}
-    found |= {"public_keys": sorted(_keys(found["public_keys"])), "keep": int(found["keep"])}
-    found["schedule"] = schedules.with_zone(found["schedule"])
-    if found["s3"]:
-        s3 = {"prefix": "", "region": "us-east-1", "ca": "", **_set(found["s3"])}
-        found["s3"] = s3 | {name: s3[name].strip("/") for name in ("endpoint", "prefix")}
-    return {**found, "digest": digest("cluster_backup", json.dumps(found, sort_keys=True).encode())}
+def complete(settings: Mapping[str, Any]) -> dict[str, Any]:
+    """Return valid settings with their defaults, and with a ``digest`` of them all."""
+    completed = {"schedule": "daily", "keep": 14, "folder": "", "s3": {}, **_without_empty(settings)}
+    completed |= {"public_keys": sorted(_parse_public_keys(completed["public_keys"])), "keep": int(completed["keep"])}
+    completed["schedule"] = schedules.with_zone(completed["schedule"])
+    if completed["s3"]:
+        s3 = {"prefix": "", "region": "us-east-1", "ca": "", **_without_empty(completed["s3"])}
+        completed["s3"] = s3 | {name: s3[name].strip("/") for name in ("endpoint", "prefix")}
+    return {**completed, "digest": digest("cluster_backup", json.dumps(completed, sort_keys=True).encode())}

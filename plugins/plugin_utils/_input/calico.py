@@ -19,7 +19,7 @@ from .pod_network import Document
 VARIABLE = "cluster_calico_mode"
 MODES = tuple(descriptions.CALICO_PORTS)
 
-_PROBES_OF_BIRD = {"livenessProbe": "-bird-live", "readinessProbe": "-bird-ready"}
+_BIRD_PROBE_FLAGS = {"livenessProbe": "-bird-live", "readinessProbe": "-bird-ready"}
 
 
 def check_choice(variables: Mapping[str, Any]) -> list[Problem]:
@@ -27,27 +27,35 @@ def check_choice(variables: Mapping[str, Any]) -> list[Problem]:
     if not mode:
         return []
     if variables.get("cluster_network") != pod_network.CALICO:
-        expected, action = "none with another pod network", "Remove it, or set cluster_network to calico."
+        expected, action = (
+            "no value, because the pod network is not Calico",
+            "Remove it, or set cluster_network to calico.",
+        )
     elif pod_network.is_chart(variables):
-        expected, action = "none with Calico's chart", "Remove it, and set the encapsulation in the chart's values."
+        expected, action = (
+            "no value, because Calico comes from its chart",
+            "Remove it, and set the encapsulation in the chart's values.",
+        )
     else:
         return []
     return [Problem(CLUSTER, VARIABLE, str(mode), expected, action, "ConflictingVariables")]
 
 
 def check_running(mode: str, network: Mapping[str, Any], *, has_run: bool) -> list[Problem]:
-    """Calico creates its address pool once. With another mode, its pods would no longer fit that pool.
+    """Check that the mode in the inventory is that of the running cluster.
+
+    Calico creates its address pool once. With another mode, its pods would no longer fit that pool.
 
     Args:
-        mode: that of the inventory, or empty.
+        mode: the mode in the inventory, or empty.
         network: see ``cluster_facts.cluster_network``.
         has_run: Calico has written its CNI configuration on a node.
     """
     recorded, running = network.get("calico_mode", ""), network.get("pool_modes", [])
     if mode == recorded or running == [mode] or not (running or has_run):
         return []
-    fitting = running[0] if len(running) == 1 else recorded
-    action = f"Set it to {fitting}." if fitting else "Run site.yml without it."
+    running_mode = running[0] if len(running) == 1 else recorded
+    action = f"Set it to {running_mode}." if running_mode else "Run site.yml without it."
     action += " No run changes the mode of a cluster, because that interrupts the traffic of all pods."
     expected = f"the mode of the cluster's IPPool objects ({', '.join(running) or 'not known yet'})"
     return [Problem(CLUSTER, VARIABLE, mode or "no value", expected, action, "FixedSetting")]
@@ -56,25 +64,26 @@ def check_running(mode: str, network: Mapping[str, Any], *, has_run: bool) -> li
 def configure(objects: Sequence[Document], mode: str, pods: Sequence[subnets.Network]) -> list[Problem]:
     """Change the objects of a manifest. Without a mode and without IPv6, they stay as they are."""
     ipv6 = next((str(subnet) for subnet in pods if subnet.version == 6), "")
-    for container in _agents(objects):
+    for container in _agent_containers(objects):
         if mode:
             _set_mode(container, mode)
         if ipv6:
             _enable_ipv6(container, ipv6)
     if mode and not _set_backend(objects, mode):
-        return [_missing("calico_backend", VARIABLE)]
+        return [_missing_setting("calico_backend", VARIABLE)]
     if ipv6 and not _assign_ipv6(objects):
-        return [_missing("calico-ipam", "dual stack")]
+        return [_missing_setting("calico-ipam", "dual stack")]
     return []
 
 
-def _missing(setting: str, purpose: str) -> Problem:
-    found, expected = f"no ConfigMap with {setting}", f"one, for {purpose}"
+def _missing_setting(setting: str, purpose: str) -> Problem:
+    found, expected = f"no ConfigMap with {setting}", f"such a ConfigMap, which {purpose} needs"
     action = "Use Calico's own manifest. Or configure yours, and set cluster_network to manifest."
     return Problem(CLUSTER, "manifest of calico", found, expected, action, "InvalidManifest")
 
 
 def _set_backend(objects: Sequence[Document], mode: str) -> bool:
+    """Set ``calico_backend`` in Calico's ConfigMap, and return whether there is one."""
     for document in objects:
         if find(document, "data.calico_backend"):
             document["data"]["calico_backend"] = "vxlan" if mode == "vxlan" else "bird"
@@ -82,7 +91,7 @@ def _set_backend(objects: Sequence[Document], mode: str) -> bool:
     return False
 
 
-def _agents(objects: Sequence[Document]) -> Iterator[Document]:
+def _agent_containers(objects: Sequence[Document]) -> Iterator[Document]:
     for document in objects:
         for container in pod_network.containers(document, ("containers",)):
             if container.get("name") == descriptions.CALICO.agent:
@@ -105,10 +114,10 @@ def _set_mode(container: Document, mode: str) -> None:
         CALICO_IPV4POOL_VXLAN=vxlan,
         CALICO_IPV6POOL_VXLAN=vxlan,
     )
-    for probe, flag in _PROBES_OF_BIRD.items():
+    for probe, flag in _BIRD_PROBE_FLAGS.items():
         if command := find(container, f"{probe}.exec.command"):
-            others = [word for word in command if word != flag]
-            container[probe]["exec"]["command"] = others if mode == "vxlan" else [*others, flag]
+            without_flag = [argument for argument in command if argument != flag]
+            container[probe]["exec"]["command"] = without_flag if mode == "vxlan" else [*without_flag, flag]
 
 
 def _enable_ipv6(container: Document, subnet: str) -> None:
@@ -118,7 +127,10 @@ def _enable_ipv6(container: Document, subnet: str) -> None:
 
 
 def _assign_ipv6(objects: Sequence[Document]) -> bool:
-    """The CNI configuration is a template, which no parser of JSON reads."""
+    """Let Calico's IPAM assign IPv6 addresses, and return whether the manifest has its configuration.
+
+    The CNI configuration is a template, which no parser of JSON reads.
+    """
     plugin, setting = '"calico-ipam"', '"assign_ipv6": "true"'
     for document in objects:
         template = find(document, "data.cni_network_config")

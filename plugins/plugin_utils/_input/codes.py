@@ -18,32 +18,38 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 # A test keeps this table complete. A second list would have to follow it.
 _MESSAGES = Path(__file__).resolve().parents[3] / "docs/messages.md"
 # Checks of kubeadm whose names are close to one of ours.
-_OF_KUBEADM = ("kubernetesversion",)
+_SIMILAR_KUBEADM_CHECKS = ("kubernetesversion",)
 
 
 @functools.cache
-def _known() -> dict[str, str]:
-    """By their names in lower case."""
+def _known_codes() -> dict[str, str]:
+    """Return all codes by their names in lower case."""
     return {code.lower(): code for code in re.findall(r"(?m)^\| `(\w+)`", read_text(str(_MESSAGES)) or "")}
 
 
-def _nearest(name: str, cutoff: float) -> str:
-    return next((_known()[one] for one in difflib.get_close_matches(name.lower(), _known(), 1, cutoff)), "")
+def _nearest_code(name: str, cutoff: float) -> str:
+    return next(
+        (_known_codes()[match] for match in difflib.get_close_matches(name.lower(), _known_codes(), 1, cutoff)), ""
+    )
 
 
-def _unknown(variable: str, name: str, near: str) -> Problem:
-    action = f"Did you mean {near}?" if near else "It has no effect. docs/messages.md lists the codes."
+def _unknown_code(variable: str, name: str, suggested: str) -> Problem:
+    action = f"Did you mean {suggested}?" if suggested else "It has no effect. docs/messages.md lists the codes."
     return Problem(CLUSTER, variable, show(name), "the code of a check", action, "UnknownVariable")
 
 
 def unknown_waivers(names: Iterable[object]) -> list[Problem]:
-    """The keys of ``health_waivers`` that are no codes. Upper and lower case differ."""
-    unknown = [name for name in map(str, names) if _known() and name not in _known().values()]
-    return [_unknown("health_waivers", name, _nearest(name, 0.6)) for name in unknown]
+    """Warn of the keys of ``health_waivers`` that are not codes. Upper and lower case differ."""
+    unknown = [name for name in map(str, names) if _known_codes() and name not in _known_codes().values()]
+    return [_unknown_code("health_waivers", name, _nearest_code(name, 0.6)) for name in unknown]
 
 
 def misspelt_ignored(names: Iterable[object]) -> list[Problem]:
-    """Ignored names that are almost a code. Others can be checks of kubeadm, as are all with a hyphen."""
-    unknown = [name for name in map(str, names) if "-" not in name and name.lower() not in {*_known(), *_OF_KUBEADM}]
+    """Warn of ignored names that are almost a code. Others can be checks of kubeadm, as are all with a hyphen."""
+    unknown = [
+        name
+        for name in map(str, names)
+        if "-" not in name and name.lower() not in {*_known_codes(), *_SIMILAR_KUBEADM_CHECKS}
+    ]
     variable = "cluster_kubeadm_ignore_preflight_errors"
-    return [_unknown(variable, name, near) for name in unknown if (near := _nearest(name, 0.85))]
+    return [_unknown_code(variable, name, suggested) for name in unknown if (suggested := _nearest_code(name, 0.85))]

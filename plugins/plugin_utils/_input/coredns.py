@@ -20,7 +20,7 @@ from . import security, subnets
 
 VARIABLE = "cluster_coredns"
 CACHE_ADDRESSES = {4: "169.254.20.10", 6: "fd00:a9fe:140a::10"}
-_MOST_FORWARDERS = 15  # a limit of the plugin forward
+_MAX_FORWARDERS = 15  # a limit of the plugin forward
 _WITH_PORT = re.compile(r"(?:\[(?P<ipv6>.*:.*)]|(?P<ipv4>[0-9.]+)):(?P<port>[0-9]{1,5})")
 
 
@@ -29,39 +29,46 @@ def service_address(cluster: Mapping[str, Any]) -> str:
     return str(subnets.parse(cluster["cluster_service_subnet"])[0].network_address + 10)
 
 
-def check(variable: str, given: Mapping[str, Any]) -> Iterator[Problem]:
-    checks = {"forwarders": _servers, "zones": _zones, "replicas": _replicas, "resources": _resources}
-    yield from security.unknown_keys(variable, given, checks)
-    for name, problems in checks.items():
-        if given.get(name) not in (None, [], {}):
-            yield from problems(f"{variable}.{name}", given[name])
+def check(variable: str, settings: Mapping[str, Any]) -> Iterator[Problem]:
+    checks = {
+        "forwarders": _check_servers,
+        "zones": _check_zones,
+        "replicas": _check_replicas,
+        "resources": _check_resources,
+    }
+    yield from security.unknown_keys(variable, settings, checks)
+    for name, check_value in checks.items():
+        if settings.get(name) not in (None, [], {}):
+            yield from check_value(f"{variable}.{name}", settings[name])
 
 
 def conflicts(cluster: Mapping[str, Any]) -> Iterator[Problem]:
-    """CoreDNS would start with these settings, and then fail to answer."""
-    given, domain = cluster[VARIABLE], cluster["cluster_dns_domain"]
-    zones = given.get("zones") or {}
+    """Refuse the settings with which CoreDNS would start, and then fail to answer."""
+    settings, domain = cluster[VARIABLE], cluster["cluster_dns_domain"]
+    zones = settings.get("zones") or {}
     for zone in zones:
         if f".{domain}".endswith(f".{zone}") or f".{zone}".endswith((f".svc.{domain}", f".pod.{domain}")):
             action = "Name a narrower or another zone. This one would get the queries for Services."
             yield invalid_variable(f"{VARIABLE}.zones", zone, f"a zone apart from {domain}", action)
-    own = {service_address(cluster), *CACHE_ADDRESSES.values()}
-    for servers in (given.get("forwarders"), *zones.values()):
-        if isinstance(servers, list) and (loops := own & {*map(_address, servers)}):
+    cluster_dns_addresses = {service_address(cluster), *CACHE_ADDRESSES.values()}
+    for servers in (settings.get("forwarders"), *zones.values()):
+        if isinstance(servers, list) and (loops := cluster_dns_addresses & {*map(_address, servers)}):
             found = f"the name server {min(loops)}, which is cluster DNS itself"
-            yield invalid_variable(VARIABLE, found, "another one", "Remove it. Queries would go round in a loop.")
+            yield invalid_variable(
+                VARIABLE, found, "another name server", "Remove it. Queries would go round in a loop."
+            )
 
 
 def _address(server: Any) -> str:
-    """Return it without its port, or nothing if it has another form."""
+    """Return the address of a name server without its port, or an empty text if it has another form."""
     if isinstance(server, str) and (match := _WITH_PORT.fullmatch(server)) and 0 < int(match["port"]) < 65536:
         server = match["ipv6"] or match["ipv4"]
     return str(ipaddress.ip_address(server)) if is_address(server) else ""
 
 
-def _servers(subject: str, servers: Any) -> Iterator[Problem]:
-    if not isinstance(servers, list) or not 0 < len(servers) <= _MOST_FORWARDERS:
-        expected = f"a list of 1 to {_MOST_FORWARDERS} name servers"
+def _check_servers(subject: str, servers: Any) -> Iterator[Problem]:
+    if not isinstance(servers, list) or not 0 < len(servers) <= _MAX_FORWARDERS:
+        expected = f"a list of 1 to {_MAX_FORWARDERS} name servers"
         yield invalid_variable(subject, show(servers), expected, "Write it like [192.0.2.53, 192.0.2.54].")
         return
     for server in servers:
@@ -72,33 +79,35 @@ def _servers(subject: str, servers: Any) -> Iterator[Problem]:
             yield invalid_variable(subject, show(server), "the address of another machine", action)
 
 
-def _zones(subject: str, zones: Any) -> Iterator[Problem]:
+def _check_zones(subject: str, zones: Any) -> Iterator[Problem]:
     if not isinstance(zones, Mapping):
         yield invalid_variable(subject, show(zones), "a mapping", "Write it like {corp.example.com: [192.0.2.53]}.")
         return
     for zone, content in zones.items():
-        here = f"{subject}[{zone}]"
+        zone_subject = f"{subject}[{zone}]"
         if not is_dns_name(zone):
             expected = "a DNS name in lower case, without a port and without a dot at its end"
             yield invalid_variable(subject, show(zone), expected, "Correct it. For all other names, set forwarders.")
         elif not isinstance(content, str) or not re.match(r"[a-z][a-z0-9_]*( |$)", " ".join(corefile.words(content))):
-            yield from _servers(here, content if isinstance(content, list) else "another form")
+            yield from _check_servers(zone_subject, content if isinstance(content, list) else "another form")
         elif not corefile.is_body(content):
             action = "Write only the plugins of the zone, with spaces around each brace."
-            yield invalid_variable(here, "a brace or a quote without its partner", "the body of a server block", action)
+            yield invalid_variable(
+                zone_subject, "a brace or a quote without its partner", "the body of a server block", action
+            )
 
 
-def _replicas(subject: str, replicas: Any) -> Iterator[Problem]:
+def _check_replicas(subject: str, replicas: Any) -> Iterator[Problem]:
     if not re.fullmatch(r"[1-9][0-9]{0,2}", str(replicas)):
         yield invalid_variable(subject, show(replicas), "a whole number from 1 to 999")
 
 
-def _resources(subject: str, given: Any) -> Iterator[Problem]:
-    if not isinstance(given, Mapping) or not all(isinstance(amounts, Mapping) for amounts in given.values()):
+def _check_resources(subject: str, resources: Any) -> Iterator[Problem]:
+    if not isinstance(resources, Mapping) or not all(isinstance(amounts, Mapping) for amounts in resources.values()):
         yield invalid_variable(subject, "another form", "requests and limits", "Write it like {limits: {memory: 1Gi}}.")
         return
-    yield from security.unknown_keys(subject, given, ("requests", "limits"))
-    for kind, amounts in given.items():
+    yield from security.unknown_keys(subject, resources, ("requests", "limits"))
+    for kind, amounts in resources.items():
         yield from security.unknown_keys(f"{subject}.{kind}", amounts, ("cpu", "memory"))
         for name, amount in amounts.items():
             if not _is_amount(str(amount)):

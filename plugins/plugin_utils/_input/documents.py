@@ -24,7 +24,7 @@ _OCTAL, _EXPONENT = re.compile(r"0o[0-7]+"), re.compile(r"-?[0-9]+e[+-][0-9]{2}"
 
 
 class ManifestLoader(_Parser):
-    """Dates, and values such as ``10:30`` and ``=``, are text. All values are those of JSON."""
+    """Reads only the types of JSON. Dates, and values such as ``10:30`` and ``=``, are text."""
 
     # PyYAML's own composer, because the one in C refuses an anchor that is defined again.
     check_node, get_node, compose_document = Composer.check_node, Composer.get_node, Composer.compose_document
@@ -49,7 +49,11 @@ class ManifestLoader(_Parser):
             return tag
         if tag in (f"{_TAG}int", f"{_TAG}float") and ":" in value:
             return f"{_TAG}str"
-        return f"{_TAG}int" if _OCTAL.fullmatch(value) else f"{_TAG}float" if _EXPONENT.fullmatch(value) else tag
+        if _OCTAL.fullmatch(value):
+            return f"{_TAG}int"
+        if _EXPONENT.fullmatch(value):
+            return f"{_TAG}float"
+        return tag
 
     def text(self, node: yaml.Node) -> str:
         return str(self.construct_scalar(node))
@@ -58,14 +62,14 @@ class ManifestLoader(_Parser):
         return str(self.construct_yaml_binary(node).decode(errors="replace"))
 
     def number(self, node: yaml.Node) -> float:
-        """The API refuses 1.0 for a whole number, so kubectl sends 1."""
+        """Return a whole number as an int. The API refuses 1.0 for a whole number, so kubectl sends 1."""
         value: float = self.construct_yaml_float(node)
         if not math.isfinite(value):
             raise yaml.MarkedYAMLError(problem="a number that is not finite", problem_mark=node.start_mark)
         return int(value) if value.is_integer() and abs(value) < 2**53 else value
 
     yaml_constructors = {
-        **{tag: one for tag, one in _Parser.yaml_constructors.items() if tag != f"{_TAG}set"},
+        **{tag: constructor for tag, constructor in _Parser.yaml_constructors.items() if tag != f"{_TAG}set"},
         **dict.fromkeys((f"{_TAG}timestamp", f"{_TAG}value", f"{_TAG}merge"), text),
         f"{_TAG}binary": decoded,
         f"{_TAG}float": number,
@@ -76,15 +80,16 @@ class ObjectLoader(ManifestLoader):
     """Refuses files that were joined without a separator. Only their last object would remain."""
 
     def construct_document(self, node: yaml.Node) -> Any:
-        names = [name for name, _value in node.value] if isinstance(node, yaml.MappingNode) else []
-        kinds, metadata = ([one for one in names if one.value == name] for name in ("kind", "metadata"))
-        if kinds[1:] and metadata[1:]:
-            raise yaml.MarkedYAMLError(problem="no --- before the object", problem_mark=kinds[1].start_mark)
+        keys = [key for key, _value in node.value] if isinstance(node, yaml.MappingNode) else []
+        kind_keys = [key for key in keys if key.value == "kind"]
+        metadata_keys = [key for key in keys if key.value == "metadata"]
+        if len(kind_keys) > 1 and len(metadata_keys) > 1:
+            raise yaml.MarkedYAMLError(problem="no --- before the object", problem_mark=kind_keys[1].start_mark)
         return super().construct_document(node)
 
 
 def decoded(content: str | bytes) -> str:
-    """Without byte order marks. Each file that was joined to others can have had one."""
+    """Return the text without byte order marks. Each file that was joined to others can have had one."""
     if isinstance(content, bytes):
         content = content.decode(
             "utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8"
@@ -93,7 +98,7 @@ def decoded(content: str | bytes) -> str:
 
 
 def load(content: str | bytes, limits: Limits, loader: type[ManifestLoader] = ManifestLoader) -> list[Any]:
-    """The documents in YAML or JSON, without empty ones.
+    """Return the documents in YAML or JSON, without empty ones.
 
     Raises:
         TooLarge: they are beyond the limits.
@@ -113,7 +118,7 @@ def load(content: str | bytes, limits: Limits, loader: type[ManifestLoader] = Ma
             pass  # it can be YAML
     try:
         measure(text, limits)
-        return [one for one in yaml.load_all(text, Loader=loader) if one is not None]
+        return [loaded for loaded in yaml.load_all(text, Loader=loader) if loaded is not None]
     except yaml.YAMLError as error:
         if "nesting depth" in str(getattr(error, "problem", "")):  # libyaml reads ahead, and has a limit of its own
             raise limits.too_deep() from None
@@ -128,8 +133,8 @@ def measure(text: str, limits: Limits) -> None:
     """Count what the documents would have, before they use memory. Each alias counts as what it repeats."""
     size = values = 0
     anchors: dict[str, tuple[int, int, int]] = {}  # size, values and depth of each
-    opened: list[tuple[str | None, int, int]] = []  # each with its anchor, and the numbers before it
-    deepest = [0]  # the deepest level in the file, and in each of those
+    open_collections: list[tuple[str | None, int, int]] = []  # anchor, and size and values before it
+    deepest = [0]  # the deepest level in the file, and in each open collection
     for event in iter(_Parser(io.StringIO(text)).get_event, None):
         kind = type(event)
         if kind is yaml.ScalarEvent:
@@ -138,18 +143,18 @@ def measure(text: str, limits: Limits) -> None:
                 anchors[event.anchor] = (len(event.value), 1, 0)
         elif kind is yaml.MappingStartEvent or kind is yaml.SequenceStartEvent:
             anchors[event.anchor] = (0, 0, limits.depth + 1)  # an alias inside of it would nest without end
-            opened.append((event.anchor, size, values))
-            deepest.append(len(opened))
+            open_collections.append((event.anchor, size, values))
+            deepest.append(len(open_collections))
             values += 1
         elif kind is yaml.MappingEndEvent or kind is yaml.SequenceEndEvent:
-            (anchor, size_before, values_before), level = opened.pop(), deepest.pop()
+            (anchor, size_before, values_before), level = open_collections.pop(), deepest.pop()
             deepest[-1] = max(deepest[-1], level)
             if anchor:
-                anchors[anchor] = (size - size_before, values - values_before, level - len(opened))
+                anchors[anchor] = (size - size_before, values - values_before, level - len(open_collections))
         elif kind is yaml.AliasEvent:
-            more_size, more_values, depth = anchors.get(event.anchor, (0, 1, 0))
-            size, values = size + more_size, values + more_values
-            deepest[-1] = max(deepest[-1], len(opened) + depth)
+            alias_size, alias_values, depth = anchors.get(event.anchor, (0, 1, 0))
+            size, values = size + alias_size, values + alias_values
+            deepest[-1] = max(deepest[-1], len(open_collections) + depth)
         elif kind is yaml.DocumentStartEvent:
             values += 2  # its beginning and its end take as long as values
         limits.check(size, values, deepest[-1])

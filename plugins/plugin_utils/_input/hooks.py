@@ -23,7 +23,7 @@ BEFORE, AFTER = NAMES = ("before_drain", "after_node")
 def read(
     inventory: Inventory, hosts: Collection[str], loader: DataLoader
 ) -> tuple[dict[str, dict[str, str]], list[Problem]]:
-    """For each host with hooks, their absolute paths by name. And the files that cannot run."""
+    """Return the absolute paths of the hooks by host and name, and the problems of files that cannot run."""
 
     @functools.cache
     def check(variable: str, path: str) -> Problem | None:
@@ -35,13 +35,15 @@ def read(
             return error.problem(CLUSTER, variable)
         return None
 
-    found: dict[str, dict[str, str]] = {}
+    paths_by_host: dict[str, dict[str, str]] = {}
     problems = []
     for name, variable in ((BEFORE, "cluster_hook_before_drain"), (AFTER, "cluster_hook_after_node")):
-        for host in (host for host in hosts if inventory.value(host, variable)):
+        for host in hosts:
+            if not inventory.value(host, variable):
+                continue
             path = os.path.abspath(os.path.join(inventory.folder, os.path.expanduser(inventory.value(host, variable))))
-            found.setdefault(host, {})[name] = path
+            paths_by_host.setdefault(host, {})[name] = path
             if problem := check(variable, path):
                 problems.append(replace(problem, host=host))
         problems += inventory.problems_of(variable)
-    return found, variables.merge(problems, hosts)
+    return paths_by_host, variables.merge(problems, hosts)

@@ -22,13 +22,13 @@ _NAMES = {
     SERVICES: (r"\w[\w.@:-]*", "the name of one systemd unit, such as iscsid"),
 }
 _FIREWALLS = ("firewalld", "ufw", "nftables", "iptables", "ip6tables", "netfilter-persistent")
-_FOR_PODS = {
+_SYSCTLS_FOR_PODS = {
     "net.ipv4.ip_forward": 1,
     "net.ipv4.conf.all.forwarding": 1,
     "net.ipv4.conf.default.forwarding": 1,
     "net.bridge.bridge-nf-call-iptables": 1,
 }
-_FOR_IPV6_PODS = {
+_SYSCTLS_FOR_IPV6_PODS = {
     "net.ipv6.conf.all.forwarding": 1,
     "net.ipv6.conf.default.forwarding": 1,
     "net.ipv6.conf.all.disable_ipv6": 0,
@@ -36,7 +36,7 @@ _FOR_IPV6_PODS = {
     "net.bridge.bridge-nf-call-ip6tables": 1,
 }
 # From setupKernelTunables in the kubelet's container manager.
-_OF_KUBELET = {
+_SYSCTLS_OF_KUBELET = {
     "vm.overcommit_memory": 1,
     "vm.panic_on_oom": 0,
     "kernel.panic": 10,
@@ -47,8 +47,8 @@ _OF_KUBELET = {
 
 
 def check(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
-    """The values are the host's ``cluster_`` variables that have the right type."""
-    yield from _sysctls(host, values.get(SYSCTLS) or {}, has_ipv6=":" in (values.get("cluster_pod_subnet") or ""))
+    """Check the additions of a host. ``values`` are its ``cluster_`` variables that have the right type."""
+    yield from _check_sysctls(host, values.get(SYSCTLS) or {}, has_ipv6=":" in (values.get("cluster_pod_subnet") or ""))
     for variable, (pattern, expected) in _NAMES.items():
         for name in values.get(variable) or ():
             if not isinstance(name, str) or not re.fullmatch(pattern, name, re.ASCII):
@@ -62,18 +62,18 @@ def check(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
                 yield Problem(host, variable, name, "no firewall", action, "InvalidVariable")
 
 
-def _sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> Iterator[Problem]:
-    given = {sysctl_path(str(name)): value for name, value in sysctls.items()}
+def _check_sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> Iterator[Problem]:
+    by_path = {sysctl_path(str(name)): value for name, value in sysctls.items()}
     for needed, reason in (
-        (_FOR_PODS, "Pods would lose their network."),
-        (_FOR_IPV6_PODS if has_ipv6 else {}, "Pods would lose their IPv6 network."),
-        (_OF_KUBELET, "The kubelet sets it at each start, or does not start with protectKernelDefaults."),
+        (_SYSCTLS_FOR_PODS, "Pods would lose their network."),
+        (_SYSCTLS_FOR_IPV6_PODS if has_ipv6 else {}, "Pods would lose their IPv6 network."),
+        (_SYSCTLS_OF_KUBELET, "The kubelet sets it at each start, or does not start with protectKernelDefaults."),
     ):
         for name, expected in needed.items():
-            found = given.get(sysctl_path(name), expected)
-            if not same_value(found, expected):
+            value = by_path.get(sysctl_path(name), expected)
+            if not same_value(value, expected):
                 action = f"Remove this entry. {reason}"
-                yield Problem(host, f"{SYSCTLS}[{name}]", show(found), str(expected), action, "InvalidVariable")
+                yield Problem(host, f"{SYSCTLS}[{name}]", show(value), str(expected), action, "InvalidVariable")
 
 
 def without_forwarding(replaced: Mapping[str, Any]) -> Iterator[Problem]:
@@ -82,11 +82,11 @@ def without_forwarding(replaced: Mapping[str, Any]) -> Iterator[Problem]:
     hosts = sorted(host for host, sysctls in replaced.items() if isinstance(sysctls, Mapping) and name not in sysctls)
     if hosts:
         action = f"This variable replaces all defaults. To add to them, rename it to {SYSCTLS}."
-        yield Problem(some(hosts), "preflight_sysctls", f"no {name}", "it with the value 1", action, "DoubtfulValue")
+        yield Problem(some(hosts), "preflight_sysctls", f"no {name}", f"{name}: 1", action, "DoubtfulValue")
 
 
 def unmergeable(variable: str, by_host: Mapping[str, Any]) -> Iterator[Problem]:
-    """Ansible accepts text such as ``a=1`` for a mapping, but cannot add to it."""
+    """Refuse text such as ``a=1``. Ansible accepts it for a mapping, but cannot add to it."""
     for host, value in by_host.items():
         if isinstance(value, str):
             action = f"Write it as name: value, so that {ADDS_TO[variable]} can add to it."

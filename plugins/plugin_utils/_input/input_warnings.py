@@ -17,45 +17,51 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from . import schedules
 from .charts.release import ABSENT, Release
 
-_NETWORK = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
+_POD_NETWORK_CHART = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
 _ENDINGS = r"\.(ini|ya?ml|json|toml|conf|cfg|xml|properties|txt|csv|pem|crt|key|j2)"
 _PATH = re.compile(rf"[\w./~-]+{_ENDINGS}|(~|\.\.?|/etc|/home|files)/[\w./-]+")
-_OF_JINJA = re.compile(r"<class '(jinja2\.|range'|dict')|<function [\w.<>]+ at 0x")
+_PRINTED_JINJA_FUNCTION = re.compile(r"<class '(jinja2\.|range'|dict')|<function [\w.<>]+ at 0x")
 
 
 def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[Problem]:
     for name, value in cluster.items():
         if isinstance(value, (Mapping, list)):
-            yield from _inside(name, value)
+            yield from _check_nested(name, value)
         elif isinstance(value, str) and re.fullmatch(r".*\s[#;].*", value):
-            yield _doubt(name, "a comment in the value", "only the value", "Put a comment on a line of its own.")
+            yield _warning(name, "a comment in the value", "only the value", "Put a comment on a line of its own.")
     for address in cluster["cluster_kube_proxy_configuration"].get("nodePortAddresses") or ():
         if re.fullmatch(r"[\da-fA-F.:]+", str(address)):
             subject, action = "cluster_kube_proxy_configuration.nodePortAddresses", "Add a prefix length, such as /32."
-            yield _doubt(subject, "an address, with which kube-proxy does not start", "a subnet", action)
+            yield _warning(subject, "an address, with which kube-proxy does not start", "a subnet", action)
     if cluster["cluster_helm_version"] == "v4.2.1":
         found = "v4.2.1, in which hooks of charts can hang"
-        yield _doubt("cluster_helm_version", found, "another release", "Remove it to use the default.")
+        yield _warning("cluster_helm_version", found, "another release", "Remove it to use the default.")
     if cluster["cluster_oidc"].get("username_prefix") == "-":
         action = 'For no prefix, write "". Only the flag --oidc-username-prefix reads - like that.'
-        yield _doubt("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
+        yield _warning("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
     yield from _unknown_zone("cluster_backup.schedule", cluster["cluster_backup"].get("schedule"))
     yield from _unknown_zone("cluster_certificate_renewal", cluster["cluster_certificate_renewal"])
-    for one in (one for one in releases if one.state != ABSENT):
-        if _NETWORK.fullmatch(one.chart_name) and not one.is_network and cluster["cluster_network"] != "none":
-            found = f"a second pod network beside cluster_network: {cluster['cluster_network']}"
-            yield _doubt(one.subject, found, "one", "Remove the entry. Or set cluster_network before the first build.")
-        for name in map(str, one.values):
-            if re.fullmatch(r"[\w-]+(\.[\w-]+|\[\d+])+", name) and not _is_file_name(name, one.values[name]):
-                action = "Write a.b as a: {b: ...}. Helm splits names only after --set."
-                yield _doubt(one.subject, f"the name {name} in its values", "nested mappings", action)
+    for release in releases:
+        if release.state != ABSENT:
+            yield from _check_release(release, cluster["cluster_network"])
+
+
+def _check_release(release: Release, network: str) -> Iterator[Problem]:
+    if _POD_NETWORK_CHART.fullmatch(release.chart_name) and not release.is_network and network != "none":
+        found = f"a second pod network beside cluster_network: {network}"
+        action = "Remove the entry. Or set cluster_network before the first build."
+        yield _warning(release.subject, found, "only one", action)
+    for name in map(str, release.values):
+        if re.fullmatch(r"[\w-]+(\.[\w-]+|\[\d+])+", name) and not _is_file_name(name, release.values[name]):
+            action = "Write a.b as a: {b: ...}. Helm splits names only after --set."
+            yield _warning(release.subject, f"the name {name} in its values", "nested mappings", action)
 
 
 def _unknown_zone(subject: str, schedule: str | None) -> Iterator[Problem]:
     zone = schedules.zone(schedule or "")
     if "/" in zone and _is_time_zone("Europe/Berlin") and not _is_time_zone(zone):  # containers can lack all zones
         found = f"the time zone {zone}, which the controller does not know"
-        yield _doubt(subject, found, "a known one", "See `timedatectl list-timezones` on a host.")
+        yield _warning(subject, found, "a known time zone", "See `timedatectl list-timezones` on a host.")
 
 
 def _is_time_zone(name: str) -> bool:
@@ -67,32 +73,37 @@ def _is_time_zone(name: str) -> bool:
 
 
 def _is_file_name(name: str, value: Any) -> bool:
-    """As grafana.ini in Grafana's chart."""
+    """Return whether a name with dots is that of a file, such as grafana.ini in Grafana's chart."""
     return bool(_PATH.fullmatch(name)) and isinstance(value, (Mapping, str))
 
 
-def _inside(here: str, value: Any) -> Iterator[Problem]:
+def _check_nested(subject: str, value: Any) -> Iterator[Problem]:
     if isinstance(value, Mapping):
-        for name in (name for name in value if name != "values_files"):
-            yield from _inside(f"{here}.{name}", value[name])
+        for name in value:
+            if name != "values_files":
+                yield from _check_nested(f"{subject}.{name}", value[name])
     elif isinstance(value, list):
-        for index, inner in enumerate(value):
-            yield from _inside(f"{here}[{index}]", inner)
+        for index, element in enumerate(value):
+            yield from _check_nested(f"{subject}[{index}]", element)
     elif not isinstance(value, str):
-        pattern = r"\d+(:\d+)+" + r"|\d+\.\d*0\b" * here.lower().endswith(("tag", "version"))
+        pattern = r"\d+(:\d+)+"
+        if subject.lower().endswith(("tag", "version")):
+            pattern += r"|\d+\.\d*0\b"
         if re.match(pattern, _as_written(value)):
             action = "Put it in quotes. YAML reads 22:30 as 1350, and 1.10 as 1.1."
-            yield _doubt(here, "a number that YAML has changed", "text", action)
-    elif _OF_JINJA.search(value):
-        yield _doubt(here, "a template that prints a function of Jinja", "text", "Write !unsafe before the value.")
-    elif re.search("(?m)^\ufeff", value) and not here.startswith("cluster_patches"):
-        yield _doubt(here, "a byte order mark", "none, because programs can misread it", "Save the file without it.")
-    elif re.fullmatch(r"cluster_control_plane_files\[\d+]\.content", here) and _PATH.fullmatch(value):
-        yield _doubt(here, "a path", "the text of the file", "Write src instead of content, or use a lookup.")
+            yield _warning(subject, "a number that YAML has changed", "text", action)
+    elif _PRINTED_JINJA_FUNCTION.search(value):
+        yield _warning(subject, "a template that prints a function of Jinja", "text", "Write !unsafe before the value.")
+    elif re.search("(?m)^\ufeff", value) and not subject.startswith("cluster_patches"):
+        yield _warning(
+            subject, "a byte order mark", "none, because programs can misread it", "Save the file without it."
+        )
+    elif re.fullmatch(r"cluster_control_plane_files\[\d+]\.content", subject) and _PATH.fullmatch(value):
+        yield _warning(subject, "a path", "the text of the file", "Write src instead of content, or use a lookup.")
 
 
 def _as_written(value: Any) -> str:
-    """The line of a number in its file, from the number on. Ansible records the place from 2.19 on."""
+    """Return the line of a number in its file, from the number on. Ansible records the place from 2.19 on."""
     with contextlib.suppress(AttributeError, TypeError):
         for tag in value._ansible_tags_mapping.values():
             if type(tag).__name__ == "Origin":
@@ -100,5 +111,5 @@ def _as_written(value: Any) -> str:
     return ""
 
 
-def _doubt(subject: str, found: str, expected: str, action: str) -> Problem:
+def _warning(subject: str, found: str, expected: str, action: str) -> Problem:
     return Problem(CLUSTER, subject, found, expected, action, "DoubtfulValue")

@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 MIB = 1 << 20
 LONGEST_LINE = 4096
-"""Of a variable that is one text, such as a path or a URL."""
+"""The most characters of a variable that is one text, such as a path or a URL."""
 
 
 class TooLarge(ValueError):
@@ -43,7 +43,7 @@ class Limits:
     depth: int
 
     def check(self, size: int, values: int = 0, depth: int = 0) -> None:
-        """Raises ``TooLarge`` for numbers beyond these limits."""
+        """Raise ``TooLarge`` for numbers beyond these limits."""
         if size > self.size:
             raise TooLarge("too much text", f"at most {self.size // MIB} MiB")
         if values > self.values:
@@ -52,20 +52,20 @@ class Limits:
             raise self.too_deep()
 
     def too_deep(self) -> TooLarge:
-        return TooLarge("too deep a nesting", f"at most {self.depth} levels")
+        return TooLarge("too many levels of nesting", f"at most {self.depth} levels")
 
     def measure(self, data: Any) -> None:
-        """Raises ``TooLarge`` for data beyond these limits, also if it contains itself."""
-        size, values, waiting = 0, 1, [(data, 0)]
-        while waiting:
-            value, depth = waiting.pop()
+        """Raise ``TooLarge`` for data beyond these limits, also if it contains itself."""
+        size, values, pending = 0, 1, [(data, 0)]
+        while pending:
+            value, depth = pending.pop()
             if isinstance(value, (str, bytes)):
                 size += len(value)
             elif isinstance(value, (Mapping, list, tuple)):
-                inner = [*value, *value.values()] if isinstance(value, Mapping) else value
-                values, depth = values + len(inner), depth + 1
+                children = [*value, *value.values()] if isinstance(value, Mapping) else value
+                values, depth = values + len(children), depth + 1
                 self.check(size, values, depth)
-                waiting += [(one, depth) for one in inner]
+                pending += [(child, depth) for child in children]
         self.check(size)
 
 

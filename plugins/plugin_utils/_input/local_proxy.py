@@ -31,12 +31,12 @@ def is_on(variables: Variables) -> bool:
 
 
 def endpoint(variables: Variables) -> str | None:
-    """Where nodes reach the API."""
+    """Return the endpoint at which nodes reach the API."""
     return variables.get(ENDPOINT) or (DEFAULT_ENDPOINT if is_on(variables) else None)
 
 
 def external(variables: Variables) -> str | None:
-    """Where load balancers serve the API, and other clients reach it. Empty if there are only the API servers."""
+    """Return where load balancers serve the API to other clients. It is empty if there are only the API servers."""
     if not is_on(variables):
         return endpoint(variables)
     if variables.get(EXTERNAL):
@@ -51,26 +51,30 @@ def external(variables: Variables) -> str | None:
 def check(
     variables: Variables, groups: Mapping[str, Collection[str]], node_ports: tuple[int, int]
 ) -> Iterator[Problem]:
-    """The problems that the inventory alone shows. ``input.check`` reports malformed endpoints."""
+    """Find the problems that the inventory alone shows. ``input.check`` reports malformed endpoints."""
     if not is_on(variables):
         if variables.get(EXTERNAL):
             expected, action = f"nothing without {MODE}: {LOCAL}", f"Remove it. All clients use {ENDPOINT}."
             yield Problem(CLUSTER, EXTERNAL, repr(variables[EXTERNAL]), expected, action, "UnusedVariable")
         return
-    given, outside = str(endpoint(variables)), external(variables) or ""
-    if not is_loopback_endpoint(given):
+    node_endpoint, external_endpoint = str(endpoint(variables)), external(variables) or ""
+    if not is_loopback_endpoint(node_endpoint):
         expected = f"a loopback address with a port, such as {DEFAULT_ENDPOINT}, because of {MODE}: {LOCAL}"
         action = (
             f"Remove it, or remove {MODE} to leave the proxies. For clients outside of the cluster, set {EXTERNAL}."
         )
-        yield Problem(CLUSTER, ENDPOINT, repr(given), expected, action, "ConflictingVariables")
-    elif user := _user_of(split_endpoint(given)[1], variables, groups, node_ports):
+        yield Problem(CLUSTER, ENDPOINT, repr(node_endpoint), expected, action, "ConflictingVariables")
+    elif user := _port_user(split_endpoint(node_endpoint)[1], variables, groups, node_ports):
         action = "Choose another port."
-        yield Problem(CLUSTER, ENDPOINT, f"{given}, a port of {user}", "a free port", action, "ConflictingVariables")
-    if is_loopback_endpoint(outside) or outside.startswith("localhost:"):
+        yield Problem(
+            CLUSTER, ENDPOINT, f"{node_endpoint}, a port of {user}", "a free port", action, "ConflictingVariables"
+        )
+    if is_loopback_endpoint(external_endpoint) or external_endpoint.startswith("localhost:"):
         expected = "an address that other machines reach"
-        yield Problem(CLUSTER, EXTERNAL, repr(outside), expected, "Correct it, or remove it.", "InvalidVariable")
-    if groups["load_balancers"] and not outside and not variables.get("cluster_virtual_ip"):
+        yield Problem(
+            CLUSTER, EXTERNAL, repr(external_endpoint), expected, "Correct it, or remove it.", "InvalidVariable"
+        )
+    if groups["load_balancers"] and not external_endpoint and not variables.get("cluster_virtual_ip"):
         expected = "the name and port at which clients reach the group load_balancers"
         action = "Set it, or set cluster_virtual_ip. Or empty the group: nodes do not need it."
         yield Problem(CLUSTER, EXTERNAL, "nothing", expected, action, "MissingVariable")
@@ -79,33 +83,34 @@ def check(
         yield Problem(CLUSTER, "group control_plane", found, expected, "Use fewer.", "ConflictingVariables")
 
 
-def _user_of(
+def _port_user(
     port: int, variables: Variables, groups: Mapping[str, Collection[str]], node_ports: tuple[int, int]
 ) -> str:
+    """Return what else uses this port on the nodes, or an empty text."""
     if port in (*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, *_KUBE_PROXY_PORTS):
         return "Kubernetes"
     if node_ports[0] <= port <= node_ports[1]:
         return "Services of type NodePort"
-    balanced = variables.get("cluster_load_balancer_port") or (external(variables) or "").rpartition(":")[2]
-    is_shared = {*groups["load_balancers"]} & {*groups["control_plane"], *groups["workers"]}
-    taken = (str(balanced), str(variables.get("cluster_load_balancer_monitor_port")))
-    return "the load balancers" if is_shared and str(port) in taken else ""
+    balancer_port = variables.get("cluster_load_balancer_port") or (external(variables) or "").rpartition(":")[2]
+    balancers_on_nodes = {*groups["load_balancers"]} & {*groups["control_plane"], *groups["workers"]}
+    balancer_ports = (str(balancer_port), str(variables.get("cluster_load_balancer_monitor_port")))
+    return "the load balancers" if balancers_on_nodes and str(port) in balancer_ports else ""
 
 
 def question(variables: Variables, control_planes: Mapping[str, Variables]) -> dict[str, Any]:
-    """The option ``local_proxy`` of the module ``node_info``.
+    """Return the option ``local_proxy`` of the module ``node_info``.
 
     Args:
-        variables: of the cluster.
+        variables: the variables of the cluster.
         control_planes: ``cluster_node_address`` and ``ansible_host`` of each, if they are set.
     """
     if not is_on(variables):
         return {}
-    planes = sorted(control_planes.items())
+    by_name = sorted(control_planes.items())
     towards = [
-        *(own["cluster_node_address"] for _host, own in planes if own.get("cluster_node_address")),
+        *(values["cluster_node_address"] for _host, values in by_name if values.get("cluster_node_address")),
         # Each name that does not resolve costs time.
-        *(str(own.get("ansible_host") or host) for host, own in planes[:3]),
+        *(str(values.get("ansible_host") or host) for host, values in by_name[:3]),
         *filter(None, [(variables.get("cluster_virtual_ip") or "").partition("/")[0]]),
     ]
     port = variables.get("cluster_load_balancer_port") or (external(variables) or "").rpartition(":")[2]

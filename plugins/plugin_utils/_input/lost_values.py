@@ -61,7 +61,7 @@ def _other_namespace(subject: str, entry: Mapping[str, Any]) -> Iterator[Problem
 
 
 def _replaced_lists(release: Release, preset_values: Mapping[str, Any], prefix: str = "") -> Iterator[Problem]:
-    """Lists of texts have flags and addresses, which follow from other variables. The others only place pods."""
+    """Warn of texts, such as flags and addresses, that follow from other variables. Other lists only place pods."""
     for name, value in preset_values.items():
         path = prefix + name
         if isinstance(value, Mapping):

@@ -74,11 +74,11 @@ class Needs:
         )
 
     def ignores(self, code: str) -> bool:
-        """Whether the user ignores the problems with this code. Like kubeadm, this does not compare the case."""
+        """Return whether the user ignores the problems with this code. As in kubeadm, the case does not matter."""
         return bool({code.lower(), "all"} & self.ignored)
 
 
 def _port_range(extra_args: Any) -> tuple[int, int]:
-    """The NodePort range of an API server with these ``extraArgs``."""
+    """Return the NodePort range of an API server with these ``extraArgs``."""
     match = re.fullmatch(r"(\d+)-(\d+)", dict(arguments(extra_args)).get("service-node-port-range", ""))
     return (int(match[1]), int(match[2])) if match else constants.NODE_PORTS

@@ -18,7 +18,7 @@ _GROUPS = {
     "load_balancers": "balancer haproxy lb loadbalancer",
     "etcd": "etcd",
 }
-_OF_KUBESPRAY = {
+_KUBESPRAY_NAMES = {
     "cluster_audit_log": "kubernetes_audit",
     "cluster_bin_dir": "bin_dir",
     "cluster_charts": "cert_manager_enabled argocd_enabled dashboard_enabled registry_enabled "
@@ -59,7 +59,7 @@ _OF_KUBESPRAY = {
     "cluster_virtual_ip_interface": "kube_vip_interface",
     "cluster_virtual_ip_provider": "kube_vip_enabled",
 }
-_OTHERS = {name: ours for ours, names in _OF_KUBESPRAY.items() for name in names.split()}
+_BY_KUBESPRAY_NAME = {name: ours for ours, names in _KUBESPRAY_NAMES.items() for name in names.split()}
 SET_BY_THE_PLAN = {
     "virtual_ip_address": "cluster_virtual_ip",
     "virtual_ip_router_id": "cluster_virtual_router_id",
@@ -90,29 +90,37 @@ def _letters(name: str) -> str:
 
 
 def group(name: str) -> str | None:
-    """The group of the collection that another name means, such as ``workers`` for ``kube-node``."""
-    word = re.sub(r"^(k8s|k3s|rke2|kubernetes|kube)|(?<=...)(node|host|server)?s?$", "", _letters(name))
-    word = word or re.sub(r"^.*(node|server)s?$", r"\1", _letters(name))
-    same = [ours for ours, others in _GROUPS.items() if {word, word.removesuffix("s")} & {*others.split()}]
-    return next(iter(same), None) or misspelt_group(name)
+    """Return the group of the collection that another name means, such as ``workers`` for ``kube-node``."""
+    letters = _letters(name)
+    stem = re.sub(r"^(k8s|k3s|rke2|kubernetes|kube)|(?<=...)(node|host|server)?s?$", "", letters)
+    if not stem:
+        stem = re.sub(r"^.*(node|server)s?$", r"\1", letters)
+    for our_group, synonyms in _GROUPS.items():
+        if {stem, stem.removesuffix("s")} & set(synonyms.split()):
+            return our_group
+    return misspelt_group(name)
 
 
 def misspelt_group(name: str) -> str | None:
-    """The group of the collection with almost this name."""
+    """Return the group of the collection with almost this name."""
     return next(iter(difflib.get_close_matches(name.lower(), _GROUPS, n=1, cutoff=0.8)), None)
 
 
 def other_name(name: str, known: Collection[str]) -> str | None:
-    """The variable of the collection for one of another installer, or for a name without ``cluster_``."""
-    usual = name.lower().replace("-", "_")
-    # One word alone, such as "users", can be anything.
-    bare = [f"cluster_{one}" for one in (usual, _PRODUCT.sub("", usual)) if "_" in usual]
-    return _OTHERS.get(usual) or next((one for one in (*bare, _PRODUCT.sub("", usual)) if one in known), None)
+    """Return the variable of the collection for one of another installer, or for a name without ``cluster_``."""
+    normalized = name.lower().replace("-", "_")
+    if normalized in _BY_KUBESPRAY_NAME:
+        return _BY_KUBESPRAY_NAME[normalized]
+    without_product = _PRODUCT.sub("", normalized)
+    candidates = [without_product]
+    if "_" in normalized:  # one word alone, such as "users", can be anything
+        candidates = [f"cluster_{normalized}", f"cluster_{without_product}", without_product]
+    return next((candidate for candidate in candidates if candidate in known), None)
 
 
 @functools.cache
 def misspelt(name: str, known: frozenset[str]) -> str | None:
-    """The variable of the collection with almost this name."""
+    """Return the variable of the collection with almost this name."""
     by_letters = _by_letters(known)
     near = difflib.get_close_matches(_letters(name), by_letters, n=1, cutoff=0.9)
     return by_letters[near[0]] if near else None
@@ -120,16 +128,16 @@ def misspelt(name: str, known: frozenset[str]) -> str | None:
 
 @functools.cache
 def _by_letters(known: frozenset[str]) -> dict[str, str]:
-    return {_letters(one): one for one in sorted(known)}
+    return {_letters(name): name for name in sorted(known)}
 
 
 @functools.cache
 def safeguard(name: str) -> str | None:
     """Return the variable that restricts a run, and that this name probably means."""
-    usual = "_".join(words(name))
-    for right, pattern in _SAFEGUARDS.items():
-        if re.fullmatch(rf"(cluster_)?({pattern})", usual):
-            return right
+    normalized = "_".join(words(name))
+    for variable, pattern in _SAFEGUARDS.items():
+        if re.fullmatch(rf"(cluster_)?({pattern})", normalized):
+            return variable
     return misspelt(name, frozenset(_SAFEGUARDS))
 
 

@@ -60,41 +60,43 @@ VALUES = {
 }
 
 
-def warnings(module: str, called: str, given: Collection[str]) -> Iterator[str]:
-    """The warnings for a task.
+def warnings(module: str, called: str, options: Collection[str]) -> Iterator[str]:
+    """Warn of the old name and the old options in a task.
 
     Args:
         module: the current name of the plan.
         called: its name in the task, without the collection.
-        given: the options in the task.
+        options: the options in the task.
     """
     if called in MODULES:
         yield old_names.warning(f"module {called}", f"kubeadm.ha.{module}")
     for option in OPTIONS.get(module, {}):
-        if option in given:
+        if option in options:
             yield old_names.warning(f"{module}: {option}", f"{_VARIABLES.get(option, 'cluster_*')} in the inventory")
 
 
 def variables(options: Mapping[str, Any], host: str) -> dict[str, Any]:
-    """The variables that old options set for a host. Their defaults set none."""
-    found = dict(options.get("variables") or {})
-    found |= {name: options[option][host] for option, name in _BY_HOST.items() if host in (options.get(option) or {})}
+    """Return the variables that old options set for a host. Their defaults set none."""
+    values = dict(options.get("variables") or {})
+    values |= {name: options[option][host] for option, name in _BY_HOST.items() if host in (options.get(option) or {})}
     if options.get("external_etcd"):
-        found[_VARIABLES["external_etcd"]] = "external"
+        values[_VARIABLES["external_etcd"]] = "external"
     if options.get("skip_phases"):
-        found[_VARIABLES["skip_phases"]] = options["skip_phases"]
-    return found
+        values[_VARIABLES["skip_phases"]] = options["skip_phases"]
+    return values
 
 
-def result(module: str, called: str, found: Mapping[str, Any]) -> dict[str, Any]:
-    """The result of a plan with the old keys, and with the old values for a task that uses the old name."""
-    with_keys = old_names.with_old_keys(module, found)
+def result(module: str, called: str, plan: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the result of a plan with the old keys, and with the old values for a task that uses the old name."""
+    with_keys = old_names.with_old_keys(module, plan)
     return dict(_old_values(with_keys)) if called in MODULES else with_keys
 
 
 def _old_values(value: Any, *, is_renamed: bool = False) -> Any:
     if isinstance(value, Mapping):
-        return {key: _old_values(one, is_renamed=is_renamed or key in ("groups", "kind")) for key, one in value.items()}
+        return {
+            key: _old_values(child, is_renamed=is_renamed or key in ("groups", "kind")) for key, child in value.items()
+        }
     if isinstance(value, list):
-        return [_old_values(one, is_renamed=is_renamed) for one in value]
+        return [_old_values(child, is_renamed=is_renamed) for child in value]
     return VALUES.get(value, value) if is_renamed else value

@@ -80,9 +80,9 @@ class Part:
     """What one part adds.
 
     Attributes:
-        flags: by pod.
-        files: that the run writes.
-        folders: that the API server mounts, each with whether it only reads it.
+        flags: the flags by pod.
+        files: the files that the run writes.
+        folders: the folders that the API server mounts, each with whether it only reads it.
         kubelet: fields of the configuration of all kubelets.
         excludes: a pattern for flags of the API server that cannot be set beside it.
     """
@@ -112,43 +112,61 @@ class Profile:
 
     @classmethod
     def of(cls, cluster: Mapping[str, Any], files: list[Any], names: Mapping[str, list[str]]) -> Profile:
-        """From variables that ``_input.security`` accepts."""
-        on, is_hardened = dict[str, Any](), cluster["cluster_security_profile"] == "hardened"
-        for part, (variable, off, hardened, _since) in VARIABLES.items():
-            is_needed = part == KUBELET_CERTIFICATES and cluster["cluster_metrics_server"]  # it verifies kubelets
-            value = (hardened if is_hardened or is_needed else off) if cluster[variable] is None else cluster[variable]
-            on |= {part: value} if value != off else {}
+        """Read the profile from variables that ``_input.security`` accepts."""
+        on = {}
+        for part, (_variable, off, _hardened, _since) in VARIABLES.items():
+            value = _effective_value(part, cluster)
+            if value != off:
+                on[part] = value
         named = frozenset(part for part in on if cluster[VARIABLES[part][0]] is not None)
-        listed = (
-            File(
-                one["path"],
-                one["content"] if isinstance(one["content"], str) else dump(one["content"]),
-                tuple(dict.fromkeys(one.get("pods") or [API_SERVER])),
-                one.get("secret", True),
-            )
-            for one in files
-        )
-        return cls(on, named, tuple(listed), names)
+        return cls(on, named, tuple(map(_file_from_entry, files)), names)
 
     def part(self, name: str) -> Part:
-        """What a part adds. If it is off, the names of its flags and fields are still right."""
+        """Return what a part adds. If it is off, the names of its flags and fields are still right."""
         if name in (ANONYMOUS, OIDC):
             return _authentication(name, self.on)
-        return _pod_security(self.on.get(name, "")) if name == POD_SECURITY else _FIXED[name]()
+        if name == POD_SECURITY:
+            return _pod_security(self.on.get(name, ""))
+        return _PARTS_WITHOUT_SETTINGS[name]()
 
     def all_files(self) -> list[File]:
-        """Those of the user, and those of the parts."""
+        """Return the files of the user, and those of the parts."""
         return [*dict.fromkeys((*self.files, *(file for name in self.on for file in self.part(name).files)))]
 
 
+def _effective_value(part: str, cluster: Mapping[str, Any]) -> Any:
+    """Return the value of a part's variable if it is set, and otherwise the default of the profile."""
+    variable, off, hardened, _since = VARIABLES[part]
+    if cluster[variable] is not None:
+        return cluster[variable]
+    if cluster["cluster_security_profile"] == "hardened":
+        return hardened
+    if part == KUBELET_CERTIFICATES and cluster["cluster_metrics_server"]:  # it verifies kubelets
+        return hardened
+    return off
+
+
+def _file_from_entry(entry: Mapping[str, Any]) -> File:
+    return File(
+        entry["path"],
+        entry["content"] if isinstance(entry["content"], str) else dump(entry["content"]),
+        tuple(dict.fromkeys(entry.get("pods") or [API_SERVER])),
+        entry.get("secret", True),
+    )
+
+
 def _plain(value: Any) -> Any:
-    """Without the types with which Ansible marks variables, and without objects that YAML would write as aliases."""
+    """Return a copy without Ansible's marked types, and without shared objects, which YAML would write as aliases."""
     if isinstance(value, Mapping):
-        return {_plain(key): _plain(one) for key, one in value.items()}
+        return {_plain(key): _plain(child) for key, child in value.items()}
     if isinstance(value, (list, tuple)):
         return [*map(_plain, value)]
-    kind = next((kind for kind in (bool, int, float) if isinstance(value, kind)), None)
-    return kind(value) if kind else None if value is None else "".join(str(value))
+    if value is None:
+        return None
+    for kind in (bool, int, float):
+        if isinstance(value, kind):
+            return kind(value)
+    return "".join(str(value))  # str() alone can return a subclass
 
 
 def dump(document: Any) -> str:
@@ -164,7 +182,8 @@ def _audit() -> Part:
     policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"]}
     log = {"path": f"{_AUDIT_LOGS}/audit.log", "maxage": "30", "maxbackup": "10", "maxsize": "100"}
     flags = {"audit-policy-file": _AUDIT_POLICY, **{f"audit-log-{name}": value for name, value in log.items()}}
-    content, former = (dump(policy | {"rules": rules}) for rules in ([_FIRST_AUDIT_RULE, *_AUDIT_RULES], _AUDIT_RULES))
+    content = dump(policy | {"rules": [_FIRST_AUDIT_RULE, *_AUDIT_RULES]})
+    former = dump(policy | {"rules": _AUDIT_RULES})
     return Part({API_SERVER: flags}, (File(_AUDIT_POLICY, content, former=former),), {_AUDIT_LOGS: False})
 
 
@@ -177,34 +196,38 @@ def _pod_security(level: str) -> Part:
         "exemptions": {"namespaces": pod_security.EXEMPT},
     }
     plugins = [{"name": "PodSecurity", "configuration": configuration}]
-    text = dump({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": plugins})
+    content = dump({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": plugins})
     flag = "admission-control-config-file"
-    return Part({API_SERVER: {flag: pod_security.FILE}}, (File(pod_security.FILE, text),), excludes=flag)
+    return Part({API_SERVER: {flag: pod_security.FILE}}, (File(pod_security.FILE, content),), excludes=flag)
 
 
 def _authentication(name: str, on: Mapping[str, Any]) -> Part:
-    """Two parts share this file. With v1beta1, it stays the same during upgrades."""
+    """Return one of the two parts that share the authentication file. With v1beta1, upgrades do not change it."""
     document: dict[str, Any] = {"apiVersion": "apiserver.config.k8s.io/v1beta1", "kind": "AuthenticationConfiguration"}
     if ANONYMOUS in on:
         paths = (*_PROBES, "/api/v1/namespaces/kube-public/configmaps/cluster-info")
         document["anonymous"] = {"enabled": True, "conditions": [{"path": path} for path in paths]}
     if oidc := on.get(OIDC):
-        issuer = {"url": oidc["issuer"], "audiences": [oidc["client_id"]]}
-        if ca := oidc.get("ca"):
-            # Go skips a certificate after a byte order mark. A file that has others works, and stays as it is.
-            is_lost = ca.startswith("\ufeff-") and ca.count("-----BEGIN") == 1
-            issuer["certificateAuthority"] = ca[1:] if is_lost else ca
-        claims = {
-            kind: {"claim": oidc.get(f"{kind}_claim", claim), "prefix": oidc.get(f"{kind}_prefix", "oidc:")}
-            for kind, claim in (("username", "sub"), ("groups", "groups"))
-        }
-        # With an empty prefix, the issuer could otherwise name the group system:masters.
-        rules = ("!user.username.startsWith('system:')", "user.groups.all(name, !name.startsWith('system:'))")
-        checks = [{"expression": rule, "message": "names with system: are reserved"} for rule in rules]
-        document["jwt"] = [{"issuer": issuer, "claimMappings": claims, "userValidationRules": checks}]
+        document["jwt"] = [_jwt_authenticator(oidc)]
     flag = "authentication-config"
     excludes = f"{flag}|oidc-.*" + ("|anonymous-auth" if name == ANONYMOUS else "")
     return Part({API_SERVER: {flag: _AUTHENTICATION}}, (File(_AUTHENTICATION, dump(document)),), excludes=excludes)
+
+
+def _jwt_authenticator(oidc: Mapping[str, Any]) -> dict[str, Any]:
+    issuer = {"url": oidc["issuer"], "audiences": [oidc["client_id"]]}
+    if ca := oidc.get("ca"):
+        # Go skips a certificate after a byte order mark. A file that has others works, and stays as it is.
+        is_skipped = ca.startswith("\ufeff-") and ca.count("-----BEGIN") == 1
+        issuer["certificateAuthority"] = ca[1:] if is_skipped else ca
+    claims = {
+        kind: {"claim": oidc.get(f"{kind}_claim", claim), "prefix": oidc.get(f"{kind}_prefix", "oidc:")}
+        for kind, claim in (("username", "sub"), ("groups", "groups"))
+    }
+    # With an empty prefix, the issuer could otherwise name the group system:masters.
+    rules = ("!user.username.startsWith('system:')", "user.groups.all(name, !name.startsWith('system:'))")
+    checks = [{"expression": rule, "message": "names with system: are reserved"} for rule in rules]
+    return {"issuer": issuer, "claimMappings": claims, "userValidationRules": checks}
 
 
 def _kubelet_certificates() -> Part:
@@ -218,4 +241,9 @@ def _benchmark() -> Part:
     return Part(flags, kubelet={"tlsCipherSuites": _CIPHERS})
 
 
-_FIXED = {ENCRYPTION: _encryption, AUDIT: _audit, KUBELET_CERTIFICATES: _kubelet_certificates, BENCHMARK: _benchmark}
+_PARTS_WITHOUT_SETTINGS = {
+    ENCRYPTION: _encryption,
+    AUDIT: _audit,
+    KUBELET_CERTIFICATES: _kubelet_certificates,
+    BENCHMARK: _benchmark,
+}

@@ -25,14 +25,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.containerd_import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_releases import fits
 
 VERSION = "cluster_container_runtime_version"
-_OF_ROLE = ("container_runtime_packages", "container_runtime_repository")
-_OWN_SOURCES = ("cluster_containerd_repository", "cluster_bundle", *_OF_ROLE)
+_ROLE_SOURCES = ("container_runtime_packages", "container_runtime_repository")
+_USER_SOURCES = ("cluster_containerd_repository", "cluster_bundle", *_ROLE_SOURCES)
 VARIABLES = (
     VERSION,
     "cluster_container_runtime",
     "cluster_containerd_settings",
     "cluster_crio_repository",
-    *_OWN_SOURCES,
+    *_USER_SOURCES,
 )
 
 DEFAULT_CONTAINERD = "2.3.4"
@@ -55,39 +55,43 @@ class Runtime:
 
     @classmethod
     def from_variables(cls, values: Mapping[str, Any], kubernetes: Version) -> Runtime:
-        """From those of ``VARIABLES`` that a host has. CRI-O follows Kubernetes if its repository does."""
+        """Read those of ``VARIABLES`` that a host has. CRI-O follows Kubernetes if its repository does."""
         name, minor = values.get("cluster_container_runtime", CONTAINERD), f"1.{kubernetes.minor}"
         if VERSION in values:
             return cls(name, values[VERSION], is_set=True)
-        if name == CONTAINERD and kubernetes.minor >= 38 and not values.keys() & _OWN_SOURCES:
+        if name == CONTAINERD and kubernetes.minor >= 38 and not values.keys() & _USER_SOURCES:
             return cls(name, DEFAULT_CONTAINERD)
-        follows = f"/v{minor}/" in values.get("cluster_crio_repository", f"/v{minor}/")
-        return cls(name, minor if name == CRIO and follows and not values.keys() & _OF_ROLE else "")
+        repository_follows = f"/v{minor}/" in values.get("cluster_crio_repository", f"/v{minor}/")
+        if name == CRIO and repository_follows and not values.keys() & _ROLE_SOURCES:
+            return cls(name, minor)
+        return cls(name)
 
     def reported(self, release: str) -> str:
-        """A release in the form in which a node reports it."""
+        """Return a release in the form in which a node reports it."""
         return f"{'cri-o' if self.name == CRIO else self.name}://{release}"
 
-    def differs(self, found: str) -> bool:
-        """Whether upgrade.yml replaces this release, which is empty if it is unknown."""
-        if not self.version or fits(found, self.version):
+    def differs(self, installed: str) -> bool:
+        """Return whether upgrade.yml replaces the installed release, which is empty if it is unknown."""
+        if not self.version or fits(installed, self.version):
             return False
-        if self.is_set or not found:
-            return self.is_set
+        if self.is_set:
+            return True
+        if not installed:
+            return False
         if self.name == CONTAINERD:
-            return parse_version(found) < (2, 0)
-        return parse_version(found) < parse_version(self.version)
+            return parse_version(installed) < (2, 0)
+        return parse_version(installed) < parse_version(self.version)
 
-    def for_site(self, found: str, *, is_member: bool) -> str:
-        """The version that site.yml gives to the role; empty to keep what the host has."""
-        if self.name == CONTAINERD and not self.is_set and found:
-            return self.version if self.differs(found) and not is_member else ""
-        is_free = not is_member and (self.is_set or not found)
-        return self.version if is_free or fits(found, self.version) else ""
+    def for_site(self, installed: str, *, is_member: bool) -> str:
+        """Return the version that site.yml gives to the role. An empty text keeps what the host has."""
+        if self.name == CONTAINERD and not self.is_set and installed:
+            return self.version if self.differs(installed) and not is_member else ""
+        may_install = not is_member and (self.is_set or not installed)
+        return self.version if may_install or fits(installed, self.version) else ""
 
 
 def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -> list[Problem]:
-    """Why a host cannot get the version in its variables."""
+    """Return why a host cannot get the version in its variables."""
     wanted = Runtime.from_variables(values, kubernetes)
     if not wanted.is_set:
         return []
@@ -107,22 +111,24 @@ def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -
 
 
 def _are_tables(settings: Mapping[str, Any]) -> bool:
-    """Another check reports other values."""
+    """Return whether the settings of the CRI plugin are mappings. Another check reports other values."""
     plugins = settings.get("plugins", {})
     return isinstance(plugins, Mapping) and isinstance(plugins.get(CRI_V1, {}), Mapping)
 
 
-def check_member(host: str, wanted: Runtime, found: str, kubernetes: Version) -> list[Problem]:
-    """The warnings of site.yml about the release on a node or etcd member."""
-    if not wanted.differs(found):
-        return container_runtimes.deprecated(host, wanted.reported(found), kubernetes) if found else []
+def check_member(host: str, wanted: Runtime, installed: str, kubernetes: Version) -> list[Problem]:
+    """Return the warnings of site.yml about the release on a node or etcd member."""
+    if not wanted.differs(installed):
+        return container_runtimes.deprecated(host, wanted.reported(installed), kubernetes) if installed else []
     action = "This run keeps it. To change it, run upgrade.yml."
-    return [Problem(host, wanted.name, found or "no version", wanted.version, action, "ContainerRuntimeVersion")]
+    return [Problem(host, wanted.name, installed or "no version", wanted.version, action, "ContainerRuntimeVersion")]
 
 
-def check_change(host: str, wanted: Runtime, found: str) -> list[Problem]:
-    """The error of an older minor version. It may not read the data of a newer one."""
-    if not found or parse_version(found) <= parse_version(wanted.version):
+def check_change(host: str, wanted: Runtime, installed: str) -> list[Problem]:
+    """Refuse an older minor version, which may not read the data of a newer one."""
+    if not installed or parse_version(installed) <= parse_version(wanted.version):
         return []
-    action = f"Set {VERSION} to a release of {parse_version(found)} or later. To go back, remove the host and add it."
-    return [Problem(host, wanted.name, f"version {found}", f"{wanted.version} or older", action, "Downgrade")]
+    action = (
+        f"Set {VERSION} to a release of {parse_version(installed)} or later. To go back, remove the host and add it."
+    )
+    return [Problem(host, wanted.name, f"version {installed}", f"{wanted.version} or older", action, "Downgrade")]

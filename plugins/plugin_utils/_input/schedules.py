@@ -41,7 +41,7 @@ _TIME = (Field("hour", 0, 23), Field("minute", 0, 59), Field("second", 0, 59, r"
 
 
 class InvalidSchedule(ValueError):
-    """Its message says what to do."""
+    """The schedule is invalid. The message says how to correct it."""
 
 
 def zone(schedule: str) -> str:
@@ -51,7 +51,7 @@ def zone(schedule: str) -> str:
 
 
 def with_zone(schedule: str) -> str:
-    """Hosts in different zones would have different periods."""
+    """Add UTC to a schedule without a zone. Hosts in different zones would have different periods."""
     return schedule if not schedule or zone(schedule) else f"{schedule} UTC"
 
 

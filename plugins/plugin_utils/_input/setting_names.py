@@ -35,7 +35,7 @@ _ESSENTIAL = (
     "kube-proxy (mode|ipvs|ipvs[.]strictARP)",
 )
 # kubeadm fills these in, mostly with other values than the defaults of the programs.
-_OF_KUBEADM = (
+_SET_BY_KUBEADM = (
     "(kubelet|kube-proxy) (apiVersion|kind|logging[.]options.*)",
     "kubelet (authentication|authorization)([.].*)?",
     "kubelet (cgroupDriver|clusterDNS|clusterDomain|containerRuntimeEndpoint|healthz.*)",
@@ -55,7 +55,7 @@ def is_essential(name: str) -> bool:
 
 
 def is_of_kubeadm(name: str) -> bool:
-    return any(re.fullmatch(pattern, name) for pattern in _OF_KUBEADM)
+    return any(re.fullmatch(pattern, name) for pattern in _SET_BY_KUBEADM)
 
 
 def check(variable: str, names: list[Any]) -> Iterator[Problem]:

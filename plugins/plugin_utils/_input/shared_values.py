@@ -12,7 +12,7 @@ from typing import Any
 from . import limits
 
 # Their results depend only on their arguments. Others can read any variable, a file or the time.
-_PURE = frozenset(
+_PURE_FUNCTIONS = frozenset(
     {"default", "d", "defined", "undefined", "none", "dirname", "basename", "string", "int", "bool", "lower", "upper"}
     | {"trim", "join", "combine", "ternary", "length", "first", "last", "replace", "if", "else", "and", "or", "not"}
 )
@@ -24,47 +24,49 @@ class Sources:
     """Finds what a value is made of. The variables must stay alive as long as this object: it keeps their IDs."""
 
     def __init__(self) -> None:
-        self._words: dict[int, frozenset[str] | None] = {}
+        self._mentioned_names: dict[int, frozenset[str] | None] = {}
 
     def of(self, name: str, variables: Mapping[str, Any]) -> Hashable | None:
-        """A key that is equal only for hosts on which this variable has the same value. None if that is unknown."""
-        found: dict[str, Hashable] = {}
-        waiting = [name]
-        while waiting:
-            word = waiting.pop()
-            if word in found or word not in variables:
+        """Return a key that is equal only for hosts on which this variable has the same value, or None if unknown."""
+        sources: dict[str, Hashable] = {}
+        pending = [name]
+        while pending:
+            variable = pending.pop()
+            if variable in sources or variable not in variables:
                 continue
-            value = variables[word]
+            value = variables[variable]
             if isinstance(value, str) and "{" not in value:
-                found[word] = (type(value), value)
+                sources[variable] = (type(value), value)
                 continue
-            if id(value) not in self._words:
-                self._words[id(value)] = _words(value)
-            if (words := self._words[id(value)]) is None:
+            if id(value) not in self._mentioned_names:
+                self._mentioned_names[id(value)] = _mentioned_names(value)
+            if (mentioned := self._mentioned_names[id(value)]) is None:
                 return None
-            found[word] = id(value)
-            waiting += words
-        return name, frozenset(found.items())
+            sources[variable] = id(value)
+            pending += mentioned
+        return name, frozenset(sources.items())
 
 
-def _words(value: Any) -> frozenset[str] | None:
-    """All that can be the name of a variable in the templates of a value. None if they can use more than these."""
+def _mentioned_names(value: Any) -> frozenset[str] | None:
+    """Return all that can be a variable's name in the templates of a value, or None if they can use more."""
     try:
         limits.VARIABLE.measure(value)
     except limits.TooLarge:
         return None
     text = "\n".join(_templates(value))
-    if _UNKNOWN.search(text) or not {"".join(name) for name in _CALLED.findall(text)} <= _PURE:
+    if _UNKNOWN.search(text) or not {"".join(name) for name in _CALLED.findall(text)} <= _PURE_FUNCTIONS:
         return None
     return frozenset(re.findall(r"\w+", text))
 
 
 def _templates(value: Any) -> Iterator[str]:
-    """The templates in a value, also in its keys."""
+    """Yield the templates in a value, also those in its keys."""
     if isinstance(value, (Mapping, list, tuple, set)):
-        for inner in (*value, *value.values()) if isinstance(value, Mapping) else value:
+        children = (*value, *value.values()) if isinstance(value, Mapping) else value
+        for inner in children:
             yield from _templates(inner)
     elif isinstance(value, str):
-        yield from [value] if "{" in value else []
+        if "{" in value:
+            yield value
     elif not isinstance(value, (int, float, type(None))):
         yield "{%"  # such as a value of the vault, which can have a template

@@ -17,10 +17,10 @@ from . import backup
 
 
 def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem]]:
-    """Return the keys of both variables, with a line each, and warnings of those that cannot be used."""
+    """Return the keys of both variables, with a line each, and warnings about those that cannot be used."""
     keys = set(backup.complete(cluster_backup)["public_keys"]) if cluster_backup else set()
-    given = snapshot_public_key or []
-    items = given if isinstance(given, list) else [given]
+    value = snapshot_public_key or []
+    items = value if isinstance(value, list) else [value]
     warnings = []
     for number, item in enumerate(items, start=1):
         try:

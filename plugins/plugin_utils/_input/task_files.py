@@ -51,9 +51,9 @@ class _Place:
     """Where a task is.
 
     Attributes:
-        files: its file is the last one. Each of the others imports the next.
-        number: of the task or block at the top level of that file.
-        must_run: otherwise, only those mistakes count that Ansible finds when it loads the file.
+        files: the chain of imports. The last one has the task.
+        number: the position of the task or block at the top level of that file.
+        must_run: nothing can skip the task. Otherwise, only those mistakes count that Ansible finds when loading.
         collections: where Ansible searches for modules and roles.
     """
 
@@ -125,7 +125,9 @@ class _Validator:
             self._check_task(entry, place)
 
     def _check_block(self, block: Mapping[str, Any], place: _Place) -> None:
-        for section in (section for section in _SECTIONS if section in block):
+        for section in _SECTIONS:
+            if section not in block:
+                continue
             if not _is_task_list(block[section]):
                 raise InvalidTasks(f"{section} without a list of tasks in {place}")
             if block[section] and not block.get("block"):
@@ -160,12 +162,16 @@ class _Validator:
         except _PARSER_ERRORS:
             remedy = "Correct the task, or install the collection of its module."
             raise InvalidTasks(f"an unknown module or keyword in {place}", remedy) from None
-        kind = _INCLUDES.get(_short_name(action), Task)
+        task_class = _INCLUDES.get(_short_name(action), Task)
         try:
-            return kind.load(fields, loader=self._loader)
+            return task_class.load(fields, loader=self._loader)
         except _PARSER_ERRORS:
-            is_dynamic = kind is not Task and _short_name(action).startswith("include_")
-            allowed = {action, "local_action", *(kind.VALID_INCLUDE_KEYWORDS if is_dynamic else kind.fattributes)}
+            is_dynamic = task_class is not Task and _short_name(action).startswith("include_")
+            allowed = {
+                action,
+                "local_action",
+                *(task_class.VALID_INCLUDE_KEYWORDS if is_dynamic else task_class.fattributes),
+            }
             unknown = [keyword for keyword in entry if keyword not in allowed]
             raise _refused(sorted(unknown, key=lambda keyword: str(keyword).startswith("with_")), place) from None
 
@@ -200,13 +206,13 @@ def _refused(unknown_keywords: list[str], place: _Place) -> InvalidTasks:
     found = f"the keyword {keyword} in {place}"
     if keyword in Task.fattributes:
         return InvalidTasks(found, "Move it to the tasks inside. Ansible does not allow it here.")
-    if near := advice.choice(keyword, Task.fattributes):
-        return InvalidTasks(found, f"Did you mean {near}?")
+    if suggested := advice.choice(keyword, Task.fattributes):
+        return InvalidTasks(found, f"Did you mean {suggested}?")
     return InvalidTasks(found, "Correct its name. Indent an option of a module below that module.")
 
 
 def _check_values(task: Any, entry: Mapping[str, Any], place: _Place) -> None:
-    """Ansible reads these values only when it runs the task."""
+    """Check the values that Ansible reads only when it runs the task."""
     for keyword in ("until", "failed_when", "changed_when"):
         _check_condition(entry, keyword, place)
     for keyword in ("retries", "delay", "timeout"):

@@ -35,7 +35,7 @@ SERVER_NAME = Type(
 
 
 def is_bind_address(value: str) -> bool:
-    """Whether it is ``*``, or an IP address with or without brackets."""
+    """Return whether the value is ``*``, or an IP address with or without brackets."""
     return value == "*" or is_address(re.sub(r"^\[(.*)]$", r"\1", value))
 
 
@@ -49,10 +49,10 @@ def _is_haproxy_time(value: Any) -> bool:
     return is_clear and milliseconds < 2**31 - 1
 
 
-def _number(least: int, most: int) -> Type:
+def _number(minimum: int, maximum: int) -> Type:
     return Type(
-        f"a whole number from {least} to {most}",
-        lambda value: re.fullmatch(r"[0-9]{1,10}", str(value)) is not None and least <= int(value) <= most,
+        f"a whole number from {minimum} to {maximum}",
+        lambda value: re.fullmatch(r"[0-9]{1,10}", str(value)) is not None and minimum <= int(value) <= maximum,
     )
 
 
@@ -60,11 +60,11 @@ def _is_interval(value: Any) -> bool:
     return re.fullmatch(r"[0-9]+(\.[0-9]+)?", str(value)) is not None and 0.01 <= float(value) <= 40.95
 
 
-def _mapping(names: str, accepts: Callable[[Any], object]) -> Callable[[Any], bool]:
-    """Accepts mappings with such names and values. Text is left to the modules, which convert it."""
-    return lambda given: (
-        not isinstance(given, Mapping)
-        or all(re.fullmatch(names, str(name), re.ASCII) and accepts(value) for name, value in given.items())
+def _mapping(name_pattern: str, accepts: Callable[[Any], object]) -> Callable[[Any], bool]:
+    """Return a test for mappings with such names and values. Text is left to the modules, which convert it."""
+    return lambda mapping: (
+        not isinstance(mapping, Mapping)
+        or all(re.fullmatch(name_pattern, str(name), re.ASCII) and accepts(value) for name, value in mapping.items())
     )
 
 

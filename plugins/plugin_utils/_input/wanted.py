@@ -27,7 +27,7 @@ class VirtualIp:
     """An IP address that one of several hosts has at a time.
 
     Attributes:
-        address: as text.
+        address: the address as text.
         prefix_length: its prefix length on the interface.
         router_id: the VRRP router ID, which must be unique in the subnet.
         in_pods: kube-vip on the control planes manages it, and not keepalived on the load balancers.
@@ -56,13 +56,13 @@ class Details:
         hosts_entries: the hosts with ``cluster_hosts_entries``.
         open_firewalls: the hosts with ``cluster_firewall: open``.
         balancer_ports: the port of HAProxy by host, if it is set.
-        name: of the cluster; empty if the inventory has none.
+        name: the name of the cluster; empty if the inventory has none.
         dns_domain: empty if the inventory has none.
         image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
-        confirmed_endpoint: the one to which a running cluster may move.
+        confirmed_endpoint: the endpoint to which a running cluster may move.
         backup: the inventory has ``cluster_backup``.
-        backup_digest: of its settings, as the hosts record it.
+        backup_digest: the digest of its settings, as the hosts record it.
         dead: the node names of the hosts in the group ``cluster_dead``. The other groups lack these hosts.
         recovers: the plan is for recover.yml, which also works between two versions.
         only_repairs: it restores nothing, so that changed settings and labels wait for site.yml.
@@ -101,7 +101,7 @@ class Wanted:
     """What the inventory and its variables ask for. All hosts are inventory names.
 
     Attributes:
-        version: of Kubernetes.
+        version: the version of Kubernetes.
         endpoint: ``host:port`` at which all nodes reach the API.
         control_plane: the hosts in this group.
         addresses: addresses from the inventory, by host.
@@ -170,19 +170,19 @@ class Wanted:
         return self.external_endpoint or self.endpoint
 
     def preset(self, name: str) -> Release | None:
-        """The release of this preset, if the cluster should have it."""
-        return next((one for one in self.charts if one.preset == name and one.state != ABSENT), None)
+        """Return the release of this preset, if the cluster should have it."""
+        return next((release for release in self.charts if release.preset == name and release.state != ABSENT), None)
 
     def node_name(self, host: str) -> str:
-        """The node name of a host that did not answer, from the inventory."""
+        """Return the node name of a host that did not answer, from the inventory."""
         return self.node_names.get(host, host).lower()
 
     def runtime_of(self, host: str) -> Runtime:
-        """The container runtime of a host."""
+        """Return the container runtime of a host."""
         return self.runtimes.get(host, Runtime())
 
     def etcd_of(self, host: str) -> EtcdSettings:
-        """The settings of a host's own etcd member."""
+        """Return the settings of a host's own etcd member."""
         return self.etcd_settings.get(host, EtcdSettings())
 
     @property
@@ -191,7 +191,7 @@ class Wanted:
         return frozenset(pki.ETCD_CLIENT_FILES) if self.external_etcd else frozenset()
 
     def skips(self, phase: str) -> bool:
-        """Whether the user skips this phase of kubeadm init, or the one that contains it."""
+        """Return whether the user skips this phase of kubeadm init, or the one that contains it."""
         return bool({phase, phase.partition("/")[0]} & self.skip_phases)
 
     @property

@@ -65,7 +65,7 @@ FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "ca": (like(r"(?s)(?!.*PRIVATE KEY).*-----BEGIN CERTIFICATE-----.*"), "PEM certificates, without a key"),
 }
 # Fields of helmfile, of Helm's command line, and of kubernetes.core.helm.
-_OF_OTHERS = {
+_ADVICE_FOR_FOREIGN_FIELDS = {
     **dict.fromkeys(
         ("installed", "enabled", "condition"),
         "Write state: present instead, or state: absent to uninstall the release.",
@@ -82,41 +82,47 @@ _OF_OTHERS = {
 }
 
 
-def _wrong(subject: str, found: str, expected: str, action: str = "Correct it.") -> Problem:
+def _invalid(subject: str, found: str, expected: str, action: str = "Correct it.") -> Problem:
     return Problem(CLUSTER, subject, found, expected, action, "InvalidVariable")
 
 
-def entries(variable: str, listed: list[Any]) -> Iterator[Problem]:
-    for index, entry in enumerate(listed):
-        here = f"{variable}[{index}]"
-        if not isinstance(entry, Mapping) or entry.get("name") is None:
-            yield _wrong(here, "no name", "a mapping with name and chart", "See the example in docs/charts.md.")
-            continue
-        yield from security.unknown_keys(here, entry, FIELDS, _OF_OTHERS)
-        yield from empty_once(here, entry)
-        for name, (accepts, expected) in FIELDS.items():
-            if entry.get(name) is None or accepts(entry[name]):
-                continue
-            if name == "values":
-                yield _wrong(f"{here}.values", "another form", expected, "Correct it, or name files in values_files.")
-            elif name in ("chart", "version") and "sha256:" in str(entry[name]):
-                action = "Remove it. To pin the chart, set version, and the checksum of its archive."
-                yield _wrong(f"{here}.{name}", "a digest", "none", action)
-            else:
-                found = "another form" if name in ("values_files", "ca") else show(entry[name])
-                yield _wrong(f"{here}.{name}", found, expected)
-        if entry.get("repository") and entry.get("chart") and not like(r"\w[\w.-]*")(entry["chart"]):
-            yield _wrong(f"{here}.chart", show(entry["chart"]), "only the name, because the entry has a repository")
+def check_entries(variable: str, charts: list[Any]) -> Iterator[Problem]:
+    for index, entry in enumerate(charts):
+        yield from _check_entry(f"{variable}[{index}]", entry)
 
 
-def empty_once(subject: str, entry: Mapping[str, Any]) -> Iterator[Problem]:
-    """As the default, it would overwrite what another tool has taken over."""
+def _check_entry(subject: str, entry: Any) -> Iterator[Problem]:
+    if not isinstance(entry, Mapping) or entry.get("name") is None:
+        yield _invalid(subject, "no name", "a mapping with name and chart", "See the example in docs/charts.md.")
+        return
+    yield from security.unknown_keys(subject, entry, FIELDS, _ADVICE_FOR_FOREIGN_FIELDS)
+    yield from check_once_is_not_empty(subject, entry)
+    for name, (accepts, expected) in FIELDS.items():
+        if entry.get(name) is not None and not accepts(entry[name]):
+            yield _invalid_field(f"{subject}.{name}", name, entry[name], expected)
+    if entry.get("repository") and entry.get("chart") and not like(r"\w[\w.-]*")(entry["chart"]):
+        yield _invalid(f"{subject}.chart", show(entry["chart"]), "only the name, because the entry has a repository")
+
+
+def _invalid_field(subject: str, name: str, value: Any, expected: str) -> Problem:
+    if name == "values":
+        return _invalid(subject, "another form", expected, "Correct it, or name files in values_files.")
+    if name in ("chart", "version") and "sha256:" in str(value):
+        action = "Remove it. To pin the chart, set version, and the checksum of its archive."
+        return _invalid(subject, "a digest", "none", action)
+    if name in ("values_files", "ca"):
+        return _invalid(subject, "another form", expected)
+    return _invalid(subject, show(value), expected)
+
+
+def check_once_is_not_empty(subject: str, entry: Mapping[str, Any]) -> Iterator[Problem]:
+    """Refuse ``once`` without a value. Read as the default, it would overwrite what another tool has taken over."""
     if entry.get("once", False) is None:
-        yield _wrong(f"{subject}.once", "no value", "true or false")
+        yield _invalid(f"{subject}.once", "no value", "true or false")
 
 
 def address_range(text: Any) -> tuple[Address, Address]:
-    """The first and the last address of a subnet, of a range, or of one address.
+    """Return the first and the last address of a subnet, of a range, or of one address.
 
     Raises:
         ValueError: it has another form.
@@ -132,28 +138,28 @@ def address_range(text: Any) -> tuple[Address, Address]:
     return first, last
 
 
-def addresses(variable: str, listed: list[Any]) -> Iterator[Problem]:
+def check_addresses(variable: str, pool: list[Any]) -> Iterator[Problem]:
     ranges = []
-    for text in listed:
+    for text in pool:
         try:
             first, last = address_range(text)
         except ValueError:
-            yield _wrong(variable, show(text), "a subnet, or a range such as 192.0.2.100-192.0.2.120")
+            yield _invalid(variable, show(text), "a subnet, or a range such as 192.0.2.100-192.0.2.120")
             continue
         ranges.append(((first.version, int(first)), (last.version, int(last)), text))
         if "." in text.partition("/")[2]:
             action = f"Write {ipaddress.ip_network(text)}. MetalLB reads no netmask."
-            yield _wrong(variable, show(text), "a prefix length", action)
+            yield _invalid(variable, show(text), "a prefix length", action)
     highest_end, highest_text = (0, 0), ""
     for start, end, text in sorted(ranges):
         if start <= highest_end:
             action = "Merge them into one range. MetalLB refuses a pool whose entries overlap."
-            yield _wrong(variable, f"{text}, which overlaps {highest_text}", "each address once", action)
+            yield _invalid(variable, f"{text}, which overlaps {highest_text}", "each address once", action)
         if end > highest_end:
             highest_end, highest_text = end, text
 
 
-def images(variable: str, listed: list[Any]) -> Iterator[Problem]:
-    for name in listed:
+def check_images(variable: str, names: list[Any]) -> Iterator[Problem]:
+    for name in names:
         if not isinstance(name, str) or not IMAGE.fullmatch(name):
-            yield _wrong(variable, show(name), "the name of an image, such as registry.example.com/web:1.2")
+            yield _invalid(variable, show(name), "the name of an image, such as registry.example.com/web:1.2")

@@ -18,7 +18,7 @@ VARIABLE, CODE = "cluster_dns_cache", "DNSCache"
 
 
 def values(cluster: Mapping[str, Any]) -> dict[str, Any]:
-    addresses = [_own_address(cluster)]
+    addresses = [_cache_address(cluster)]
     if _can_take_service_address(cluster):
         addresses.append(coredns.service_address(cluster))
     return {"addresses": addresses, "domain": cluster["cluster_dns_domain"]}
@@ -27,19 +27,22 @@ def values(cluster: Mapping[str, Any]) -> dict[str, Any]:
 def warnings(cluster: Mapping[str, Any]) -> Iterator[Problem]:
     if not cluster[VARIABLE]:
         return
-    asked = cluster["cluster_kubelet_configuration"].get("clusterDNS") or [coredns.service_address(cluster)]
-    if asked[0] not in values(cluster)["addresses"]:
-        found = f"that pods ask {asked[0]}, where the cache gets no queries in this cluster"
-        action = f"When the cache runs, set clusterDNS: [{_own_address(cluster)}] in cluster_kubelet_configuration."
-        yield Problem(CLUSTER, VARIABLE, found, "the address of the cache", action, CODE)
+    name_servers = cluster["cluster_kubelet_configuration"].get("clusterDNS") or [coredns.service_address(cluster)]
+    if name_servers[0] not in values(cluster)["addresses"]:
+        found = f"that pods ask {name_servers[0]}, where the cache gets no queries in this cluster"
+        action = f"When the cache runs, set clusterDNS: [{_cache_address(cluster)}] in cluster_kubelet_configuration."
+        yield Problem(CLUSTER, VARIABLE, found, "that they ask the cache", action, CODE)
 
 
-def _own_address(cluster: Mapping[str, Any]) -> str:
+def _cache_address(cluster: Mapping[str, Any]) -> str:
     return coredns.CACHE_ADDRESSES[ipaddress.ip_address(coredns.service_address(cluster)).version]
 
 
 def _can_take_service_address(cluster: Mapping[str, Any]) -> bool:
-    """The cache exempts its packets from NAT. IPVS and eBPF send them to CoreDNS all the same."""
+    """Return whether the cache can answer at the address of the Service kube-dns.
+
+    The cache exempts its packets from NAT. IPVS and eBPF send them to CoreDNS all the same.
+    """
     skipped = kubeadm_config.skipped_phases(cluster["cluster_configuration"], cluster["cluster_kubeadm_skip_phases"])
     has_add_ons = not {"addon", "addon/kube-proxy", "addon/coredns"} & {*skipped}
     return has_add_ons and cluster["cluster_kube_proxy_configuration"].get("mode") != "ipvs"

@@ -19,22 +19,23 @@ _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 ON_CONTROL_PLANES = [{"key": _CONTROL_PLANE, "effect": "NoSchedule"}]
 _PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 _WORKER = {"matchExpressions": [{"key": _CONTROL_PLANE, "operator": "DoesNotExist"}]}
-_RATHER_ON_WORKERS = {"nodeAffinity": {_PREFERRED: [{"weight": 100, "preference": _WORKER}]}}
+_PREFER_WORKERS = {"nodeAffinity": {_PREFERRED: [{"weight": 100, "preference": _WORKER}]}}
 _CRITICAL = "system-cluster-critical"
 
 
-def apart(name: str) -> dict[str, Any]:
-    """The affinity of pods that should not share a node."""
+def anti_affinity(name: str) -> dict[str, Any]:
+    """Return the affinity of pods that should not share a node."""
     term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app.kubernetes.io/name": name}}}
     return {"podAntiAffinity": {_PREFERRED: [{"weight": 100, "podAffinityTerm": term}]}}
 
 
 def needs_enforcer(cluster: Mapping[str, Any]) -> bool:
+    """Return whether network policies are on, and the pod network does not enforce them itself."""
     return bool(cluster["cluster_network_policy"]) and cluster["cluster_network"] in IGNORED_BY
 
 
 def policies(cluster: Mapping[str, Any]) -> dict[str, Any]:
-    families = {one.version for one in subnets.parse(cluster["cluster_pod_subnet"])}
+    families = {subnet.version for subnet in subnets.parse(cluster["cluster_pod_subnet"])}
     return {
         **{f"ipv{family}": family in families for family in (4, 6)},
         "serviceSubnets": [*map(str, subnets.parse(cluster["cluster_service_subnet"]))],
@@ -78,7 +79,7 @@ def gateway(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]], r
         "ports": {"web": graceful, "websecure": graceful},
         "podDisruptionBudget": {"enabled": True, "maxUnavailable": 1},
         "tolerations": ON_CONTROL_PLANES,
-        "affinity": apart(GATEWAY) | _RATHER_ON_WORKERS,
+        "affinity": anti_affinity(GATEWAY) | _PREFER_WORKERS,
     }
 
 

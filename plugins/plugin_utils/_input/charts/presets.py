@@ -33,7 +33,7 @@ from .preset_values import ON_CONTROL_PLANES
 from .release import ABSENT, Release
 
 CILIUM, METRICS_SERVER, METALLB, POOL = pod_network.CILIUM, "metrics-server", "metallb", "metallb-pool"
-_OWN_CHARTS = Path(__file__).resolve().parents[3] / "playbooks/files"
+_BUNDLED_CHARTS = Path(__file__).resolve().parents[3] / "playbooks/files"
 _WITHOUT_VARIABLE = "To change a preset, also set its variable. If you have turned the preset off, delete this entry."
 _PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
 _OPEN_END = 99
@@ -48,7 +48,7 @@ class Version(NamedTuple):
 
 
 class Preset(NamedTuple):
-    """A run takes the first of its versions that supports the cluster."""
+    """A chart that a variable turns on. A run takes the first of its versions that supports the cluster."""
 
     namespace: str
     repository: str
@@ -90,7 +90,7 @@ PRESETS = {
 def releases(
     cluster: Mapping[str, Any], entries: Sequence[Mapping[str, Any]], groups: Mapping[str, Collection[str]], folder: str
 ) -> tuple[Release, ...]:
-    """All releases in the order of their installation. An entry with the name of a preset changes that preset.
+    """Return all releases in the order of their installation. An entry with the name of a preset changes that preset.
 
     Args:
         cluster: the variables of the cluster, without problems.
@@ -98,73 +98,95 @@ def releases(
         groups: the hosts by group.
         folder: the base of relative paths.
     """
-    presets = {one.name: one for one in _presets(cluster, groups)}
+    presets = {release.name: release for release in _presets(cluster, groups)}
     network = cluster["cluster_network"] if pod_network.is_chart(cluster) else ""
     names = [entry["name"] for entry in entries]
     # Nothing runs without the pod network. Entries before it can have definitions that it needs.
-    early = names.index(network) + 1 if network in names else 0
-    others = [{"name": name} for name in presets if name not in (*names, POOL)]
-    found = []
-    for entry in [*entries[:early], *others, *entries[early:]]:
-        given = {key: value for key, value in entry.items() if value is not None}
-        # Released inventories can have these names for their own releases, whose namespace is "default" then.
-        is_own = "chart" in given or given["name"].removesuffix("-pool") in NAMES
-        home = None if is_own else PRESETS.get(given["name"].removesuffix("-pool"))
-        base = presets.get(given["name"]) or Release(given["name"], home.namespace if home else "default")
-        if files := given.pop("values_files", ()):
-            base = _with_files(base, files, given.get("values", {}))
-        one = replace(_changed(base, given), folder=folder, is_network=given["name"] == network)
-        if one.preset == CILIUM:
-            one = replace(one, defaults=_cilium_defaults(one.values))
-        if one.name == METALLB and one.state == ABSENT and POOL not in names:
-            found += [Release(POOL, one.namespace, state=ABSENT), one]
-        elif one.preset == METALLB and POOL not in names:
-            found += [one, replace(presets[POOL], namespace=one.namespace)]
+    after_network = names.index(network) + 1 if network in names else 0
+    unchanged_presets = [{"name": name} for name in presets if name not in (*names, POOL)]
+    ordered = []
+    for entry in [*entries[:after_network], *unchanged_presets, *entries[after_network:]]:
+        release = _release_from_entry(entry, presets, folder, network)
+        if release.name == METALLB and release.state == ABSENT and POOL not in names:
+            ordered += [Release(POOL, release.namespace, state=ABSENT), release]
+        elif release.preset == METALLB and POOL not in names:
+            ordered += [release, replace(presets[POOL], namespace=release.namespace)]
         else:
-            found.append(one)
-    return _gateway_after_its_needs(sorted(found, key=lambda release: not release.early))
+            ordered.append(release)
+    return _gateway_after_its_needs(sorted(ordered, key=lambda release: not release.early))
 
 
-def _gateway_after_its_needs(listed: Sequence[Release]) -> tuple[Release, ...]:
-    """An entry that changes a preset also moves it. Helm would wait in vain for the address of the gateway."""
-    last = max((index for index, one in enumerate(listed) if one.name in (METALLB, POOL, GATEWAY_API)), default=0)
-    return (*sorted(listed[: last + 1], key=lambda one: one.preset == GATEWAY), *listed[last + 1 :])
+def _release_from_entry(entry: Mapping[str, Any], presets: Mapping[str, Release], folder: str, network: str) -> Release:
+    fields = {key: value for key, value in entry.items() if value is not None}
+    base = presets.get(fields["name"]) or Release(fields["name"], _default_namespace(fields))
+    if files := fields.pop("values_files", ()):
+        base = _with_values_files(base, files, fields.get("values", {}))
+    release = replace(_with_entry(base, fields), folder=folder, is_network=fields["name"] == network)
+    if release.preset == CILIUM:
+        return replace(release, defaults=_cilium_defaults(release.values))
+    return release
 
 
-def _with_files(base: Release, files: Sequence[Mapping[str, Any]], own: Mapping[str, Any]) -> Release:
-    first, last = (json.dumps(one, ensure_ascii=False, sort_keys=True) for one in (base.values, own))
+def _default_namespace(entry: Mapping[str, Any]) -> str:
+    """Return the namespace of an entry that changes no active preset. It may name a preset that is turned off."""
+    name = entry["name"].removesuffix("-pool")
+    # Released inventories can have these names for their own releases, whose namespace is "default" then.
+    if "chart" in entry or name in NAMES:
+        return "default"
+    return PRESETS[name].namespace if name in PRESETS else "default"
+
+
+def _gateway_after_its_needs(ordered: Sequence[Release]) -> tuple[Release, ...]:
+    """Move the gateway behind MetalLB and Gateway API.
+
+    An entry that changes a preset also moves it. Helm would wait in vain for the address of the gateway.
+    """
+    last_needed = max(
+        (index for index, release in enumerate(ordered) if release.name in (METALLB, POOL, GATEWAY_API)), default=0
+    )
+    return (
+        *sorted(ordered[: last_needed + 1], key=lambda release: release.preset == GATEWAY),
+        *ordered[last_needed + 1 :],
+    )
+
+
+def _with_values_files(base: Release, files: Sequence[Mapping[str, Any]], entry_values: Mapping[str, Any]) -> Release:
+    base_text = json.dumps(base.values, ensure_ascii=False, sort_keys=True)
+    entry_text = json.dumps(entry_values, ensure_ascii=False, sort_keys=True)
     values = dict(base.values)
-    for document in (document for one in files for document in one["documents"]):
-        values = merge_hash(values, document)
-    return replace(base, values=values, texts=(first, *(one["text"] for one in files), last))
+    for file in files:
+        for document in file["documents"]:
+            values = merge_hash(values, document)
+    return replace(base, values=values, texts=(base_text, *(file["text"] for file in files), entry_text))
 
 
-def _changed(base: Release, entry: Mapping[str, Any]) -> Release:
-    other: dict[str, Any] = {
+def _with_entry(base: Release, entry: Mapping[str, Any]) -> Release:
+    """Return the release with the entry's fields. Another chart or version inherits no version or checksum."""
+    changes: dict[str, Any] = {
         name: merge_hash(dict(getattr(base, name)), dict(entry.get(name, {})))
         for name in ("values", "namespace_labels")
     }
     if "chart" in entry and not (entry["chart"] == base.chart and base.repository):
-        other |= {"repository": entry.get("repository", ""), "version": entry.get("version", "")}
-    if "version" in entry or other.get("version") == "":
-        other |= {"checksum": entry.get("checksum", ""), "follows": False}
+        changes |= {"repository": entry.get("repository", ""), "version": entry.get("version", "")}
+    if "version" in entry or changes.get("version") == "":
+        changes |= {"checksum": entry.get("checksum", ""), "follows": False}
     elif "checksum" in entry:
-        other["follows"] = False
-    return replace(base, **{**entry, **other})
+        changes["follows"] = False
+    return replace(base, **{**entry, **changes})
 
 
 def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) -> Iterator[Release]:
     minor = versions.parse(cluster["cluster_kubernetes_version"]).minor
     replicas = min(2, len(groups["control_plane"]) + len(groups["workers"]))
     if cluster["cluster_network"] == CILIUM and pod_network.is_chart(cluster):
-        yield _preset(CILIUM, minor, _cilium(cluster, replicas))
+        yield _preset(CILIUM, minor, _cilium_values(cluster, replicas))
     if preset_values.needs_enforcer(cluster):
-        chart = str(_OWN_CHARTS / POLICIES)
+        chart = str(_BUNDLED_CHARTS / POLICIES)
         yield Release(
             POLICIES, PRESETS[POLICIES].namespace, chart, values=preset_values.policies(cluster), preset=POLICIES
         )
     if cluster[dns_cache.VARIABLE]:
-        chart = str(_OWN_CHARTS / DNS_CACHE)
+        chart = str(_BUNDLED_CHARTS / DNS_CACHE)
         yield Release(
             DNS_CACHE, PRESETS[DNS_CACHE].namespace, chart, values=dns_cache.values(cluster), preset=DNS_CACHE
         )
@@ -176,12 +198,12 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
         }
         yield replace(_preset(METALLB, minor, values), namespace_labels=_PRIVILEGED)
         pool = {"addresses": [*map(_as_range, cluster["cluster_metallb_addresses"])]}
-        yield Release(POOL, PRESETS[METALLB].namespace, str(_OWN_CHARTS / POOL), values=pool)
+        yield Release(POOL, PRESETS[METALLB].namespace, str(_BUNDLED_CHARTS / POOL), values=pool)
     if cluster["cluster_metrics_server"]:
         values = {
             "replicas": replicas,
             "tolerations": ON_CONTROL_PLANES,
-            "affinity": preset_values.apart(METRICS_SERVER),
+            "affinity": preset_values.anti_affinity(METRICS_SERVER),
         }
         unverified = {"args": ["--kubelet-insecure-tls"]} if cluster["cluster_kubelet_certificates"] is False else {}
         yield _preset(METRICS_SERVER, minor, values | unverified)
@@ -197,7 +219,7 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
 
 def _preset(name: str, minor: int, values: Mapping[str, Any]) -> Release:
     preset = PRESETS[name]
-    nearest = min(preset.versions, key=lambda one: min(abs(minor - other) for other in one.minors))
+    nearest = min(preset.versions, key=lambda version: min(abs(minor - supported) for supported in version.minors))
     return with_version(
         Release(name, preset.namespace, name, preset.repository, values=values, preset=name, follows=True),
         nearest.number,
@@ -205,12 +227,12 @@ def _preset(name: str, minor: int, values: Mapping[str, Any]) -> Release:
 
 
 def with_version(release: Release, number: str) -> Release:
-    """A preset with this version of its chart."""
-    sha256 = next((one.sha256 for one in PRESETS[release.preset].versions if one.number == number), "")
-    return replace(release, version=number, checksum=sha256 and f"sha256:{sha256}")
+    """Return the release of a preset with this version of its chart."""
+    sha256 = next((version.sha256 for version in PRESETS[release.preset].versions if version.number == number), "")
+    return replace(release, version=number, checksum=f"sha256:{sha256}" if sha256 else "")
 
 
-def _cilium(cluster: Mapping[str, Any], replicas: int) -> dict[str, Any]:
+def _cilium_values(cluster: Mapping[str, Any], replicas: int) -> dict[str, Any]:
     pods = {pod.version: str(pod) for pod in subnets.parse(cluster["cluster_pod_subnet"])}
     pools = {f"clusterPoolIPv{family}PodCIDRList": [subnet] for family, subnet in pods.items()}
     values: dict[str, Any] = {
@@ -229,63 +251,76 @@ def _cilium(cluster: Mapping[str, Any], replicas: int) -> dict[str, Any]:
 
 
 def _cilium_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
-    """Its pods read their settings only when they start. Beside kube-proxy, host ports need portmap."""
+    """Return the values that restart Cilium's pods after a change, and that make host ports work.
+
+    Its pods read their settings only when they start. Beside kube-proxy, host ports need portmap.
+    """
     restarts = {"rollOutCiliumPods": True, "operator": {"rollOutPods": True}, "envoy": {"rollOutPods": True}}
-    others = ("kubeProxyReplacement", "cni.chainingTarget", "cni.customConf", "cni.configMap", "hostPort.enabled")
-    is_plain = all(find(values, name) in (None, False, "false", "") for name in others)
-    return {**restarts, "cni": {"chainingMode": "portmap"}} if is_plain else restarts
+    host_port_settings = (
+        "kubeProxyReplacement",
+        "cni.chainingTarget",
+        "cni.customConf",
+        "cni.configMap",
+        "hostPort.enabled",
+    )
+    needs_portmap = all(find(values, name) in (None, False, "false", "") for name in host_port_settings)
+    return {**restarts, "cni": {"chainingMode": "portmap"}} if needs_portmap else restarts
 
 
 def _as_range(text: str) -> str:
-    """MetalLB accepts no single address."""
+    """Return the entry as a range or a subnet, because MetalLB accepts no single address."""
     return text.replace(" ", "") if "-" in text or "/" in text else str(ipaddress.ip_network(text))
 
 
 def unsupported(release: Release, number: str, kubernetes: versions.Version) -> list[Problem]:
-    """The warning that this version of a preset's chart does not support a version of Kubernetes."""
+    """Return a warning if this version of a preset's chart does not support a version of Kubernetes."""
     known = PRESETS[release.preset].versions if release.preset else ()
-    same = [one for one in known if one.number.split(".")[:2] == number.split(".")[:2]]
-    if not same or kubernetes.minor in same[0].minors:
+    same_minor = [version for version in known if version.number.split(".")[:2] == number.split(".")[:2]]
+    if not same_minor or kubernetes.minor in same_minor[0].minors:
         return []
-    minors = same[0].minors
+    minors = same_minor[0].minors
     end = "and later" if minors.stop == _OPEN_END else f"to 1.{minors[-1]}"
-    better = next((one.number for one in known if kubernetes.minor in one.minors), "")
-    action = (
-        f"Add an entry {release.name} to cluster_charts, with {f'version: {better}' if better else 'such a version'}"
-    )
-    found, expected = f"version {number}, which supports 1.{minors[0]} {end}", f"one for Kubernetes {kubernetes}"
+    supporting = next((version.number for version in known if kubernetes.minor in version.minors), "")
+    version_advice = f"version: {supporting}" if supporting else "such a version"
+    action = f"Add an entry {release.name} to cluster_charts, with {version_advice}"
+    found, expected = f"version {number}, which supports 1.{minors[0]} {end}", f"a version for Kubernetes {kubernetes}"
     command = "upgrade.yml with -e upgrade_network=true" if release.is_network else "site.yml"
     return [Problem(CLUSTER, release.subject, found, expected, f"{action}, and run {command}.", "ChartVersion")]
 
 
 def check(cluster: Mapping[str, Any], wanted: Sequence[Release]) -> Iterator[Problem]:
-    """What is wrong with the releases of an inventory, whose entries each have a valid form."""
+    """Check the releases of an inventory, whose entries each have a valid form."""
     yield from preset_values.check(cluster)
-    seen: set[str] = set()
-    for one in wanted:
-        is_archive = one.chart.startswith(("http://", "https://"))
-        if one.key in seen:
-            yield _wrong(one, "two entries", "one", "Remove one of them.")
-        elif one.state == ABSENT and one.is_network:
+    keys: set[str] = set()
+    for release in wanted:
+        is_archive = release.chart.startswith(("http://", "https://"))
+        if release.key in keys:
+            yield _invalid(release, "two entries", "one", "Remove one of them.")
+        elif release.state == ABSENT and release.is_network:
             action = "Remove state. To stop managing it, remove the entry and set cluster_network to none."
             yield Problem(
-                CLUSTER, one.subject, "state: absent for the pod network", "that it stays", action, "FixedSetting"
+                CLUSTER,
+                release.subject,
+                "state: absent for the pod network",
+                "that it stays installed",
+                action,
+                "FixedSetting",
             )
-        elif one.once and (one.preset or one.is_network):
-            off = "Set cluster_network to none" if one.is_network else "Remove the variable of the preset"
+        elif release.once and (release.preset or release.is_network):
+            off = "Set cluster_network to none" if release.is_network else "Remove the variable of the preset"
             action = f"{off}, and give the entry its chart, version, namespace and values."
-            yield _wrong(one, "once for a release that follows the cluster's settings", "your own chart", action)
-        elif one.state != ABSENT and not one.chart:
-            action = _WITHOUT_VARIABLE if one.name in PRESETS else "Add it."
-            yield _wrong(one, "no chart", "a name, an address or a path", action)
-        elif one.state != ABSENT and not one.version and not one.path and not is_archive:
-            yield _wrong(one, "no version", "one, so that each run installs the same", "Add it.")
-        seen.add(one.key)
+            yield _invalid(release, "once for a release that follows the cluster's settings", "your own chart", action)
+        elif release.state != ABSENT and not release.chart:
+            action = _WITHOUT_VARIABLE if release.name in PRESETS else "Add it."
+            yield _invalid(release, "no chart", "a name, an address or a path", action)
+        elif release.state != ABSENT and not release.version and not release.path and not is_archive:
+            yield _invalid(release, "no version", "a version, so that each run installs the same", "Add it.")
+        keys.add(release.key)
     proxy = cluster["cluster_kube_proxy_configuration"]
     if cluster["cluster_metallb_addresses"] and proxy.get("mode") == "ipvs" and not find(proxy, "ipvs.strictARP"):
         subject, expected = "cluster_kube_proxy_configuration", "ipvs.strictARP: true, which MetalLB needs"
         yield Problem(CLUSTER, subject, "mode: ipvs alone", expected, "Add it.", "ConflictingVariables")
 
 
-def _wrong(release: Release, found: str, expected: str, action: str) -> Problem:
+def _invalid(release: Release, found: str, expected: str, action: str) -> Problem:
     return Problem(CLUSTER, f"cluster_charts, {release.subject}", found, expected, action, "InvalidVariable")

@@ -63,7 +63,7 @@ class Release:
     def for_helm(self) -> str:
         """The text that Helm reads as values."""
         if self.texts:
-            return "\n---\n".join(one.removesuffix("\n") for one in (json.dumps(self.defaults), *self.texts))
+            return "\n---\n".join(text.removesuffix("\n") for text in (json.dumps(self.defaults), *self.texts))
         return json.dumps(merge_hash(dict(self.defaults), dict(self.values)), ensure_ascii=False)
 
     @property
@@ -78,7 +78,7 @@ class Release:
 
     @property
     def address(self) -> str:
-        """Of a chart on a server, without the version."""
+        """The address of a chart on a server, without the version."""
         return f"{self.repository.rstrip('/')}/{self.chart}" if self.repository else self.chart
 
     @property

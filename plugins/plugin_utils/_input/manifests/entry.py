@@ -29,7 +29,7 @@ _FIELDS = {
         "a list of objects, in which dates with a time are in quotes",
     ),
 }
-_OF_OTHER_TOOLS = {
+_ADVICE_FOR_FOREIGN_FIELDS = {
     **dict.fromkeys(("src", "path", "file", "url"), "Did you mean source?"),
     **dict.fromkeys(("definition", "content", "contents"), "Did you mean objects?"),
 }
@@ -37,7 +37,7 @@ _OF_OTHER_TOOLS = {
 
 @dataclass(frozen=True)
 class Entry:
-    """docs/manifests.md explains the fields."""
+    """An entry of ``cluster_manifests``. docs/manifests.md explains the fields."""
 
     name: str
     source: str = ""
@@ -50,50 +50,52 @@ class Entry:
     timeout_seconds: int = 120
 
     @classmethod
-    def of(cls, given: Mapping[str, Any]) -> Entry:
-        return cls(**{name: value for name, value in given.items() if value is not None})
+    def of(cls, fields: Mapping[str, Any]) -> Entry:
+        return cls(**{name: value for name, value in fields.items() if value is not None})
 
     @property
     def is_url(self) -> bool:
         return "://" in self.source
 
 
-def check(variable: str, listed: list[Any]) -> Iterator[Problem]:
+def check(variable: str, entries: list[Any]) -> Iterator[Problem]:
     names = set()
-    for index, given in enumerate(listed):
+    for index, fields in enumerate(entries):
         subject = f"{variable}[{index}]"
-        if problems := list(_wrong_fields(subject, given)):
+        if problems := list(_check_fields(subject, fields)):
             yield from problems
             continue
-        entry = Entry.of(given)
+        entry = Entry.of(fields)
         if entry.name in names:
             yield invalid_variable(subject, f"a second entry {entry.name}", "each name once", "Rename it.")
         names.add(entry.name)
         if entry.state != ABSENT:
-            yield from _wrong_source(subject, entry)
+            yield from _check_source(subject, entry)
 
 
-def _wrong_fields(subject: str, given: Any) -> Iterator[Problem]:
-    if not isinstance(given, Mapping) or given.get("name") is None:
+def _check_fields(subject: str, fields: Any) -> Iterator[Problem]:
+    if not isinstance(fields, Mapping) or fields.get("name") is None:
         yield invalid_variable(
             subject, "no name", "a mapping with name, and source or objects", "See docs/manifests.md."
         )
         return
-    yield from security.unknown_keys(subject, given, _FIELDS, _OF_OTHER_TOOLS)
+    yield from security.unknown_keys(subject, fields, _FIELDS, _ADVICE_FOR_FOREIGN_FIELDS)
     for name, (accepts, expected) in _FIELDS.items():
-        if given.get(name) is not None and not accepts(given[name]):
+        if fields.get(name) is not None and not accepts(fields[name]):
             yield invalid_variable(f"{subject}.{name}", "another form", expected, "Correct it.")
-    yield from chart_checks.empty_once(subject, given)
+    yield from chart_checks.check_once_is_not_empty(subject, fields)
 
 
-def _wrong_source(subject: str, entry: Entry) -> Iterator[Problem]:
+def _check_source(subject: str, entry: Entry) -> Iterator[Problem]:
     if entry.source and entry.objects:
         yield invalid_variable(subject, "source and objects", "only one of them", "Write two entries.")
     elif not entry.source and not entry.objects:
         yield invalid_variable(subject, "neither source nor objects", "one of them", "Add it.")
     elif entry.is_url and not entry.checksum:
         action = "Download and read the file. Then add checksum, with sha256: and the output of sha256sum."
-        yield invalid_variable(subject, "a URL without a checksum", "one, so that each run applies the same", action)
+        yield invalid_variable(
+            subject, "a URL without a checksum", "a checksum, so that each run applies the same", action
+        )
     elif entry.checksum and not entry.is_url:
         yield invalid_variable(
             subject, "a checksum without a URL", "none", "Remove checksum, or set source to the URL."

@@ -44,12 +44,12 @@ def read(entry: Entry, reader: Reader, download: Download) -> Manifest:
 def _objects(entry: Entry, reader: Reader, download: Download) -> Iterator[Document]:
     subject = f"manifest {entry.name}"
     if entry.is_url:
-        yield from _of_file(f"{subject}, {entry.source}", download(entry.source, entry.checksum), reader)
+        yield from _objects_in_file(f"{subject}, {entry.source}", download(entry.source, entry.checksum), reader)
     elif entry.source:
         for path in _files(subject, os.path.abspath(reader.place(entry.source))):
-            yield from _of_file(f"{subject}, {path}", path, reader)
+            yield from _objects_in_file(f"{subject}, {path}", path, reader)
     else:
-        yield from _checked(subject, entry.objects)
+        yield from _normalized(subject, entry.objects)
 
 
 def _files(subject: str, path: str) -> Iterator[str]:
@@ -61,17 +61,17 @@ def _files(subject: str, path: str) -> Iterator[str]:
     except OSError as error:
         raise _invalid(subject, f"{path} ({error.strerror})", "a readable folder", "Correct it.") from None
     for name in names:
-        inner = os.path.join(path, name)
+        child = os.path.join(path, name)
         if name in ("kustomization.yaml", "kustomization.yml", "Kustomization"):
-            raise _invalid(subject, inner, "plain manifests", _RENDER_FIRST)
+            raise _invalid(subject, child, "plain manifests", _RENDER_FIRST)
         if name.endswith(".j2"):
             action = "Move it out of the folder, and list it in objects with lookup('template', …) | from_yaml_all."
-            raise _invalid(subject, f"the template {inner}", "plain manifests", action)
-        if name.lower().endswith(_SUFFIXES) or os.path.isdir(inner):
-            yield from _files(subject, inner)
+            raise _invalid(subject, f"the template {child}", "plain manifests", action)
+        if name.lower().endswith(_SUFFIXES) or os.path.isdir(child):
+            yield from _files(subject, child)
 
 
-def _of_file(subject: str, path: str, reader: Reader) -> Iterator[Document]:
+def _objects_in_file(subject: str, path: str, reader: Reader) -> Iterator[Document]:
     text = reader.text(subject, path, limits.MANIFEST)
     try:
         loaded = documents.load(text, limits.MANIFEST, documents.ObjectLoader)
@@ -81,19 +81,20 @@ def _of_file(subject: str, path: str, reader: Reader) -> Iterator[Document]:
         line = "".join(re.findall(r" in line \d+$", str(error)))
         action = "Correct the file. Objects need --- between them, and Ansible resolves no template in it."
         raise _invalid(subject, f"a mistake{line}", "YAML or JSON", action) from None
-    return _checked(subject, loaded)
+    return _normalized(subject, loaded)
 
 
-def _checked(subject: str, loaded: Sequence[Any]) -> Iterator[Document]:
+def _normalized(subject: str, loaded: Sequence[Any]) -> Iterator[Document]:
+    """Check each object, and yield it in the form in which it is applied."""
     # The copy has only the types of JSON, and shares no part with another object through an alias.
     plain = json.loads(json.dumps(as_json(list(loaded))))
     for number, document in enumerate(pod_network.flat(plain), start=1):
-        here = f"{subject}, object {number}"
-        _check_identity(here, document)
+        object_subject = f"{subject}, object {number}"
+        _check_identity(object_subject, document)
         for name in BOOKKEEPING:  # the output of kubectl get has them, and the API server would refuse them
             document["metadata"].pop(name, None)
         if (document["apiVersion"], document["kind"]) == ("v1", "Secret"):
-            _encode_string_data(here, document)
+            _encode_string_data(object_subject, document)
         if document["kind"] == "ClusterRole" and document.get("aggregationRule"):
             document.pop("rules", None)  # a controller writes them, and each run would empty them again
         yield document
@@ -105,14 +106,14 @@ def _check_identity(subject: str, document: Any) -> None:
     if not pod_network.is_object(document) or not document["metadata"]["name"]:
         raise _invalid(subject, "another form", "a mapping with apiVersion, kind and metadata.name", "Correct it.")
     if not _API_VERSION.fullmatch(document["apiVersion"]):
-        raise _invalid(subject, "another apiVersion", "one such as v1 or apps/v1", "Correct it.")
+        raise _invalid(subject, "an invalid apiVersion", "one such as v1 or apps/v1", "Correct it.")
     accepts, expected = chart_checks.FIELDS["namespace"]
     if not accepts(document["metadata"].get("namespace") or "default"):
-        raise _invalid(subject, "another metadata.namespace", expected, "Correct it.")
+        raise _invalid(subject, "an invalid metadata.namespace", expected, "Correct it.")
 
 
 def _encode_string_data(subject: str, secret: Document) -> None:
-    """Server-side apply does not remove a key that has left ``stringData``."""
+    """Move ``stringData`` into ``data``. Server-side apply does not remove a key that has left ``stringData``."""
     texts, data = secret.pop("stringData", None) or {}, secret.get("data") or {}
     for values in (texts, data):
         if not isinstance(values, dict) or not all(isinstance(value, str) for value in values.values()):
