@@ -30,6 +30,7 @@ DATE = re.compile(
 SECTION_TESTED = re.compile(r"^#{2,} +(?:What (?:is|was) )?tested *$", re.MULTILINE | re.IGNORECASE)
 
 by_document = pytest.mark.parametrize("path", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT)))
+by_record_of_tests = pytest.mark.parametrize("page", ["docs/tested.md", "docs/reference/test_coverage.md"])
 
 
 @pytest.mark.parametrize(
@@ -56,7 +57,7 @@ def test_document_has_no_date_of_a_run(path: Path) -> None:
 
 @by_document
 def test_document_has_no_section_tested(path: Path) -> None:
-    """docs/tested.md is the only record of tests. Other pages link to it."""
+    """docs/tested.md and its reference page are the only record of tests. Other pages link to them."""
     assert SECTION_TESTED.findall(path.read_text(encoding="utf-8")) == []
 
 
@@ -75,7 +76,7 @@ def test_menu_of_the_site_has_each_page_once() -> None:
 
 
 def possible_marks(place: str) -> set[str]:
-    """The marks that the tests in a suite or a file can have."""
+    """Return the marks that the tests in a suite or a file can have."""
     path = ROOT / "tests" / place
     if not path.exists():
         return set()
@@ -92,9 +93,27 @@ def possible_marks(place: str) -> set[str]:
     return marks
 
 
-def test_table_of_tests_has_the_marks_of_the_tests_that_it_names() -> None:
-    rows = re.findall(r"(?m)^\|.*\| (.+) \|(.*)\|$", (ROOT / "docs/tested.md").read_text())[1:]
-    assert {mark for mark, _where in rows} == {"in CI", "on demand", "untested"}
+def marked_rows(page: str) -> list[tuple[str, str]]:
+    """Return the cells "Mark" and "Where" of each row in the tables of a page."""
+    lines = (ROOT / page).read_text(encoding="utf-8").splitlines()
+    rows = [line.split("|")[1:-1] for line in lines if line.startswith("|")]
+    cells = [(mark.strip(), where.strip()) for *_cases, mark, where in rows]
+    return [pair for pair in cells if pair not in {("Mark", "Where"), ("---", "---")}]
+
+
+@by_record_of_tests
+def test_table_of_tests_has_the_marks_of_the_tests_that_it_names(page: str) -> None:
+    rows = marked_rows(page)
+    assert {mark for mark, _where in rows} == {"in CI", "on demand", "tried once", "untested"}
     named = [(mark, place) for mark, where in rows for place in re.findall(r"`([a-z][\w/.]+)`", where)]
     assert named
     assert [(mark, place) for mark, place in named if mark not in possible_marks(place)] == []
+
+
+@by_record_of_tests
+def test_only_cases_that_a_command_repeats_are_in_ci_or_on_demand(page: str) -> None:
+    for mark, where in marked_rows(page):
+        if mark in {"in CI", "on demand"}:
+            assert "`" in where, f"A row with the mark {mark!r} names no test or command: {where!r}"
+        else:
+            assert where == "", f"A row with the mark {mark!r} names a test: {where!r}"
