@@ -411,19 +411,10 @@ releases:
         - The plan refuses values that systemd, HAProxy, keepalived, kubeadm or a
           container runtime would read differently.
         - api_server_etcd - restores the manifest if the API server does not start.
-        - bundle - containerd 1 imports images that also list a 32-bit platform.
-        - bundle - the placeholder ``auto`` in Istio's charts no longer counts as
-          an image.
         - certificates - in stage 2 of a CA rotation, a worker waits for its new certificate
           instead of keeping the former one.
         - certificates, reboot, rehearse_restore, reset, upgrade - fail if the inventory
           has none of their groups, instead of doing nothing.
-        - cluster_charts - from its next change on, Cilium's preset restarts pods
-          for changed settings, and uses portmap beside kube-proxy.
-        - cluster_charts - only ``adopt`` overwrites the definitions of another owner.
-          It also works for releases with client-side apply.
-        - cluster_node - with the hardened profile, the kubelet of a removed node
-          gets no further serving certificate.
         - cluster_snapshot_info - reads a snapshot that was taken right after a restore.
         - cni - Flannel and Calico use the address of each node. Their pods restart
           once for this. ``cni_node_address=false`` keeps their own choice.
@@ -438,28 +429,10 @@ releases:
         - container_runtime - removes a byte order mark from the CA of a mirror.
         - etcd_restore - the folder of an interrupted earlier restore does not make
           the next one report success without restoring.
-        - export - a cluster of kubespray without ``dns.disabled`` gets ``addon/coredns``
-          in ``cluster_kubeadm_skip_phases``. The plan refused its ``clusterDNS``
-          before.
-        - export - only the present hosts keep containerd's ``base_runtime_spec``
-          and the path of runc, because new hosts lack these files. In an earlier
-          export of a cluster of kubespray, move both from ``group_vars/all.yml``
-          to the present hosts.
-        - health - a restart of a static pod by a playbook no longer causes the warning
-          ``ComponentRestarts``.
-        - health - a stopped service is called stopped. The report no longer quotes
-          an unrelated error from its journal.
-        - health - a virtual kubelet without ``/healthz`` no longer fails the report.
-        - health - asks a kubelet a second time before it reports ``KubeletUnreachable``.
-        - health - checks cluster DNS and the pod network also if the Service has
-          the name ``coredns``.
         - health, recover - repeat a read if the load balancer ends its connection,
           or has no ready API server for a few seconds.
         - health, upgrade - find volumes that were mounted by hand into a control
           plane pod. The upgrade refuses to drop them.
-        - health.yml - reports a ``hostPort`` that has no effect with Cilium.
-        - helm_release - the run no longer hangs on a chart with a large folder ``crds``,
-          or on a large chart in check or diff mode.
         - kubeadm_init - continues once if a proxy or load balancer closes the connection
           of kubeadm.
         - kubeadm_join - Pods start on a host that joins again after ``kubeadm reset``
@@ -475,8 +448,6 @@ releases:
           name.
         - load_balancer - uses a folder that the Red Hat family has for the socket
           of HAProxy, and allows its ports in SELinux.
-        - local_proxy - does not close the connections to a slow API server if that
-          is the only one.
         - plan.yml - accepts dates in the values of charts, booleans and numbers as
           text in entries, and the host variables of NetBox.
         - plan.yml - refuses manifests that were joined without ``---``, and a comment
@@ -537,8 +508,6 @@ releases:
         - site - refuses new hosts that send from a temporary IPv6 address, and accepts
           addresses from DHCPv6 beside a virtual IP.
         - site - sets a sysctl again that was changed on a host.
-        - site - the run checks port 7946 for MetalLB, and opens it if ``cluster_firewall``
-          is ``open``.
         - site - creates ``/etc/kubernetes/manifests`` on a worker that joins, so
           that its kubelet does not log an error each second.
         - site, recover - start a kubelet that was stopped on a node of the cluster.
@@ -562,9 +531,6 @@ releases:
         - snapshot - runs for two clusters can use one folder at the same time.
         - upgrade - does not restart etcd with a newer patch release if ``imageTag``
           keeps it at its minor version.
-        - upgrade - from Kubernetes 1.32 on, the CoreDNS of kubespray stays, also
-          without ``dns.disabled``. For older versions, whose kubeadm cannot skip
-          it, the plan warns.
         - upgrade - refuses changed settings of the container runtime and of etcd
           hosts, which its plan does not show. Run ``site.yml`` first, or add ``UnappliedChange``
           to ``cluster_kubeadm_ignore_preflight_errors``.
@@ -645,13 +611,15 @@ releases:
         - The module ``host_firewall`` opens firewalld or ufw for a cluster.
         - The module ``host_packages`` installs packages also if the lists of apt
           are empty, and waits ten minutes for its locks.
-        - The module ``kube_proxy_mode`` does the steps of such a change.
+        - The module ``kube_proxy_mode`` does the steps of a change of kube-proxy's
+          mode.
         - The plan names a ``base_runtime_spec`` or a ``BinaryName`` in ``cluster_containerd_cri_settings``
           that a host lacks (``RuntimeFile``).
         - The plan names hosts that are in none of the four groups, and variables
           that look like its own or those of kubespray.
-        - The role and the module ``local_proxy`` run this proxy on a node. The lookup
-          ``endpoint`` returns the control plane endpoint with its default.
+        - The role and the module ``local_proxy`` run a node-local load balancer on
+          a node. The lookup ``endpoint`` returns the control plane endpoint with
+          its default.
         - With more than 20 hosts, equal hosts share a line in plans, messages, summaries
           and the recap.
         - bundle - ``bundle_systems`` accepts ``ubuntu-26.04``, which is untested.
@@ -747,8 +715,8 @@ releases:
         - site - etcd's data folder gets the mode 0700.
         - site - holds the package of CRI-O, and warns of nodes whose runtime has
           another version than the wanted one.
-        - site - in this mode, ``cluster_external_endpoint`` names the API for clients
-          outside of the cluster.
+        - site - in the mode ``local`` of ``cluster_load_balancer``, ``cluster_external_endpoint``
+          names the API for clients outside of the cluster.
         - site - installs containerd from Docker's repository on the Red Hat family,
           and the kernel modules that version 10 lacks.
         - site - installs the release of containerd or CRI-O in ``cluster_container_runtime_version``

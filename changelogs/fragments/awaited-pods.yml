@@ -1,15 +1,21 @@
 ---
 minor_changes:
   - >-
-    A wait, a drain or a chart that fails first names the pods that it waited for, with their events and last log lines
-    (``AwaitedPod``). The wait for Ready nodes ends early if the pod network can never start.
-  - site.yml - a build writes the administrator's kubeconfig as soon as the API answers.
+    If a wait, a drain or a chart fails, the error names the pods that the run waited for, with their events and last
+    log lines (``AwaitedPod``). The wait for Ready nodes ends early if the pod network can never start.
+  - >-
+    site.yml - a build writes the administrator's kubeconfig as soon as the API answers, so ``kubectl`` works after a
+    failed build.
 bugfixes:
   - >-
-    health.yml - the report names the pods of the pod network on nodes that are not Ready for lack of it. Neither the report
-    nor a run warns of a critical pod that is only starting.
-  - site.yml - a build that continues after a failure of the pod network spreads the pods of cluster DNS.
+    health.yml - if a node is not Ready because its pod network does not run, the report names the pods of that network.
   - >-
-    site.yml - the note on Calico and kube-proxy's mode ``nftables`` depends on Calico's release, and new clusters get it, too.
-    With Calico 3.32, a change of the mode waits for calico-node before it tries a node.
-  - remove_node.yml - with two nodes, the run no longer waits for a second pod of Cilium's operator.
+    The health report and the playbooks no longer warn of a critical pod that is only starting.
+  - >-
+    site.yml - a build that continues after a failure of the pod network spreads the pods of cluster DNS over the nodes.
+  - >-
+    site.yml - the plan's advice for Calico with kube-proxy's mode ``nftables`` fits the release of Calico, and also
+    appears for new clusters. With Calico 3.32, a change of kube-proxy's mode waits for calico-node before it tests a
+    node.
+  - >-
+    remove_node.yml - in a cluster of two nodes, the run no longer waits for a second pod of Cilium's operator.

@@ -1,19 +1,33 @@
 ---
 minor_changes:
-  - Each plan prints its steps above its digest. They are the same as in ``operation_result.steps``.
   - >-
-    The plan warns of variables of roles and playbooks in a group that does not read them, of repeated keys in ``values_files``
-    and patches, of a list that replaces the flags of a preset, of an absent preset without its namespace, and of ``-`` as
-    ``cluster_oidc.username_prefix``.
-  - plan.yml, site.yml - warn of hooks that an upgrade or a reboot would refuse.
+    Each plan prints its steps above its digest. They are the same as in ``operation_result.steps``.
+  - >-
+    The plan warns if a variable of a role or playbook is set for a group that does not read it.
+  - >-
+    The plan warns of repeated keys in the ``values_files`` of charts and in patches. It also warns of a list that
+    replaces the flags of a preset, and of a preset with ``state: absent`` that lacks its namespace.
+  - >-
+    The plan warns if ``cluster_oidc.username_prefix`` is ``-``. For no prefix, use an empty string.
+  - >-
+    plan.yml, site.yml - the plan warns of hooks that an upgrade or a reboot would refuse.
+breaking_changes:
+  - >-
+    A variable that guards a run, but would have no effect, now stops the run. Examples are ``cluster_approved_plan``
+    with the value ``null`` or with a misspelt name, and ``upgrade_max_nodes`` if it is set only for the group
+    ``workers`` or hidden by an empty extra variable. Correct the variable that the error names.
+  - >-
+    The digest of a plan covers more steps than in release 1.1. If you have approved a plan and not yet run it, approve
+    it again.
 bugfixes:
   - >-
-    A safeguard that would have no effect stops the run. Examples are ``cluster_approved_plan`` with ``null`` or under a similar
-    name, and ``upgrade_max_nodes`` only for the group ``workers``, or hidden by an empty extra variable.
+    The plan refuses hooks with wrong keywords or missing imports, schedules that systemd refuses, and addresses for
+    MetalLB that overlap. These mistakes used to fail late in the run.
   - >-
-    The plan refuses hooks with wrong keywords or missing imports, schedules that systemd refuses, and addresses for MetalLB that
-    overlap. They failed late in the run. A hook of more than 8 MiB is refused before it is read.
-  - The advice for an unknown key or name no longer drops the setting, and says if the right name has another unit or meaning.
+    The plan refuses a hook file of more than 8 MiB before it reads the file.
   - >-
-    ``operation_result.steps`` and the digest cover the timer for backups, the pod network, uncordons, repeated hooks and other
-    steps that they lacked. If you have approved such a plan with an earlier release and not yet run it, approve it again.
+    The advice for an unknown key or variable no longer leads you to drop the setting. It also says if the right name
+    has another unit or meaning.
+  - >-
+    ``operation_result.steps`` and the digest of a plan include the timer for backups, the pod network, uncordons,
+    repeated hooks and other steps that were missing.

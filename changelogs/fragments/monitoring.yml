@@ -1,4 +1,7 @@
 ---
 minor_changes:
-  - site.yml - ``cluster_expose_metrics`` opens the metrics of etcd, the scheduler, the controller manager and kube-proxy.
-  - health.yml - the collection has alert rules for Prometheus.
+  - >-
+    site.yml - with ``cluster_expose_metrics``, other hosts can read the metrics of etcd, the scheduler, the controller
+    manager and kube-proxy.
+  - >-
+    The collection has alert rules for Prometheus. ``docs/operations/monitoring.md`` describes them.

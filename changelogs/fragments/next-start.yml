@@ -1,7 +1,11 @@
 ---
 minor_changes:
   - >-
-    health.yml - the report finds static pods that have not read their renewed credentials, an unsupported or damaged kubelet
-    on the disk, and flags with which the kubelet would not start again. ``reboot.yml`` refuses if the kubelet would not start.
+    health.yml - the report finds static pods that have not read their renewed credentials. It also finds an unsupported
+    or damaged kubelet on the disk, and flags with which the kubelet would not start again.
+  - >-
+    reboot.yml - the plan refuses to reboot a host whose kubelet would not start again.
 bugfixes:
-  - health.yml - if a restart would do harm, ``RestartChanges``, ``CertificateNotRenewed`` and ``RebootDue`` name what to correct first.
+  - >-
+    health.yml - the findings ``RestartChanges``, ``CertificateNotRenewed`` and ``RebootDue`` no longer advise a restart
+    that would do harm. They name what to correct first.

@@ -1,6 +1,10 @@
 ---
 minor_changes:
   - >-
-    site.yml - a flag, a volume, a patch, or a field of the kubelet or of kube-proxy that a run of this release has set leaves the
-    cluster when it leaves the inventory. So keep lasting settings in the inventory, and do not pass them with ``-e``.
-    Settings of earlier releases and of other tools stay, unless ``cluster_removed_settings`` lists them.
+    site.yml - if you remove a flag, a volume, a patch, or a field of the kubelet or of kube-proxy from the inventory,
+    the run removes it from the cluster. Settings that earlier releases or other tools have applied stay, unless
+    ``cluster_removed_settings`` lists them.
+breaking_changes:
+  - >-
+    A setting of Kubernetes that this release has applied leaves the cluster when a later run of ``site.yml`` lacks it.
+    So keep lasting settings in the inventory, and do not pass them with ``-e``.
