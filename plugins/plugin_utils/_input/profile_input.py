@@ -59,7 +59,7 @@ def _check_parts(profile: Profile, version: Version, applied: Mapping[str, Mappi
 def _check_flags(profile: Profile, cluster: Mapping[str, Any]) -> Iterator[Problem]:
     for flag, value in arguments(find(cluster, "apiServer.extraArgs")):
         names = [name for name in profile.on if re.fullmatch(profile.part(name).excludes, flag)]
-        names += sorted(profile.on.keys() & {_DISABLED_BY.get((flag, item), "") for item in value.split(",")})
+        names += sorted(profile.on.keys() & {_DISABLED_BY.get((flag, setting), "") for setting in value.split(",")})
         if names:
             found, action = f"--{flag} in cluster_configuration", f"Remove it, or {_turn_off_advice(names)}"
             yield Problem(CLUSTER, " and ".join(names), found, "no such flag beside it", action, "ConflictingVariables")

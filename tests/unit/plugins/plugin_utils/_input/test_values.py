@@ -252,7 +252,7 @@ def test_none_of_an_ini_inventory_is_a_warning_for_the_network() -> None:
 
 def test_tables_have_only_variables_that_exist() -> None:
     assert {*value_formats.OF_ROLES, *value_formats.STANDS_FOR} <= variables._role_options().keys()
-    assert {*value_formats.STANDS_FOR.values(), *misspelt_names._OF_KUBESPRAY} <= variables.VARIABLES.keys()
+    assert {*value_formats.STANDS_FOR.values(), *misspelt_names._KUBESPRAY_NAMES} <= variables.VARIABLES.keys()
 
 
 @pytest.mark.parametrize(
