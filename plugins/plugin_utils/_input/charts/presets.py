@@ -33,7 +33,7 @@ from .preset_values import ON_CONTROL_PLANES
 from .release import ABSENT, Release
 
 CILIUM, METRICS_SERVER, METALLB, POOL = pod_network.CILIUM, "metrics-server", "metallb", "metallb-pool"
-_BUNDLED_CHARTS = Path(__file__).resolve().parents[3] / "playbooks/files"
+_BUNDLED_CHARTS = Path(__file__).resolve().parents[4] / "playbooks/files"
 _WITHOUT_VARIABLE = "To change a preset, also set its variable. If you have turned the preset off, delete this entry."
 _PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
 _OPEN_END = 99
