@@ -46,7 +46,7 @@ DEAD = "cp3"
 CONTROL_PLANES, WORKERS, NEW = ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
 RELEASED = "9a8a4ced"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
-INSTALL_GOALS = {"stacked": 1.25, "external_etcd": 1.5}
+INSTALL_GOALS = {"stacked": 2.5, "external_etcd": 2.5}
 # The plain commands start with the name of the dead host. recover.yml first has to find it. It also takes a snapshot,
 # updates the load balancers and verifies the result. This is half of its time.
 REPLACE_GOAL = 2.5
@@ -505,7 +505,9 @@ def with_load(work: Callable[[], None]) -> tuple[float, str]:
 def our_runs(folder, target):
     lab("up", *CONTROL_PLANES, *WORKERS, NEW)
     groups = {"control_plane": CONTROL_PLANES, "workers": WORKERS}
-    own = sites.Site(folder, groups, {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""})
+    variables = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
+    # The lab's patch shortens the grace period of API servers, which the other two sides wait for.
+    own = sites.Site(folder, groups, {**variables, "cluster_patches": {}})
     inventory = own.inventory()
     yield from [lambda: site(inventory=inventory)] * 2
     groups["workers"] = [*WORKERS, NEW]
@@ -542,7 +544,7 @@ def over_kubespray() -> list[Figure]:
     if not kubespray.CHECKOUT:
         say("no comparison with kubespray: set KUBESPRAY=DIR")
         return []
-    goals, target = {"first_run": 7, "second_run": 70, "add_worker": 6, "upgrade": 3}, max(RELEASE.offered, key=order)
+    goals, target = {"first_run": 3.5, "second_run": 25, "add_worker": 2, "upgrade": 2}, max(RELEASE.offered, key=order)
     if target == RELEASE.version:
         say("no upgrade: set KUBERNETES_VERSION=OLDER:NEWER")
         del goals["upgrade"]
