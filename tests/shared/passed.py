@@ -27,7 +27,7 @@ ALSO_READ = {
     "production": ("docs/applications.md", "docs/manifests.md"),
     "scenarios": ("molecule/", ".config/molecule/"),
     "variants": ("tests/unit/fixtures/haproxy/", "tests/unit/fixtures/kube_vip/"),
-    "virtual_ip": ("tests/unit/fixtures/keepalived/",),
+    "virtual_ip": ("docs/site.md", "tests/unit/fixtures/keepalived/"),
 }
 
 VARIABLES = ("KUBERNETES_VERSION", "KUBERNETES_PROGRAMS", "TOPOLOGY", "STACK", "PYTEST_ADDOPTS", "UNIT_EXAMPLES")
