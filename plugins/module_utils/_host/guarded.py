@@ -1,7 +1,15 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The guards of restarts. ``turn`` locks and checks again. ``change`` and ``kubelet`` wait, roll back and report."""
+"""Restart a static pod or the kubelet without losing etcd's quorum or the last API server.
+
+``turn`` makes hosts restart one at a time, with a lock in etcd. Under the lock it checks the cluster again, because
+the cluster may have changed since the run was planned. ``change`` and ``kubelet`` make a change, wait until it works,
+and otherwise roll it back. A caller usually combines them::
+
+    with guarded.turn(timeout_seconds, cluster, api_server=False, member="cp1"):
+        guarded.change("etcd", timeout_seconds, write=..., works=..., put_back=..., problem=...)
+"""
 
 from __future__ import annotations
 
@@ -31,7 +39,7 @@ _NODE_LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
 @contextlib.contextmanager
 def turn(
-    patience: float,
+    timeout_seconds: float,
     cluster: EtcdCluster | None = None,
     *,
     api_server: bool = True,
@@ -42,20 +50,28 @@ def turn(
     expires: bool = False,
     full: bool = False,
 ) -> Iterator[None]:
-    """Hold the lock in etcd, and check under it that the cluster can spare what stops on this host.
+    """Let the body of the ``with`` statement stop an API server or an etcd member of this host, if that is safe.
 
-    If an API server or a member stops, the virtual IP of kube-vip first moves to another host.
+    The steps before the body are:
+
+    1. Take the lock in etcd, so that no other host restarts anything at the same time.
+    2. If an etcd member stops, check that the other members keep the quorum.
+    3. If the API server stops, check that another one is ready.
+    4. If either stops, move the virtual IP of kube-vip to another host.
 
     Args:
-        patience: seconds to wait for the lock.
-        cluster: by default, the etcd of this host's API server.
-        api_server: the API server stops.
-        others_seconds: how long to wait for the other API servers; by default ``patience``.
-        member: the name of the etcd member that stops.
-        unavoidable: see ``membership.restart_problem``.
-        waits: first wait until etcd can spare the member.
-        expires: see ``Lock.held``.
-        full: etcd has no space and grants no lock, so the lock only has to be free. The caller sets the order of hosts.
+        timeout_seconds: how long to wait for the lock.
+        cluster: the etcd cluster that keeps the lock; by default, the one that this host's API server uses.
+        api_server: whether the body stops this host's API server.
+        others_seconds: how long to wait for another ready API server; by default ``timeout_seconds``.
+        member: the name of the etcd member that the body stops; empty if it stops none.
+        unavoidable: whether to accept an outage of an etcd with exactly two voting members, both healthy.
+            Neither of them can ever restart without the loss of the quorum.
+        waits: whether to wait, before step 1, until etcd can spare the member. Step 2 itself does not wait.
+        expires: whether to leave the lock until it expires, if the body succeeds. This is for a host that shuts down
+            after the body, and so cannot hold the lock itself.
+        full: whether etcd has the alarm NOSPACE. It then grants no lease, so step 1 only checks that no other run holds
+            the lock. The caller must make sure that the hosts restart one at a time.
 
     Raises:
         Refusal: the other members have no quorum, no other API server is ready, or another run holds the lock.
@@ -63,40 +79,57 @@ def turn(
         OSError: a certificate or key cannot be read.
     """
 
-    def problem(members: list[Member]) -> Problem | None:
-        return membership.restart_problem(member, maintenance.despite_alarm(members), unavoidable=unavoidable)
+    def quorum_problem(members: list[Member]) -> Problem | None:
+        # A member whose only error is the alarm NOSPACE still votes.
+        members = maintenance.despite_alarm(members)
+        return membership.restart_problem(member, members, unavoidable=unavoidable)
 
+    if others_seconds is None:
+        others_seconds = timeout_seconds
     cluster = cluster or api_servers.own_etcd()
     if waits:
-        cluster.wait(problem)
+        cluster.wait(quorum_problem)
+
     lock = Lock(cluster.ask)
+    holding_lock: contextlib.AbstractContextManager[None]
     if full:
         lock.check_free()
-    with contextlib.nullcontext() if full else lock.kept(patience, expires=expires):
+        holding_lock = contextlib.nullcontext()
+    else:
+        holding_lock = lock.kept(timeout_seconds, expires=expires)
+
+    with holding_lock:
         if member:
-            refuse([problem(cluster.members())])
+            refuse([quorum_problem(cluster.members())])
         if api_server:
-            spare_api_server(patience if others_seconds is None else others_seconds)
+            spare_api_server(others_seconds)
         if api_server or member:
             hand_over_virtual_ip()
         yield
 
 
 def hand_over_virtual_ip() -> None:
-    """Only plans refuse a missing standby. Here it is a warning, because this restart may be its repair."""
+    """Move the virtual IP of kube-vip to another host, and only warn if that is not possible.
+
+    The plan of an operation refuses a missing standby. Here it is a warning, because this restart may be its repair.
+    """
     if problem := kube_vip.hand_over():
         warn(str(problem))
 
 
-def spare_api_server(patience: float) -> None:
-    """Raises Refusal if this host has the last ready one of several API servers."""
+def spare_api_server(timeout_seconds: float) -> None:
+    """Check that the cluster can spare this host's API server. One that is not ready can always be spared.
+
+    Raises:
+        Refusal: this host has the last ready one of several API servers.
+    """
     if kube_api.local_is_ready():
-        refuse(api_servers.restart_problems(api_servers.answering_api(), patience))
+        refuse(api_servers.restart_problems(api_servers.answering_api(), timeout_seconds))
 
 
 def change(
     pod: str,
-    patience: float,
+    timeout_seconds: float,
     *,
     write: Callable[[], bool],
     works: Callable[[float], bool],
@@ -104,38 +137,48 @@ def change(
     problem: Callable[[str, bool], Problem],
     works_again: Callable[[], bool] | None = None,
 ) -> bool:
-    """Change a pod during this host's ``turn``, and return whether there was a change.
+    """Change a static pod, and roll the change back if the pod does not become healthy. Call it inside of ``turn``.
 
     Args:
-        pod: the name of its manifest, without the suffix.
-        patience: seconds to wait for the new pod, and again for the old one.
+        pod: the name of the pod's manifest, without the suffix.
+        timeout_seconds: how long to wait for the new pod, and again for the old one after a rollback.
         write: makes the change, and returns whether there was one. It cleans up after its own errors.
-        works: whether the pod that was written at this time is healthy.
-        put_back: undoes the change.
-        problem: the error, from the end of the pod's log and whether the old pod is healthy again.
-        works_again: replaces ``works`` for the old pod.
+        works: is given the time of the write or of the rollback, and returns whether the resulting pod is healthy.
+        put_back: rolls the change back.
+        problem: builds the error from the end of the new pod's log, and from whether the old pod is healthy again.
+        works_again: replaces ``works`` after the rollback.
+
+    Returns:
+        Whether there was a change.
 
     Raises:
         Refusal: the pod does not work with the change, which is undone.
     """
-    began = time.time()
+    written_at = time.time()
     if not write():
         return False
-    if _starts(pod, began, lambda: works(began), patience):
+    if _becomes_healthy(pod, written_at, lambda: works(written_at), timeout_seconds):
         return True
-    log, undone = pod_logs.last_message(pod) or "nothing", time.time()  # the kubelet soon deletes the log
+
+    last_log_message = pod_logs.last_message(pod) or "nothing"  # the kubelet soon deletes the log
+    rolled_back_at = time.time()
     put_back()
-    raise Refusal([problem(log, _starts(pod, undone, works_again or (lambda: works(undone)), patience))])
+    old_pod_works = works_again or (lambda: works(rolled_back_at))
+    has_recovered = _becomes_healthy(pod, rolled_back_at, old_pod_works, timeout_seconds)
+    raise Refusal([problem(last_log_message, has_recovered)])
 
 
-def _starts(pod: str, since: float, works: Callable[[], bool], patience: float) -> bool:
-    if not wait.until(lambda: _ends_at_once(pod, since) or works(), patience, pause=0.5):
+def _becomes_healthy(pod: str, since: float, works: Callable[[], bool], timeout_seconds: float) -> bool:
+    """Wait until the pod works, and return whether it does. A pod in a crash loop gets only five more seconds."""
+    if not wait.until(lambda: _is_crash_looping(pod, since) or works(), timeout_seconds, pause=0.5):
         return False
-    return not _ends_at_once(pod, since) or wait.until(works, min(patience, 5.0))
+    if _is_crash_looping(pod, since):
+        return wait.until(works, min(timeout_seconds, 5.0))
+    return True
 
 
-def _ends_at_once(pod: str, since: float) -> bool:
-    """Whether the program of a pod that the kubelet created after this time has already ended twice."""
+def _is_crash_looping(pod: str, since: float) -> bool:
+    """Return whether the container of a pod that the kubelet created after this time has already ended twice."""
     with contextlib.suppress(FileNotFoundError):  # the kubelet removes old logs
         return any(
             os.stat(path).st_mtime >= since and os.path.exists(f"{path}/{pod}/2.log")  # the number of restarts
@@ -147,7 +190,7 @@ def _ends_at_once(pod: str, since: float) -> bool:
 def kubelet(
     node: str,
     run: systemd.Runner,
-    patience: float,
+    timeout_seconds: float,
     api: kube_api.KubeApi | None,
     *,
     problems: Callable[[], list[Problem]],
@@ -156,24 +199,33 @@ def kubelet(
 ) -> None:
     """Restart the kubelet with its changed files, and wait until it works and has renewed the Lease of its node.
 
-    The condition Ready would outlast a kubelet that has failed. ``api`` is None if no API server has to answer.
+    The Lease is the evidence, because the node's condition Ready stays true for a while after its kubelet has failed.
+
+    Args:
+        node: the name of this host's node.
+        run: runs a command on this host.
+        timeout_seconds: how long to wait for the restarted kubelet.
+        api: where to read the Lease; None if no API server has to answer.
+        problems: builds the errors, before any rollback.
+        works: a further condition that the restarted kubelet has to meet.
+        put_back: restores the old files; None if there is no rollback.
 
     Raises:
         Refusal: it does not work in time. With ``put_back``, it runs with its old files again.
     """
-    # With Type=notify, wrong files make the restart itself fail.
+    # With Type=notify, wrong files make the restart itself fail. That must lead to the rollback, too.
     with contextlib.suppress(Refusal) if put_back else contextlib.nullcontext():
         stopped_pods.restart_kubelet(node, run)
         # The kubelet writes the time of this host's clock.
-        since = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+        restarted_at = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
-        def reports() -> bool:
-            return api is None or api.get(f"{_NODE_LEASES}/{node}")["spec"].get("renewTime", "") >= since
+        def has_renewed_lease() -> bool:
+            return api is None or api.get(f"{_NODE_LEASES}/{node}")["spec"].get("renewTime", "") >= restarted_at
 
-        if wait.until(lambda: works() and reports(), patience):
+        if wait.until(lambda: works() and has_renewed_lease(), timeout_seconds):
             return
-    found = problems()
+    failures = problems()
     if put_back:
         put_back()
         stopped_pods.restart_kubelet(node, run)
-    raise Refusal(found)
+    raise Refusal(failures)
