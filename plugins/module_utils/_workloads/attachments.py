@@ -10,18 +10,20 @@ from .._kubernetes.client import KubeApi
 
 
 def left(api: KubeApi, node: str) -> list[str]:
-    """Their names, without those of the pods that stay, such as the pods of DaemonSets."""
+    """Return the names of these volumes, except those of pods that stay on the node, such as the pods of DaemonSets."""
     status = (api.find(f"/api/v1/nodes/{node}") or {}).get("status", {})
-    found = {one["name"] for one in status.get("volumesAttached") or ()}
-    for one in api.each("/apis/storage.k8s.io/v1/volumeattachments"):
-        if one["spec"]["nodeName"] == node and one["status"]["attached"]:
-            found.add(one["spec"]["source"].get("persistentVolumeName") or one["metadata"]["name"])
-    for pod in filter(pod_state.is_active, pod_state.on_node(api, node)) if found else ():
+    attached = {volume["name"] for volume in status.get("volumesAttached") or ()}
+    for attachment in api.each("/apis/storage.k8s.io/v1/volumeattachments"):
+        if attachment["spec"]["nodeName"] == node and attachment["status"]["attached"]:
+            attached.add(attachment["spec"]["source"].get("persistentVolumeName") or attachment["metadata"]["name"])
+    if not attached:
+        return []
+    for pod in filter(pod_state.is_active, pod_state.on_node(api, node)):
         for volume in pod["spec"].get("volumes", ()):
-            own = f"{pod['metadata']['name']}-{volume['name']}" if "ephemeral" in volume else ""
-            claim = volume.get("persistentVolumeClaim", {}).get("claimName", own)
+            ephemeral_claim = f"{pod['metadata']['name']}-{volume['name']}" if "ephemeral" in volume else ""
+            claim = volume.get("persistentVolumeClaim", {}).get("claimName", ephemeral_claim)
             path = f"/api/v1/namespaces/{pod['metadata']['namespace']}/persistentvolumeclaims/{claim}"
             if claim and (name := (api.find(path) or {}).get("spec", {}).get("volumeName")):
                 csi = (api.find(f"/api/v1/persistentvolumes/{name}") or {}).get("spec", {}).get("csi", {})
-                found -= {name, f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}"}
-    return sorted(found)
+                attached -= {name, f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}"}
+    return sorted(attached)

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What drains would do to applications. Pure.
+"""Predict from a census what drains would do to applications. Pure.
 
 A finding fails only if the run would certainly stop at it.
 """
@@ -25,12 +25,18 @@ from .verdict import FAIL, WARN, Record, record
 
 _UNAVAILABLE = "WorkloadUnavailable"
 # Webhooks of operators also deny evictions, while they move the pod themselves.
-_LASTING = re.compile(r"more than one PodDisruptionBudget|ValidatingAdmissionPolicy|service \S+ not found")
+_PERMANENT_REFUSAL = re.compile(r"more than one PodDisruptionBudget|ValidatingAdmissionPolicy|service \S+ not found")
 
 
 @dataclass(frozen=True)
 class Forecast:
-    """Of an operation's drains in these batches, each with this time limit."""
+    """The findings about the drains of one operation.
+
+    Attributes:
+        batches: the names of the nodes that are drained together, in the order of the drains.
+        seconds: the timeout of each drain.
+        operation: the name of the playbook, with which its variables begin.
+    """
 
     census: Census
     batches: Sequence[Collection[str]]
@@ -44,14 +50,17 @@ class Forecast:
     def findings(self) -> Iterator[Record]:
         by_node = _grouped(self.census.pods, lambda pod: pod.node)
         for node, pods in by_node.items():
-            yield from (record(WARN, one) for one in self._losses(f"node {node}", pods))
+            yield from (record(WARN, problem) for problem in self._node_warnings(f"node {node}", pods))
         for pods in _grouped(self.census.pods, lambda pod: pod.workload.title if pod.workload else pod.name).values():
-            yield from _refusals(pods)
+            yield from _dry_run_findings(pods)
         for batch in self.batches:
-            yield from self._moves(batch, [pod for node in batch for pod in by_node.get(node, ()) if not pod.held])
-        yield from (record(WARN, one) for one in self._bound_volumes())
+            yield from self._rescheduling(
+                batch, [pod for node in batch for pod in by_node.get(node, ()) if not pod.held]
+            )
+        yield from (record(WARN, problem) for problem in self._bound_volumes())
 
-    def _losses(self, node: str, pods: list[Pod]) -> Iterator[Problem]:
+    def _node_warnings(self, node: str, pods: list[Pod]) -> Iterator[Problem]:
+        """Yield a warning for each kind of pod or data that the drain of this node loses or interrupts."""
         if names := [pod.name for pod in pods if not pod.workload and not pod.held]:
             action = "The drain deletes them, and nothing creates them again."
             yield Problem(node, "pods without a controller", listed(names), "none", action, "UnmanagedPods")
@@ -78,135 +87,155 @@ class Forecast:
             yield Problem(node, "running Jobs", some(names), "none", action, "Interruption")
 
     def _bound_volumes(self) -> Iterator[Problem]:
+        """Yield a warning for the PersistentVolumes that only one node can mount, if this node is drained."""
         drained = {name for batch in self.batches for name in batch}
-        alike: dict[str, tuple[Document, list[str]]] = {}
+        by_affinity: dict[str, tuple[Document, list[str]]] = {}
         for volume in self.census.volumes:
-            alike.setdefault(json.dumps(volume.affinity), (volume.affinity, []))[1].append(
-                f"{volume.name} (claim {volume.claim})"
-            )
+            _affinity, names = by_affinity.setdefault(json.dumps(volume.affinity), (volume.affinity, []))
+            names.append(f"{volume.name} (claim {volume.claim})")
         action = "The data stays, and its pods cannot run until the node is back."
         if self.removal:
             action = "The data leaves the cluster with this node. Copy it first, and delete the claims."
-        for affinity, names in alike.values():
-            places = [name for name, node in self.census.nodes.items() if placement.is_selected(node, affinity)]
-            if len(places) == 1 and places[0] in drained:
+        for affinity, names in by_affinity.values():
+            nodes = [name for name, node in self.census.nodes.items() if placement.is_selected(node, affinity)]
+            if len(nodes) == 1 and nodes[0] in drained:
                 subject = "PersistentVolumes that are bound to it"
-                yield Problem(f"node {places[0]}", subject, ", ".join(names), "none", action, "LocalData")
+                yield Problem(f"node {nodes[0]}", subject, ", ".join(names), "none", action, "LocalData")
 
     @cached_property
     def _affinities(self) -> dict[str, Document]:
         return {volume.claim: volume.affinity for volume in self.census.volumes}
 
     @cached_property
-    def _closed(self) -> dict[str, str]:
-        """The nodes that take no pod now. A run uncordons those that a run has cordoned."""
-        shown = {name: describe_node(node) for name, node in self.census.nodes.items()}
-        found = {name: "a node that is not Ready" for name, one in shown.items() if not one["ready"]}
-        cordoned = (name for name, node in self.census.nodes.items() if node["spec"].get("unschedulable"))
-        return found | {name: "a cordon" for name in cordoned if not shown[name]["drained"]}
+    def _unschedulable(self) -> dict[str, str]:
+        """Return the nodes that take no pod now, each with the reason.
 
-    def _moves(self, batch: Collection[str], pods: list[Pod]) -> Iterator[Record]:
-        """Give each pod the first other node that takes it."""
-        used, place, waiting = dict(self.census.used), f"node {some(sorted(batch))}", []
+        A node that a run has cordoned does not count as cordoned, because a run uncordons it again.
+        """
+        described = {name: describe_node(node) for name, node in self.census.nodes.items()}
+        not_ready = {name: "a node that is not Ready" for name, node in described.items() if not node["ready"]}
+        cordoned = (name for name, node in self.census.nodes.items() if node["spec"].get("unschedulable"))
+        return not_ready | {name: "a cordon" for name in cordoned if not described[name]["drained"]}
+
+    def _rescheduling(self, batch: Collection[str], pods: list[Pod]) -> Iterator[Record]:
+        """Simulate the scheduler for the Ready pods of one batch, and yield what would interrupt their workloads."""
+        used = dict(self.census.used)
+        place = f"node {some(sorted(batch))}"
+        other_nodes = self.census.nodes.keys() - {*batch}
+        all_pinned: list[Pod] = []
         for group in _grouped(pods, lambda pod: pod.workload.title if pod.workload else "").values():
-            workload, ready = group[0].workload, [pod for pod in group if pod.ready]
+            example = group[0]
+            workload = example.workload
+            ready = [pod for pod in group if pod.ready]
             if not workload or not workload.needs or not ready:
                 continue
-            siblings = {node for node in +workload.places if node not in batch}
-            is_alone, stranded, reasons = not siblings, [], set()
+            sibling_nodes = {node for node, count in workload.places.items() if count > 0 and node not in batch}
+            has_all_pods_in_batch = not sibling_nodes
+            stranded: list[Pod] = []  # no other node takes them now
+            reasons: set[str] = set()
             for pod in ready:
-                if why := self._place(pod, workload, batch, used, siblings):
+                if obstacles := self._schedule(pod, workload, batch, used, sibling_nodes):
                     stranded.append(pod)
-                    reasons |= why
+                    reasons |= obstacles
+
             if workload.spec.get("nodeName") or placement.tolerates(workload.spec, placement.CORDON):
                 action = "Its next pod can start on the same node, and is then stopped without a drain."
                 yield record(
                     WARN, Problem(place, workload.title, "pods that ignore a cordon", "none", action, "Interruption")
                 )
             elif stranded:
-                fixed = [
-                    pod for pod in stranded if not self._may_go(pod, workload, self.census.nodes.keys() - {*batch})
-                ]
-                waiting += fixed
-                lost = [pod for pod in fixed if self.removal or not self._may_go(pod, workload, batch)]
+                # No other node will ever take a pinned pod. A lost one cannot return to its own batch either.
+                pinned = [pod for pod in stranded if not self._can_ever_run_on(pod, workload, other_nodes)]
+                lost = [pod for pod in pinned if self.removal or not self._can_ever_run_on(pod, workload, batch)]
+                all_pinned += pinned
+                status, action, code = self._judge_stranded(example, lost, sibling_nodes)
                 found = f"no other node for {some([pod.name for pod in stranded])}, because of {some(sorted(reasons))}"
-                if self.removal and not lost and siblings and is_cilium_operator(group[0].labels):
-                    action = "One pod is enough. Remove the host from the inventory afterwards, and run site.yml."
-                    yield record(WARN, Problem(place, workload.title, found, "one", action, _UNAVAILABLE))
-                elif lost or self.removal:
-                    action = "The pods would not start again. Give them another node, or scale the workload down."
-                    yield record(
-                        FAIL if lost else WARN, Problem(place, workload.title, found, "one", action, _UNAVAILABLE)
-                    )
-                else:
-                    action = "The pods do not run until their node is back."
-                    yield record(WARN, Problem(place, workload.title, found, "one", action, "Interruption"))
+                yield record(status, Problem(place, workload.title, found, "one", action, code))
             # Runs move cluster DNS before a drain.
-            elif is_alone and group[0].labels.get("k8s-app") != "kube-dns" and not self._budgets(group[0]):
+            elif has_all_pods_in_batch and example.labels.get("k8s-app") != "kube-dns" and not self._budgets(example):
                 action = "It is down until a new pod is Ready. Give it several replicas and a PodDisruptionBudget."
                 yield record(
                     WARN, Problem(place, workload.title, "all its pods here", "one elsewhere", action, "Interruption")
                 )
-        yield from self._deadlocks(place, waiting)
+        yield from self._deadlocks(place, all_pinned)
+
+    def _judge_stranded(self, example: Pod, lost: list[Pod], sibling_nodes: set[str]) -> tuple[str, str, str]:
+        """Return the status, the action and the code for a workload with pods that no other node takes now."""
+        if self.removal and not lost and sibling_nodes and is_cilium_operator(example.labels):
+            action = "One pod is enough. Remove the host from the inventory afterwards, and run site.yml."
+            return WARN, action, _UNAVAILABLE
+        if lost or self.removal:
+            action = "The pods would not start again. Give them another node, or scale the workload down."
+            return FAIL if lost else WARN, action, _UNAVAILABLE
+        return WARN, "The pods do not run until their node is back.", "Interruption"
 
     def _obstacle(self, pod: Pod, workload: Workload, node: str) -> str:
         return placement.obstacle(workload.spec, map(self._affinities.get, pod.claims), self.census.nodes[node])
 
-    def _may_go(self, pod: Pod, workload: Workload, nodes: Iterable[str]) -> bool:
-        """Ever. Resources can become free, and a node can become Ready."""
-        known = (node for node in nodes if node in self.census.nodes and self._closed.get(node) != "a cordon")
+    def _can_ever_run_on(self, pod: Pod, workload: Workload, nodes: Iterable[str]) -> bool:
+        """Return whether one of these nodes could take the pod later: resources become free, and nodes become Ready."""
+        known = (node for node in nodes if node in self.census.nodes and self._unschedulable.get(node) != "a cordon")
         return any(not self._obstacle(pod, workload, node) for node in known)
 
-    def _place(
+    def _schedule(
         self, pod: Pod, workload: Workload, batch: Collection[str], used: dict[str, Counter[str]], siblings: set[str]
     ) -> set[str]:
-        """Book a node in ``used`` and ``siblings``, or return why there is none."""
-        nodes, reasons, keys = self.census.nodes, set(), placement.apart_by(workload.spec, pod.labels)
-        taken = {(key, nodes[name]["metadata"]["labels"].get(key)) for key in keys for name in siblings & nodes.keys()}
+        """Give the pod the first node outside of the batch that takes it, or return the reasons why none does.
+
+        On success the result is empty, the node is added to ``siblings``, and the pod's requests are added to ``used``.
+        """
+        nodes, reasons, topology_keys = self.census.nodes, set(), placement.apart_by(workload.spec, pod.labels)
+        occupied_domains = {
+            (key, nodes[name]["metadata"]["labels"].get(key))
+            for key in topology_keys
+            for name in siblings & nodes.keys()
+        }
         for name in (name for name in nodes if name not in batch):
-            why = (
+            reason = (
                 self._obstacle(pod, workload, name)
-                or self._closed.get(name)
+                or self._unschedulable.get(name)
                 or placement.lacking(workload.needs, nodes[name], used.get(name, Counter()))
-                or ("its anti-affinity" if taken & nodes[name]["metadata"]["labels"].items() else "")
+                or ("its anti-affinity" if occupied_domains & nodes[name]["metadata"]["labels"].items() else "")
             )
-            if not why:
+            if not reason:
                 used[name] = used.get(name, Counter()) + workload.needs
                 siblings.add(name)
                 return set()
-            reasons.add(why)
+            reasons.add(reason)
         return reasons or {"the size of the cluster"}
 
     def _budgets(self, pod: Pod) -> list[Document]:
         budgets = self.census.budgets.get(pod.name.partition("/")[0], ())
-        return [one for one in budgets if placement.selects(one["selector"], pod.labels)]
+        return [budget for budget in budgets if placement.selects(budget["selector"], pod.labels)]
 
-    def _deadlocks(self, place: str, waiting: list[Pod]) -> Iterator[Record]:
-        """The second eviction waits for a pod that waits for the node."""
-        counts = Counter(
-            (one["name"], one["expectedPods"] - one["desiredHealthy"]) for pod in waiting for one in self._budgets(pod)
-        )
-        for (name, spare), count in counts.items():
-            if 0 < spare < count:
-                found, action = (
-                    f"{count} pods without another node",
-                    "Let them run on other nodes, change the budget, or use smaller batches.",
-                )
-                subject, expected = f"PodDisruptionBudget {name}", f"at most {spare}"
+    def _deadlocks(self, place: str, pinned: list[Pod]) -> Iterator[Record]:
+        """Yield an error for each budget that allows the eviction of some of these pods, but not of all.
+
+        The last eviction would wait for the replacement of an earlier pod, which waits for the end of the drain.
+        """
+        counts: Counter[tuple[str, int]] = Counter()
+        for pod in pinned:
+            for budget in self._budgets(pod):
+                counts[budget["name"], budget["expectedPods"] - budget["desiredHealthy"]] += 1
+        for (name, max_unavailable), count in counts.items():
+            if 0 < max_unavailable < count:
+                found = f"{count} pods without another node"
+                action = "Let them run on other nodes, change the budget, or use smaller batches."
+                subject, expected = f"PodDisruptionBudget {name}", f"at most {max_unavailable}"
                 yield record(FAIL, Problem(place, subject, found, expected, action, "PodDisruptionBudget"))
 
 
 def _grouped(pods: Iterable[Pod], key: Callable[[Pod], str]) -> dict[str, list[Pod]]:
-    found: dict[str, list[Pod]] = {}
+    groups: dict[str, list[Pod]] = {}
     for pod in pods:
-        found.setdefault(key(pod), []).append(pod)
-    return found
+        groups.setdefault(key(pod), []).append(pod)
+    return groups
 
 
-def _refusals(pods: list[Pod]) -> Iterator[Record]:
-    """Of the pods of one workload."""
+def _dry_run_findings(pods: list[Pod]) -> Iterator[Record]:
+    """Yield the findings about the dry runs for the pods of one workload: their eviction, and their replacement."""
     if refused := {pod.name: pod.refusal.text for pod in pods if pod.refusal}:
-        lasting = next(filter(_LASTING.search, refused.values()), "")
+        lasting = next(filter(_PERMANENT_REFUSAL.search, refused.values()), "")
         action = "The drain cannot end. Correct this first." if lasting else "The drain waits until this changes."
         subject, found = f"eviction of {some([*refused])} (dry run)", lasting or min(refused.values())
         yield record(FAIL if lasting else WARN, Problem(CLUSTER, subject, found, "success", action, "EvictionRefused"))
@@ -217,18 +246,19 @@ def _refusals(pods: list[Pod]) -> Iterator[Record]:
             "impersonate|dry.run|code = Unavailable", workload.refusal.text
         )
         is_certain = is_denied and any(pod.ready and not pod.held for pod in pods)
-        subject, action = (
-            f"next pod of {workload.title} (dry run)",
-            "Evicted pods would not return. Correct this first.",
-        )
+        subject = f"next pod of {workload.title} (dry run)"
+        action = "Evicted pods would not return. Correct this first."
         problem = Problem(CLUSTER, subject, workload.refusal.text, "its admission", action, _UNAVAILABLE)
         yield record(FAIL if is_certain else WARN, problem)
 
 
 def _frees_its_quota(refusal: Answer) -> bool:
-    """The dry run is one pod more. The real one takes the share of the evicted pod."""
-    found = re.search(r"exceeded quota: .* used: (\S+), limited: (\S+)", refusal.text)
-    if not found:
+    """Return whether a ResourceQuota refuses only because the dry run is one pod more.
+
+    The real replacement takes the share of the evicted pod.
+    """
+    match = re.search(r"exceeded quota: .* used: (\S+), limited: (\S+)", refusal.text)
+    if not match:
         return False
-    used, most = (dict(pair.split("=") for pair in text.split(",")) for text in found.groups())
-    return all(placement.thousandths(used[name]) <= placement.thousandths(most[name]) for name in used)
+    used, limits = (dict(pair.split("=") for pair in text.split(",")) for text in match.groups())
+    return all(placement.thousandths(used[name]) <= placement.thousandths(limits[name]) for name in used)

@@ -17,7 +17,7 @@ from .._kubernetes.client import KubeApi
 from . import temporary
 from .verdict import FAIL, UNKNOWN, Record, record
 
-_SECONDS = 240  # for the pulls
+_TIMEOUT_SECONDS = 240  # for the pulls
 _REFUSAL = re.compile(
     r"unknown flag: \S+|unrecognized feature gate: \w+|cannot set feature gate \w+ to \w+, feature is \w+[\w .]*"
     r"|\w+ is enabled, but depends on [\w :]+\[[\w ]+]|emulation version [^\"\n]+"
@@ -28,21 +28,30 @@ def ask(api: KubeApi, node: str, questions: Sequence[Mapping[str, Any]]) -> list
     """Run each ``command`` with its ``image`` on this node. ``place`` says where the user has set the flags."""
     group, specs = temporary.Group(api), [*map(_spec, questions)]
     try:
-        group.begin(specs[0], _SECONDS + 60)
+        group.begin(specs[0], _TIMEOUT_SECONDS + 60)
         names = [group.start(number, node, spec) for number, spec in enumerate(specs)]
         wait.until(
-            lambda: all(not pod_state.is_active(pod) or pod_state.is_stuck(pod) for pod in group.pods()), _SECONDS, 1
+            lambda: all(not pod_state.is_active(pod) or pod_state.is_stuck(pod) for pod in group.pods()),
+            _TIMEOUT_SECONDS,
+            1,
         )
         pods = {pod["metadata"]["name"]: pod for pod in group.pods()}
-        return [one for name, question in zip(names, questions) for one in _judge(node, question, pods.get(name, {}))]
+        return [
+            finding
+            for name, question in zip(names, questions)
+            for finding in _judge(node, question, pods.get(name, {}))
+        ]
     except RequestFailed as error:
-        return [_unasked(node, "new programs", error.reason)]
+        return [_no_answer(node, "new programs", error.reason)]
     finally:
         group.end()
 
 
 def _spec(question: Mapping[str, Any]) -> Document:
-    """With --version, a program reads its flags and sets its feature gates. With --help, it ends before the gates."""
+    """Return the spec of a pod that runs the command with --version.
+
+    With --version, a program reads its flags and sets its feature gates. With --help, it ends before the gates.
+    """
     container = {"name": "ask", "image": question["image"], "command": [*question["command"], "--version"]}
     return {
         "hostNetwork": True,
@@ -53,21 +62,27 @@ def _spec(question: Mapping[str, Any]) -> Document:
 
 
 def _judge(node: str, question: Mapping[str, Any], pod: Document) -> Iterator[Record]:
-    end: Document = next((one["state"].get("terminated", {}) for one in pod_state.containers(pod)), {})
-    said = end.get("message", "")
+    terminated: Document = next(
+        (container["state"].get("terminated", {}) for container in pod_state.containers(pod)), {}
+    )
+    output = terminated.get("message", "")
     # The rejected value of a flag can be a secret.
-    found = _REFUSAL.findall(said) or [
-        f"an invalid value of {flag}" for flag in re.findall(r'for \\?"(--[\w-]+)\\?" flag', said)
+    rejected = _REFUSAL.findall(output) or [
+        f"an invalid value of {flag}" for flag in re.findall(r'for \\?"(--[\w-]+)\\?" flag', output)
     ]
-    if found:
+    if rejected:
         expected = f"settings that {question['image']} accepts"
         action = "No program has restarted. Remove the setting as docs/operations/upgrade.md describes, and run again."
-        problem = Problem(node, question["place"], ", ".join(sorted({*found})), expected, action, "UnsupportedSetting")
+        problem = Problem(
+            node, question["place"], ", ".join(sorted({*rejected})), expected, action, "UnsupportedSetting"
+        )
         yield record(FAIL, problem)
-    elif end.get("exitCode") != 0:
-        yield _unasked(node, question["image"], f"the exit code {end['exitCode']}" if end else pod_state.reason(pod))
+    elif terminated.get("exitCode") != 0:
+        yield _no_answer(
+            node, question["image"], f"the exit code {terminated['exitCode']}" if terminated else pod_state.reason(pod)
+        )
 
 
-def _unasked(node: str, subject: str, why: str) -> Record:
+def _no_answer(node: str, subject: str, reason: str) -> Record:
     action = "The upgrade goes on. If a pod does not start with its flags, kubeadm restores the former one."
-    return record(UNKNOWN, Problem(node, subject, why, "an answer about the flags", action, "ProbeNotPossible"))
+    return record(UNKNOWN, Problem(node, subject, reason, "an answer about the flags", action, "ProbeNotPossible"))

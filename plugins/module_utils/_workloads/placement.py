@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a node can take a pod. Pure.
+"""Decide whether a node can take a pod. Pure.
 
 The scheduler has no dry run. These are its filters, except for affinity to other pods and the spread over topologies.
 """
@@ -23,91 +23,103 @@ CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 
 
 def thousandths(quantity: str) -> int:
-    """Of a quantity such as 100m, 2Gi or 1e3."""
+    """Return a quantity such as 100m, 2Gi or 1e3 in thousandths of its unit."""
     number, unit = re.findall(r"^(.*?)([a-zA-Z]*)$", quantity)[0]
     return round(float(number) * _UNITS[unit] * 1000)
 
 
 def needs(spec: Document) -> Counter[str]:
-    """What a pod takes of its node, in thousandths."""
+    """Return what a pod takes of its node, in thousandths: its requests, its host ports, and one of the node's pods."""
 
-    def of(container: Document) -> Counter[str]:
-        found = Counter(
-            {name: thousandths(one) for name, one in container.get("resources", {}).get("requests", {}).items()}
+    def requests_of(container: Document) -> Counter[str]:
+        resources = Counter(
+            {
+                name: thousandths(quantity)
+                for name, quantity in container.get("resources", {}).get("requests", {}).items()
+            }
         )
         ports = (port for port in container.get("ports", ()) if port.get("hostPort"))
-        return found + Counter({f"port {port['hostPort']}/{port.get('protocol', 'TCP')}": 1000 for port in ports})
+        return resources + Counter({f"port {port['hostPort']}/{port.get('protocol', 'TCP')}": 1000 for port in ports})
 
-    first = spec.get("initContainers", [])
-    total = sum(map(of, [*spec["containers"], *(one for one in first if one.get("restartPolicy"))]), Counter(pods=1000))
-    for container in first:
-        total |= of(container)
+    init_containers = spec.get("initContainers", [])
+    sidecars = [container for container in init_containers if container.get("restartPolicy")]
+    total = sum(map(requests_of, [*spec["containers"], *sidecars]), Counter(pods=1000))
+    for container in init_containers:
+        total |= requests_of(container)
     return total
 
 
 def lacking(wanted: Counter[str], node: Document, used: Counter[str]) -> str:
-    """The first resource of which the node has too little; empty if the pod fits."""
-    has = node["status"].get("allocatable", {})
+    """Return which resource the node lacks for the pod, as a reason for a message; empty if the pod fits."""
+    allocatable = node["status"].get("allocatable", {})
     for name, amount in wanted.items():
-        if used[name] + amount > thousandths(has.get(name, "1" if name.startswith("port ") else "0")):
+        if used[name] + amount > thousandths(allocatable.get(name, "1" if name.startswith("port ") else "0")):
             return f"no free {name}"
     return ""
 
 
-def _holds(rule: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
+def _matches_expression(rule: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
     value, values, operator = labels.get(rule["key"]), rule.get("values") or [], rule["operator"]
     if operator in ("Gt", "Lt"):
-        numbers = [int(one) for one in (value or "", *values) if re.fullmatch(r"-?\d+", one)]
-        return len(numbers) == 2 and (numbers[0] > numbers[1] if operator == "Gt" else numbers[0] < numbers[1])
-    return {"In": value in values, "NotIn": value not in values, "Exists": value is not None}.get(
-        operator, value is None
-    )
+        numbers = [int(text) for text in (value or "", *values) if re.fullmatch(r"-?\d+", text)]
+        if len(numbers) != 2:
+            return False
+        return numbers[0] > numbers[1] if operator == "Gt" else numbers[0] < numbers[1]
+    if operator == "In":
+        return value in values
+    if operator == "NotIn":
+        return value not in values
+    if operator == "Exists":
+        return value is not None
+    return value is None  # DoesNotExist
 
 
 def selects(selector: Mapping[str, Any] | None, labels: Mapping[str, str]) -> bool:
     return (
         selector is not None
         and (selector.get("matchLabels") or {}).items() <= labels.items()
-        and all(_holds(rule, labels) for rule in selector.get("matchExpressions") or ())
+        and all(_matches_expression(rule, labels) for rule in selector.get("matchExpressions") or ())
     )
 
 
 def is_selected(node: Document, required: Mapping[str, Any] | None) -> bool:
-    """By the node affinity of a pod or of a volume."""
+    """Return whether the node meets the required node affinity of a pod or of a volume."""
     fields, labels = {"metadata.name": node["metadata"]["name"]}, node["metadata"].get("labels", {})
     return not required or any(
-        term and selects(term, labels) and all(_holds(rule, fields) for rule in term.get("matchFields") or ())
+        term
+        and selects(term, labels)
+        and all(_matches_expression(rule, fields) for rule in term.get("matchFields") or ())
         for term in required["nodeSelectorTerms"]
     )
 
 
 def tolerates(spec: Document, taint: Mapping[str, str]) -> bool:
     return any(
-        one.get("key", taint["key"]) == taint["key"]
-        and one.get("effect", taint["effect"]) == taint["effect"]
-        and (one.get("operator", "Equal") != "Equal" or one.get("value", "") == taint.get("value", ""))
-        for one in spec.get("tolerations", ())
+        toleration.get("key", taint["key"]) == taint["key"]
+        and toleration.get("effect", taint["effect"]) == taint["effect"]
+        and (toleration.get("operator", "Equal") != "Equal" or toleration.get("value", "") == taint.get("value", ""))
+        for toleration in spec.get("tolerations", ())
     )
 
 
-def obstacle(spec: Document, volumes: Iterable[Mapping[str, Any] | None], node: Document) -> str:
-    """Why the pod cannot go to this node however long it waits; empty if it can. ``volumes`` are their affinities."""
+def obstacle(spec: Document, volume_affinities: Iterable[Mapping[str, Any] | None], node: Document) -> str:
+    """Return why the pod cannot go to this node however long it waits; empty if it can."""
     if spec.get("nodeName"):
         return "" if spec["nodeName"] == node["metadata"]["name"] else "its nodeName"
-    if not all(is_selected(node, one) for one in volumes):
+    if not all(is_selected(node, affinity) for affinity in volume_affinities):
         return "its volume"
     if not selects({"matchLabels": spec.get("nodeSelector")}, node["metadata"].get("labels", {})):
         return "its nodeSelector"
     if not is_selected(node, spec.get("affinity", {}).get("nodeAffinity", {}).get(_REQUIRED)):
         return "its node affinity"
     for taint in node["spec"].get("taints") or ():
-        passes = taint["key"].startswith("node.kubernetes.io/") or taint["effect"] == "PreferNoSchedule"
-        if not passes and not tolerates(spec, taint):
+        is_ignored = taint["key"].startswith("node.kubernetes.io/") or taint["effect"] == "PreferNoSchedule"
+        if not is_ignored and not tolerates(spec, taint):
             return f"the taint {taint['key']}"
     return ""
 
 
 def apart_by(spec: Document, labels: Mapping[str, str]) -> list[str]:
-    """The labels of nodes in which the pod has to differ from the other pods of its workload."""
+    """Return the topology keys in which the pod's node has to differ from those of the other pods of its workload."""
     terms = spec.get("affinity", {}).get("podAntiAffinity", {}).get(_REQUIRED) or ()
     return [term["topologyKey"] for term in terms if selects(term.get("labelSelector"), labels)]

@@ -34,44 +34,53 @@ _POLICIES = (
 
 
 def _spec(image: str) -> Document:
-    """It meets the Pod Security Standard restricted, and requests nothing, so that it fits on a busy node."""
-    limited = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
+    """Return a spec that meets the Pod Security Standard restricted, and requests nothing, to fit on a busy node."""
+    security_context = {
+        "allowPrivilegeEscalation": False,
+        "readOnlyRootFilesystem": True,
+        "capabilities": {"drop": ["ALL"]},
+    }
     return {
         "securityContext": {"runAsNonRoot": True, "runAsUser": 65535, "seccompProfile": {"type": "RuntimeDefault"}},
         "containers": [
-            {"name": "probe", "image": image, "imagePullPolicy": "IfNotPresent", "securityContext": limited}
+            {"name": "probe", "image": image, "imagePullPolicy": "IfNotPresent", "securityContext": security_context}
         ],
     }
 
 
 def image_of(node: Document, repository: str | None) -> str:
-    """The image of its sandboxes. A node lists only its 50 largest images."""
+    """Return the node's sandbox image, which needs no pull. A node lists only its 50 largest images."""
     version = versions.parse(re.split("[-+]", node["status"]["nodeInfo"]["kubeletVersion"])[0])
     names = [name for image in node["status"].get("images") or () for name in image.get("names") or ()]
-    usual = versions.sandbox_image(version, repository)
-    return usual if usual in names else next((name for name in names if "/pause:" in name), usual)
+    default_image = versions.sandbox_image(version, repository)
+    return (
+        default_image if default_image in names else next((name for name in names if "/pause:" in name), default_image)
+    )
 
 
-def not_possible(node: str, why: str) -> Record:
+def not_possible(node: str, reason: str) -> Record:
     action = "Nothing is known about this part of the node. If a policy forbids the probe, allow it in kube-system."
-    return record(UNKNOWN, Problem(node, "probe pod", why, "a probe", action, "ProbeNotPossible"))
+    return record(UNKNOWN, Problem(node, "probe pod", reason, "a probe", action, "ProbeNotPossible"))
 
 
 def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds: int) -> dict[str, dict[str, Any]]:
-    """By Ready node, the ``findings`` of the start, and the ``uid`` and the ``addresses`` of a pod that runs."""
-    configured = re.search(r"""imageRepository"?: "?([\w.:/-]+)""", "\n".join(_top_level(api)))
+    """Start a probe pod on each of these nodes that is Ready, and return the results by node.
+
+    A result has the ``findings`` of the start and, if the pod runs, its ``uid`` and its ``addresses``.
+    """
+    configured = re.search(r"""imageRepository"?: "?([\w.:/-]+)""", "\n".join(_top_level_configuration(api)))
     specs = {
         node["metadata"]["name"]: _spec(image_of(node, configured[1] if configured else None))
         for node in api.each("/api/v1/nodes")
         if node["metadata"]["name"] in nodes and is_ready(node)
     }
-    found: dict[str, dict[str, Any]] = {}
+    results: dict[str, dict[str, Any]] = {}
 
     def create(number: int, node: str) -> None:
         try:
             group.start(number, node, specs[node])
         except RequestFailed as error:
-            found[node] = {"findings": [not_possible(node, error.reason)]}
+            results[node] = {"findings": [not_possible(node, error.reason)]}
 
     if specs:
         group.begin(specs[min(specs)], 2 * seconds + 30 + 2 * len(specs))
@@ -80,29 +89,29 @@ def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds:
     deadline = time.monotonic() + seconds
     waiting: dict[str, stuck_pods.Sign] = {}
     failures: list[RequestFailed] = []
-    while specs.keys() - found.keys() and time.monotonic() < deadline:
+    while specs.keys() - results.keys() and time.monotonic() < deadline:
         time.sleep(0.3 + len(specs) / 200)
         try:
             for pod in group.pods():
                 if outcome := _outcome(pod):
-                    found[pod["spec"]["nodeName"]] = outcome
+                    results[pod["spec"]["nodeName"]] = outcome
                 elif sign := stuck_pods.sign(pod):
                     waiting[pod["metadata"]["uid"]] = sign
             repeated.note_request(failures)
         except RequestFailed as error:
             failures.append(error)
-    waiting = {uid: sign for uid, sign in waiting.items() if sign.node not in found}
+    waiting = {uid: sign for uid, sign in waiting.items() if sign.node not in results}
     events = stuck_pods.last_events(api.each(f"{temporary.NAMESPACE}/events"), waiting) if waiting else {}
     for uid, sign in waiting.items():
         cause = stuck_pods.judge(sign, events.get(uid, ("", "")))[1]
         action = _advice(api, sign.node)
-        problem = Problem(
-            sign.node, "probe pod", f"no start in {seconds} s ({cause})", "a running pod", action, "PodsNotStarting"
-        )
-        found[sign.node] = {
-            "findings": [not_possible(sign.node, cause) if cause.startswith("Pulling") else record(FAIL, problem)]
-        }
-    return {node: found.get(node) or {"findings": [not_possible(node, "a pod that was deleted")]} for node in specs}
+        if cause.startswith("Pulling"):
+            finding = not_possible(sign.node, cause)
+        else:
+            found = f"no start in {seconds} s ({cause})"
+            finding = record(FAIL, Problem(sign.node, "probe pod", found, "a running pod", action, "PodsNotStarting"))
+        results[sign.node] = {"findings": [finding]}
+    return {node: results.get(node) or {"findings": [not_possible(node, "a pod that was deleted")]} for node in specs}
 
 
 def _advice(api: KubeApi, node: str) -> str:
@@ -112,16 +121,23 @@ def _advice(api: KubeApi, node: str) -> str:
     return "See `journalctl --unit kubelet` on this node, and the findings of health.yml."
 
 
-def _top_level(api: KubeApi) -> list[str]:
-    """The lines of the ClusterConfiguration, without those of etcd and DNS, which have their own repositories."""
+def _top_level_configuration(api: KubeApi) -> list[str]:
+    """Return the lines of the ClusterConfiguration, except those of etcd and DNS, which have their own repositories."""
     recorded = (api.find(constants.KUBEADM_CONFIG) or {}).get("data", {})
     return re.findall(r"""(?m)^(?:\w|  ").*""", recorded.get("ClusterConfiguration", ""))
 
 
 def _outcome(pod: Document) -> dict[str, Any]:
+    """Return the result for a probe pod that runs or cannot run; empty while it is still starting."""
     status, reason = pod["status"], pod_state.reason(pod)
-    if any("running" in one["state"] for one in status.get("containerStatuses") or ()) and status.get("podIPs"):
-        return {"findings": [], "uid": pod["metadata"]["uid"], "addresses": [one["ip"] for one in status["podIPs"]]}
+    if any("running" in container["state"] for container in status.get("containerStatuses") or ()) and status.get(
+        "podIPs"
+    ):
+        return {
+            "findings": [],
+            "uid": pod["metadata"]["uid"],
+            "addresses": [address["ip"] for address in status["podIPs"]],
+        }
     # The kubelet rejects it if the node is full. A policy can demand a pull that an air gap prevents.
     if status.get("phase") == "Failed" or "ImagePull" in reason:
         return {"findings": [not_possible(pod["spec"]["nodeName"], status.get("message") or reason)]}
@@ -130,22 +146,24 @@ def _outcome(pod: Document) -> dict[str, Any]:
 
 def add_targets(api: KubeApi, pods: dict[str, dict[str, Any]]) -> None:
     """Give each running pod the keys that ``probe_traffic.send`` reads."""
-    up = {node["metadata"]["name"] for node in api.each("/api/v1/nodes") if is_ready(node)}
-    servers = {
-        pod["spec"]["nodeName"]: [one["ip"] for one in pod["status"].get("podIPs", ())]
+    ready_nodes = {node["metadata"]["name"] for node in api.each("/api/v1/nodes") if is_ready(node)}
+    dns_pods = {
+        pod["spec"]["nodeName"]: [address["ip"] for address in pod["status"].get("podIPs", ())]
         for pod in api.each(dns.PODS)
-        if is_ready(pod) and pod_state.is_active(pod) and pod["spec"]["nodeName"] in up
+        if is_ready(pod) and pod_state.is_active(pod) and pod["spec"]["nodeName"] in ready_nodes
     }
     service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
     subsets = api.get("/api/v1/namespaces/default/endpoints/kubernetes").get("subsets") or ()
     common = {
-        "has_dns": bool(servers),
+        "has_dns": bool(dns_pods),
         "service": url(service["clusterIP"], service["ports"][0]["port"]),
-        "api_servers": [url(one["ip"], part["ports"][0]["port"]) for part in subsets for one in part["addresses"]],
-        "policy": next((one["metadata"]["name"] for path in _POLICIES for one in api.each(f"/apis/{path}")), ""),
+        "api_servers": [
+            url(address["ip"], subset["ports"][0]["port"]) for subset in subsets for address in subset["addresses"]
+        ],
+        "policy": next((policy["metadata"]["name"] for path in _POLICIES for policy in api.each(f"/apis/{path}")), ""),
     }
     ring = sorted(node for node, pod in pods.items() if "uid" in pod)
     for index, node in enumerate(ring):
-        peers = {other: pods[other]["addresses"] for other in (ring[index + 1 :] + ring[:index])[:_PEERS]}
-        more = [pair for pair in servers.items() if pair[0] not in (node, *peers)]
-        pods[node] |= {**common, "node": node, "peers": dict([*peers.items(), *more][:_PEERS])}
+        peers = {peer: pods[peer]["addresses"] for peer in (ring[index + 1 :] + ring[:index])[:_PEERS]}
+        further_peers = [pair for pair in dns_pods.items() if pair[0] not in (node, *peers)]
+        pods[node] |= {**common, "node": node, "peers": dict([*peers.items(), *further_peers][:_PEERS])}

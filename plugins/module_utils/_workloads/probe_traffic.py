@@ -37,7 +37,7 @@ _SMALL_PACKET = 100
 
 
 def send(pod: Mapping[str, Any], seconds: float) -> list[Record]:
-    """The findings, after up to these seconds without success. This process stays in the pod's network.
+    """Repeat the probes for up to these seconds, and return the findings. This process stays in the pod's network.
 
     If only one of several peers or API servers does not answer, that is a warning: this node is not to blame.
     """
@@ -48,85 +48,96 @@ def send(pod: Mapping[str, Any], seconds: float) -> list[Record]:
     attempts = itertools.count()
     failures: list[Record] = []
 
-    def is_settled(found: list[Record]) -> bool:
-        failures.extend(found)
-        return not found or (next(attempts) >= 2 and all(one["status"] != FAIL for one in found))
+    def is_settled(findings: list[Record]) -> bool:
+        failures.extend(findings)
+        return not findings or (next(attempts) >= 2 and all(finding["status"] != FAIL for finding in findings))
 
-    found = wait.result(lambda: [*_attempt(pod, process)], seconds, 1, done=is_settled)
+    findings = wait.result(lambda: [*_attempt(pod, process)], seconds, 1, done=is_settled)
     if not os.path.exists(process):
         return [not_possible(pod["node"], "a pod that was deleted")]
-    still_failing = {_target(one) for one in found}
-    for one in failures:
-        if _target(one) not in still_failing:
-            repeated.note(one["subject"], [one["found"]])
-    return found
+    still_failing = {_target(finding) for finding in findings}
+    for finding in failures:
+        if _target(finding) not in still_failing:
+            repeated.note(finding["subject"], [finding["found"]])
+    return findings
 
 
 def _target(finding: Record) -> str:
-    """The same for an API server that does not answer, and for one that rejects the token."""
+    """Return what a finding is about: the same for an API server that is silent and for one that rejects the token."""
     return finding["subject"].removesuffix(", from a pod")
 
 
 def _enter(uid: str, address: str) -> str:
+    """Move this process into the network namespace of the pod, and return the folder of the pod's process in /proc."""
     for process in glob.glob("/proc/[0-9]*"):
         with contextlib.suppress(OSError):
-            groups = (read_text(f"{process}/cgroup") or "").replace("_", "-")
-            if uid in groups and os.path.exists(f"{process}/{_ACCOUNT}/token"):
+            cgroups = (read_text(f"{process}/cgroup") or "").replace("_", "-")
+            if uid in cgroups and os.path.exists(f"{process}/{_ACCOUNT}/token"):
                 break
     else:
         raise OSError("no process with a token")
     with open(f"{process}/ns/net", "rb") as namespace:
         if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), _CLONE_NEWNET):
             raise OSError(os.strerror(ctypes.get_errno()))
-    with socket.socket(_family(address), socket.SOCK_DGRAM) as own:
-        own.bind((address, 0))  # a sandboxed runtime has taken the address away
+    with socket.socket(_family(address), socket.SOCK_DGRAM) as udp_socket:
+        udp_socket.bind((address, 0))  # a sandboxed runtime has taken the address away
     return process
 
 
 def _attempt(pod: Mapping[str, Any], process: str) -> Iterator[Record]:
+    """Probe cluster DNS, the API and the peers once, all at the same time, and yield the findings."""
     node, resolver = pod["node"], read_text(f"{process}/root/etc/resolv.conf") or ""
     name = "kubernetes.default." + next(iter(re.findall(r"(?m)^search .*? (svc\.\S+)", resolver)), "svc.cluster.local")
     with ThreadPoolExecutor(12) as pool:
-        servers = re.findall(r"(?m)^nameserver (\S+)", resolver)[:1] if pod["has_dns"] else []
-        names = {one: pool.submit(probes.lookup, one, name, _SECONDS) for one in servers}
-        answers = {one: pool.submit(_ask, one, process) for one in (pod["service"], *pod["api_servers"])}
-        peers = {f"{one} on {other}": pool.submit(_reach, one) for other, both in pod["peers"].items() for one in both}
-    silent = [
-        (FAIL, one) for one in probes.problems(node, probes.DNS, {key: one.result() for key, one in names.items()})
-    ]
-    for server, error in ((server, one.result()) for server, one in answers.items()):
+        nameservers = re.findall(r"(?m)^nameserver (\S+)", resolver)[:1] if pod["has_dns"] else []
+        lookups = {server: pool.submit(probes.lookup, server, name, _SECONDS) for server in nameservers}
+        api_requests = {
+            server: pool.submit(_request_api, server, process) for server in (pod["service"], *pod["api_servers"])
+        }
+        peer_probes = {
+            f"{address} on {peer_node}": pool.submit(_probe_peer, address)
+            for peer_node, addresses in pod["peers"].items()
+            for address in addresses
+        }
+
+    # A network policy can be the cause of these, so they are held back until the end.
+    dns_errors = {server: lookup.result() for server, lookup in lookups.items()}
+    unanswered = [(FAIL, problem) for problem in probes.problems(node, probes.DNS, dns_errors)]
+
+    for server, request in api_requests.items():
+        error = request.result()
         if error and error.status == 401 and server != pod["service"]:
             action = "Compare sa.key, sa.pub, --service-account-issuer and the clock with the other control planes."
             problem = Problem(
-                node, f"API server {server}", "a pod's token rejected", "it accepted", action, "TokenRejected"
+                node, f"API server {server}", "a pod's token rejected", "its acceptance", action, "TokenRejected"
             )
             yield record(FAIL, problem)
         elif error and not error.status and server == pod["service"]:
-            silent += ((FAIL, one) for one in probes.problems(node, probes.SERVICE, {server: error.reason}))
+            unanswered += ((FAIL, problem) for problem in probes.problems(node, probes.SERVICE, {server: error.reason}))
         elif error and not error.status:
             action = "Some requests of pods to the API fail. Check this server, and the firewall of its host."
-            silent.append(
-                (WARN, Problem(node, f"API server {server}", error.reason, "an answer", action, "NoAPIServer"))
-            )
-    status = FAIL if all(any(one.result()) for one in peers.values()) else WARN
-    for peer, (reason, size) in ((peer, one.result()) for peer, one in peers.items()):
+            problem = Problem(node, f"API server {server}", error.reason, "an answer", action, "NoAPIServer")
+            unanswered.append((WARN, problem))
+
+    status = FAIL if all(any(probe.result()) for probe in peer_probes.values()) else WARN
+    for peer, probe in peer_probes.items():
+        reason, lost_packet_size = probe.result()
         # A single peer may be the broken one, or may have ended.
-        silent += (
-            (status if len(pod["peers"]) > 1 else WARN, one)
-            for one in probes.problems(node, probes.POD, {peer: reason})
-        )
-        if size:
-            found = f"an answer to small packets, and none to those of {size} bytes"
+        peer_status = status if len(pod["peers"]) > 1 else WARN
+        unanswered += ((peer_status, problem) for problem in probes.problems(node, probes.POD, {peer: reason}))
+        if lost_packet_size:
+            found = f"an answer to small packets, and none to those of {lost_packet_size} bytes"
             action = "Compare the MTU of both hosts, of the network between them, and of the pod network."
-            yield record(status, Problem(node, f"pod {peer}, from a pod", found, "one to both", action, "MTU"))
-    if silent and pod["policy"]:
+            yield record(status, Problem(node, f"pod {peer}, from a pod", found, "an answer to both", action, "MTU"))
+
+    if unanswered and pod["policy"]:
         yield not_possible(node, f"no answer to some of its requests, which the policy {pod['policy']} may forbid")
         return
-    for status, problem in silent:
+    for status, problem in unanswered:
         yield record(status, replace(problem, subject=f"{problem.subject}, from a pod"))
 
 
-def _ask(server: str, process: str) -> RequestFailed | None:
+def _request_api(server: str, process: str) -> RequestFailed | None:
     try:
         context = verified_context(read_text(f"{process}/{_ACCOUNT}/ca.crt") or "")
         context.check_hostname = False  # an API server can advertise an address that its certificate lacks
@@ -143,8 +154,8 @@ def _family(address: str) -> socket.AddressFamily:
     return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
-def _reach(address: str) -> tuple[str, int]:
-    """Why the pod does not answer, and the size of the packets that get lost if small ones pass."""
+def _probe_peer(address: str) -> tuple[str, int]:
+    """Return why the pod does not answer (or ""), and the size of lost packets if small ones pass (or 0)."""
     try:
         _connect(address)
         with socket.socket(_family(address), socket.SOCK_DGRAM) as route:
@@ -152,28 +163,33 @@ def _reach(address: str) -> tuple[str, int]:
             size = route.getsockopt(
                 *((socket.IPPROTO_IPV6, _IPV6_MTU) if ":" in address else (socket.IPPROTO_IP, _IP_MTU))
             )
-        return "", size if not _echo(address, size) and _echo(address, _SMALL_PACKET) else 0
+        return "", size if not _ping(address, size) and _ping(address, _SMALL_PACKET) else 0
     except OSError as error:
         return str(error), 0
 
 
 def _connect(address: str) -> None:
-    """A probe pod has no open port, so it refuses. Unlike a firewall that refuses, it answers a ping."""
+    """Raise OSError unless the pod is reachable.
+
+    A probe pod has no open port, so it refuses the connection. Unlike a firewall that refuses, it answers a ping.
+    """
     with socket.socket(_family(address)) as client:
         client.settimeout(_SECONDS)
         try:
             client.connect((address, 53))
         except ConnectionRefusedError:
-            if not _echo(address, _SMALL_PACKET):
+            if not _ping(address, _SMALL_PACKET):
                 raise
 
 
-def _echo(address: str, size: int) -> bool:
+def _ping(address: str, size: int) -> bool:
     """Ping with packets of this size. If a router reports a smaller MTU, the next attempt respects it, as TCP does."""
-    protocol, kind, header = (socket.IPPROTO_ICMPV6, 128, 40) if ":" in address else (socket.IPPROTO_ICMP, 8, 20)
-    mark = os.urandom(8)
-    total = sum(struct.unpack("!4H", mark), kind << 8) % 0xFFFF
-    packet = (struct.pack("!BBH", kind, 0, 0xFFFF - total) + mark).ljust(size - header, b"\0")
+    protocol, echo_request, ip_header_bytes = (
+        (socket.IPPROTO_ICMPV6, 128, 40) if ":" in address else (socket.IPPROTO_ICMP, 8, 20)
+    )
+    payload = os.urandom(8)
+    checksum = sum(struct.unpack("!4H", payload), echo_request << 8) % 0xFFFF
+    packet = (struct.pack("!BBH", echo_request, 0, 0xFFFF - checksum) + payload).ljust(size - ip_header_bytes, b"\0")
     target = f"ping of {size} bytes to {address}, from a pod"
     errors: list[str] = []
     with socket.socket(_family(address), socket.SOCK_RAW, protocol) as client:
@@ -184,7 +200,7 @@ def _echo(address: str, size: int) -> bool:
             try:
                 client.send(packet)
                 while time.monotonic() < deadline:  # the peer pings this pod, too
-                    if client.recv(1 << 16)[0 if ":" in address else header :][4:12] == mark:
+                    if client.recv(1 << 16)[0 if ":" in address else ip_header_bytes :][4:12] == payload:
                         # It takes one large packet to learn the MTU of the path.
                         repeated.note(target, errors if size == _SMALL_PACKET else errors[1:])
                         return True

@@ -26,14 +26,17 @@ T = TypeVar("T")
 
 
 def patiently(request: Callable[[], T]) -> T:
-    """A new kubelet restarts the API server. A webhook that fails would fail again."""
+    """Send the request, and repeat it while the API server is unavailable, as it is after the start of a new kubelet.
 
-    def repeats(error: RequestFailed) -> bool:
+    The error of a webhook is not repeated, because the webhook would fail again.
+    """
+
+    def is_transient(error: RequestFailed) -> bool:
         if error.status == 403:  # a new API server knows no roles at first; policies refuse with other words
             return 'is forbidden: User "' in str(error)
         return error.status in (0, 429, 500, 503, 504) and "webhook" not in str(error)
 
-    return wait.result(request, 75, 1, done=lambda _answer: True, repeats=repeats)
+    return wait.result(request, 75, 1, done=lambda _answer: True, repeats=is_transient)
 
 
 class Group:
@@ -66,13 +69,13 @@ class Group:
         return name
 
     def add_config_map(self, data: Document) -> None:
-        """It has the name of the group."""
+        """Create a ConfigMap that has the name of the group."""
         self._create(f"{NAMESPACE}/configmaps", self.name, data=data)
 
     def _create(self, path: str, name: str, **content: Document) -> Document:
-        described = {"metadata": {**self._metadata, "name": name}, **content}
+        manifest = {"metadata": {**self._metadata, "name": name}, **content}
         try:
-            return patiently(lambda: self._api.request("POST", path, described, timeout=35))
+            return patiently(lambda: self._api.request("POST", path, manifest, timeout=35))
         except RequestFailed as error:
             if error.status != 409:  # an attempt without an answer has created it
                 raise
@@ -83,12 +86,12 @@ class Group:
 
     def end(self) -> list[str]:
         """Delete everything, and return the nodes on which a pod did not end in time."""
-        late = []
+        late_nodes = []
         with contextlib.suppress(RequestFailed):  # then Kubernetes does it
             patiently(lambda: self._api.request("DELETE", self._pods, timeout=60))
             if not wait.until(lambda: not any(self.pods()), _END_SECONDS):
-                late = sorted({pod["spec"]["nodeName"] for pod in self.pods()})
+                late_nodes = sorted({pod["spec"]["nodeName"] for pod in self.pods()})
                 self._api.delete(f"{self._pods}&gracePeriodSeconds=0")
             self._api.delete(f"{NAMESPACE}/serviceaccounts/{self.name}")
             self._api.delete(f"{_JOBS}/{self.name}?propagationPolicy=Background")
-        return late
+        return late_nodes

@@ -18,8 +18,8 @@ def record(status: str, problem: Problem) -> Record:
     return {"status": status, **{name: without_secrets(text) for name, text in asdict(problem).items()}}
 
 
-def problem_of(found: Mapping[str, str]) -> Problem:
-    return Problem(**{name: text for name, text in found.items() if name != "status"})
+def problem_of(finding: Mapping[str, str]) -> Problem:
+    return Problem(**{name: text for name, text in finding.items() if name != "status"})
 
 
 def escalate(records: Iterable[Record], codes: Collection[str]) -> list[Record]:
@@ -28,13 +28,15 @@ def escalate(records: Iterable[Record], codes: Collection[str]) -> list[Record]:
 
 
 def sort_out(records: Iterable[Mapping[str, str]], ignored: Collection[str]) -> tuple[list[Problem], list[Problem]]:
-    """Errors and warnings. An error that the user ignores is a warning, and an ignored warning is hidden."""
+    """Return the errors and the warnings. An error that the user ignores is a warning, and an ignored warning is
+    hidden.
+    """
     errors, warnings = [], []
-    for one in records:
-        problem, is_ignored = problem_of(one), {code.lower() for code in ignored} & {"all", one["code"].lower()}
-        if one["status"] == FAIL and not is_ignored:
+    for finding in records:
+        problem, is_ignored = problem_of(finding), {code.lower() for code in ignored} & {"all", finding["code"].lower()}
+        if finding["status"] == FAIL and not is_ignored:
             hint = f"To ignore this check, add {problem.code} to cluster_kubeadm_ignore_preflight_errors."
             errors.append(replace(problem, action=f"{problem.action} {hint}"))
-        elif one["status"] == FAIL or not is_ignored:
+        elif finding["status"] == FAIL or not is_ignored:
             warnings.append(problem)
     return errors, warnings
