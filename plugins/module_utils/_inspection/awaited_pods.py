@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""After a wait without success: the pods that it waited for, with their events and last log lines."""
+"""Explain a wait that has failed: report the pods that it waited for, with their events and last log lines."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _LOG_LINES = 3
 
 
 def of_system(api: KubeApi) -> Iterator[Document]:
-    """The pods of the pod network and the other critical ones. Those on dead nodes explain nothing."""
+    """Yield the critical pods and those of the pod network that are not Ready. Those on dead nodes explain nothing."""
     alive = {node["metadata"]["name"] for node in api.nodes() if components.has_live_kubelet(node)}
     for pod in filter(_is_unready, components.system_pods(api)):
         if "nodeName" not in pod["spec"] or pod["spec"]["nodeName"] in alive:
@@ -32,26 +32,29 @@ def of_system(api: KubeApi) -> Iterator[Document]:
 
 
 def of_network(api: KubeApi, node: str) -> Iterator[Document]:
-    """Without news from its kubelet, all pods of a node count as not Ready. That explains nothing."""
+    """Yield the pods of the pod network on this node that are not Ready.
+
+    Without news from its kubelet, all pods of a node count as not Ready. That explains nothing, so none is yielded.
+    """
     if components.has_live_kubelet(api.find(f"/api/v1/nodes/{node}") or {}):
         yield from (pod for pod in pod_state.on_node(api, node) if pod_state.is_of_network(pod) and _is_unready(pod))
 
 
 def of_namespace(api: KubeApi, namespace: str) -> Iterator[Document]:
-    """These include the pods of failed Jobs, such as the hooks of a chart."""
+    """Yield the pods of this namespace that are not Ready, also those of failed Jobs, such as the hooks of a chart."""
     for pod in api.each(f"/api/v1/namespaces/{namespace}/pods"):
         if not is_ready(pod) and pod["status"].get("phase") != "Succeeded":
             yield pod
 
 
 def of_workloads(api: KubeApi, workloads: Collection[str]) -> Iterator[Document]:
-    """``workloads`` have the form ``kind/namespace/name``."""
+    """Yield the pods that are not Ready of these workloads, which have the form ``kind/namespace/name``."""
     for namespace in sorted({workload.split("/")[1] for workload in workloads}):
         yield from (pod for pod in of_namespace(api, namespace) if _is_unready(pod) and _workload(pod) in workloads)
 
 
 def of_drain(api: KubeApi, node: str, seconds: float) -> Iterator[Document]:
-    """The pods that have outlasted a drain of so many seconds, and those for which their budgets may wait."""
+    """Yield the pods that have outlasted a drain of so many seconds, and those for which their budgets may wait."""
     remaining = [
         pod
         for pod in filter(pod_state.is_evicted_by_drain, pod_state.on_node(api, node))
@@ -79,7 +82,7 @@ def explain(
     connect: Callable[[], KubeApi] = kube_api.local_admin,
     hide: Hide = str,
 ) -> str:
-    """The message of a failed wait. Its pods come first, because its own problems are usually their effects."""
+    """Return the message of a failed wait. Its pods come first, because its own problems are usually their effects."""
     causes: list[Problem] = []
     with contextlib.suppress(RequestFailed):
         api = connect()
@@ -88,19 +91,19 @@ def explain(
 
 
 def report(api: KubeApi, pods: Iterable[Document], hide: Hide = str) -> list[Problem]:
-    """One problem for the pods of a workload that are in the same state. The pod network comes first."""
+    """Return one problem for each group of pods with the same workload and state. The pod network comes first."""
     examples: dict[tuple[str, str], Document] = {}
-    places: dict[tuple[str, str], dict[str, str]] = {}
+    pod_nodes: dict[tuple[str, str], dict[str, str]] = {}
     for pod in pods:
         group = (_workload(pod), _state(pod))
         examples.setdefault(group, pod)
-        places.setdefault(group, {})[pod_state.title(pod)] = pod["spec"].get("nodeName", "no node")
+        pod_nodes.setdefault(group, {})[pod_state.title(pod)] = pod["spec"].get("nodeName", "no node")
     groups = sorted(examples, key=lambda group: _rank(examples[group]))
     problems = []
     for group in groups[:_QUOTED_GROUPS]:
-        _example, *others = (f"{name} on {node}" for name, node in places[group].items())
-        problems.append(_problem(api, examples[group], others, hide))
-    if rest := [name for group in groups[_QUOTED_GROUPS:] for name in places[group]]:
+        _example, *similar_pods = (f"{name} on {node}" for name, node in pod_nodes[group].items())
+        problems.append(_problem(api, examples[group], similar_pods, hide))
+    if rest := [name for group in groups[_QUOTED_GROUPS:] for name in pod_nodes[group]]:
         action = "See `kubectl describe pod` for them."
         problems.append(Problem(CLUSTER, "further awaited pods", some(rest), "none", action, "AwaitedPod"))
     return problems
@@ -118,7 +121,10 @@ def _workload(pod: Document) -> str:
 
 
 def _rank(pod: Document) -> tuple[bool, bool, bool]:
-    """A pod in the host's network does not depend on the pod network, which can depend on it."""
+    """Return a sort key that puts likely causes before their effects.
+
+    A pod in the host's network does not depend on the pod network, which can depend on it.
+    """
     return not pod_state.is_of_network(pod), not pod["spec"].get("hostNetwork"), pod_state.is_active(pod)
 
 
@@ -128,14 +134,14 @@ def _state(pod: Document) -> str:
     return "no eviction" if is_ready(pod) else pod_state.reason(pod)
 
 
-def _problem(api: KubeApi, pod: Document, others: list[str], hide: Hide) -> Problem:
+def _problem(api: KubeApi, pod: Document, similar_pods: list[str], hide: Hide) -> Problem:
     subject, found = f"pod {pod_state.title(pod)}", _state(pod)
     action = "See `kubectl --namespace {namespace} describe pod {name}`.".format(**pod["metadata"])
     if pod_state.is_of_network(pod):
         subject += " of the pod network"
         action = f"Correct this first, because nodes, cluster DNS and other pods depend on it. {action}"
-    if others:
-        action += f" In the same state: {some(others)}."
+    if similar_pods:
+        action += f" In the same state: {some(similar_pods)}."
     # A healthy pod that a budget keeps has nothing to tell.
     if not (is_ready(pod) and pod_state.is_active(pod)):
         found += _evidence(api, pod, hide)

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a wait for Ready nodes is futile, because the pod network cannot start on one of them.
+"""Detect that a wait for Ready nodes is futile, because the pod network cannot start on one of them.
 
 Crashes, failed pulls, and missing ConfigMaps, Secrets or ordinary folders do not count. A healthy network can have
 each of these while it starts.
@@ -40,7 +40,7 @@ class Watch:
         self._first_sightings: dict[str, _Sighting] = {}
 
     def is_blocked(self) -> bool:
-        """Call it in each round of the wait. A short wait causes no request."""
+        """Return whether the wait is futile. Call it in each round of the wait; a short wait causes no request."""
         if not self._nodes or time.monotonic() < self._next_check:
             return False
         self._next_check = time.monotonic() + _INTERVAL_SECONDS
@@ -54,7 +54,7 @@ class Watch:
             return False
 
     def _is_blocked_on(self, api: KubeApi, node: str) -> bool:
-        """Of several such pods, any may be the one that makes the node Ready."""
+        """Return whether none of the node's network pods can start. Any of them may be the one that makes it Ready."""
         verdicts = [
             self._cannot_start(api, pod) for pod in pod_state.on_node(api, node) if pod_state.is_of_network(pod)
         ]

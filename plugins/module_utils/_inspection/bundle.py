@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a support bundle may take from a host, and how it loses its secrets before it leaves the host."""
+"""Collect the files of a support bundle on a host, and remove their secrets before they leave the host."""
 
 from __future__ import annotations
 
@@ -112,7 +112,7 @@ class Scrubber:
     """Removes what looks like a secret, and these passwords in their usual encodings."""
 
     def __init__(self, passwords: Iterable[str] = ()) -> None:
-        forms = {form for one in passwords if one.strip() for form in _forms(one)}
+        forms = {form for password in passwords if password.strip() for form in _encodings(password)}
         self._passwords = sorted(forms, key=len, reverse=True)
 
     def text(self, text: str) -> str:
@@ -124,26 +124,32 @@ class Scrubber:
         return re.sub(r"(sha256:)?[0-9a-f]{64,}", _alias, text)
 
     def document(self, value: Any) -> Any:
-        """The same for decoded JSON, which keeps its structure."""
+        """Return decoded JSON without its secrets, and with its structure."""
         if isinstance(value, list):
-            flags = [isinstance(one, str) and one.startswith("-") and "=" not in one for one in value]
-            secret = {at + 1 for at, one in enumerate(value) if flags[at] and _SECRET_NAME.search(one)}
-            return [MASK if at in secret and not flags[at] else self.document(one) for at, one in enumerate(value)]
+            # In a command line, the argument after a flag such as --password is its value.
+            is_flag = [isinstance(entry, str) and entry.startswith("-") and "=" not in entry for entry in value]
+            after_secret_flag = {
+                index + 1 for index, entry in enumerate(value) if is_flag[index] and _SECRET_NAME.search(entry)
+            }
+            return [
+                MASK if index in after_secret_flag and not is_flag[index] else self.document(entry)
+                for index, entry in enumerate(value)
+            ]
         if not isinstance(value, dict):
             return self.text(value) if isinstance(value, str) else value
         kept: dict[str, Any] = {}
-        for key, one in value.items():
+        for key, child in value.items():
             if key.lower() in ("env", "httpheaders"):
-                named = [each for each in one if isinstance(each, dict)] if isinstance(one, list) else []
-                kept[key] = [{"name": self.document(each.get("name"))} for each in named]
-            elif one and one is not True and _SECRET_NAME.search(str(value.get("name")) if key == "value" else key):
+                named = [entry for entry in child if isinstance(entry, dict)] if isinstance(child, list) else []
+                kept[key] = [{"name": self.document(entry.get("name"))} for entry in named]
+            elif child and child is not True and _SECRET_NAME.search(str(value.get("name")) if key == "value" else key):
                 kept[key] = MASK
             elif key not in _DROPPED:
-                kept[key] = self.document(one)
+                kept[key] = self.document(child)
         return kept
 
 
-def _forms(password: str) -> Iterator[str]:
+def _encodings(password: str) -> Iterator[str]:
     for plain in (password, unquote(password)):
         yield from (plain, quote(plain, safe=""), json.dumps(plain)[1:-1])
         data = plain.encode()
@@ -154,49 +160,67 @@ def _forms(password: str) -> Iterator[str]:
 
 
 def _alias(match: re.Match[str]) -> str:
-    """A certificate key looks like the ID of a container. With an alias, a reader can still follow the container."""
+    """Replace a long hexadecimal number by an alias, unless it is the digest of an image.
+
+    A certificate key looks like the ID of a container. With an alias, a reader can still follow the container.
+    """
     return match[0] if match[1] else MASK + hashlib.sha256(match[0].encode()).hexdigest()[:8]
 
 
-def _encoded(match: re.Match[str]) -> str:
-    """Paths and hexadecimal numbers have fewer capitals than base64, and names in camel case consist of words."""
+def _mask_if_base64(match: re.Match[str]) -> str:
+    """Return the mask if the match looks like base64, and otherwise the match itself.
+
+    Paths and hexadecimal numbers have fewer capitals than base64, and names in camel case consist of words.
+    """
     text = match[1]
     words = sum(map(len, re.findall("[A-Z]?[a-z]{3,}", text)))
     return MASK if sum(map(str.isupper, text)) * 8 > len(text) and words < 0.7 * len(text) else match[0]
 
 
 def _without_base64(lines: Iterable[str]) -> Iterator[str]:
-    """Also finds a key without its first or last line. The end of a wrapped text is too short to be recognized."""
-    wrapped = False
+    """Yield the lines with base64 masked, also that of a key without its first or last line.
+
+    The end of a wrapped text is too short to be recognized, so the line before it decides.
+    """
+    continues_base64 = False
     for line in lines:
-        last = re.split(r"[^A-Za-z0-9+/=]", line[-80:].rstrip())[-1]
-        kept = line.rstrip()[: -len(last)] + MASK if wrapped and last else line
-        mixed = last not in (last.lower(), last.upper())
-        wrapped = (len(last) in (64, 76) and mixed) or bool(re.search(f"-----BEGIN {_KEY}$", line))
+        last_word = re.split(r"[^A-Za-z0-9+/=]", line[-80:].rstrip())[-1]
+        kept = line.rstrip()[: -len(last_word)] + MASK if continues_base64 and last_word else line
+        has_mixed_case = last_word not in (last_word.lower(), last_word.upper())
+        continues_base64 = (len(last_word) in (64, 76) and has_mixed_case) or bool(
+            re.search(f"-----BEGIN {_KEY}$", line)
+        )
         if "-----END " in kept:
             kept = re.sub(rf"[\w+/=]{{1,76}}(?=(?:\\+[rn]| )*-----END {_KEY})", MASK, kept)
-        yield _BASE64.sub(_encoded, kept)
+        yield _BASE64.sub(_mask_if_base64, kept)
 
 
 def _without_blocks(lines: Iterable[str]) -> Iterator[str]:
-    """Hosts have no parser for YAML, so this follows the indentation."""
-    depth, column, secret_name = -1, 0, False
+    """Yield the lines without the values of secret settings, also those that span several lines.
+
+    Hosts have no parser for YAML, so this follows the indentation.
+    """
+    block_indent, entry_column, secret_name = -1, 0, False
     for line in lines:
         indent, named = len(line) - len(line.lstrip()), _NAMED.match(line)
-        begin = len(line) - len(re.sub(r"^\s*(?:- +)*", "", line))
-        if depth >= 0 and (indent > depth or line[indent:][:1] in ("", "#") or line[depth:][:2] == "- "):
-            column = column or (begin if begin > indent else -1)
-            if named and begin == column:  # of an entry of a list, such as a variable
+        text_column = len(line) - len(re.sub(r"^\s*(?:- +)*", "", line))
+        if block_indent >= 0 and (
+            indent > block_indent or line[indent:][:1] in ("", "#") or line[block_indent:][:2] == "- "
+        ):
+            entry_column = entry_column or (text_column if text_column > indent else -1)
+            if named and text_column == entry_column:  # of an entry of a list, such as a variable
                 yield line
             continue
-        found = _SETTING.match(line) or _HIDDEN.search(line) or (re.match(" *value:", line) if secret_name else None)
-        depth, column = begin if found else -1, 0
+        secret_key = (
+            _SETTING.match(line) or _HIDDEN.search(line) or (re.match(" *value:", line) if secret_name else None)
+        )
+        block_indent, entry_column = text_column if secret_key else -1, 0
         secret_name = bool(named and _SECRET_NAME.search(named[1]))
-        yield f"{line[: found.end()]} {MASK}" if found else line
+        yield f"{line[: secret_key.end()]} {MASK}" if secret_key else line
 
 
 class Missing(Exception):
-    """Why a source is not in the bundle."""
+    """A source is not in the bundle, for the reason in the message."""
 
 
 Source = Callable[[], "tuple[str, str]"]
@@ -204,52 +228,54 @@ Source = Callable[[], "tuple[str, str]"]
 
 
 def collect(passwords: Sequence[str], api: bool) -> dict[str, dict[str, str]]:
-    """``files``, and ``notes`` on what is missing or cut, by name. Names of the cluster's objects begin with api/."""
+    """Return the ``files``, and ``notes`` on what is missing or cut, by name. API objects have names below api/."""
     scrubber = Scrubber(passwords)
-    files, notes = gather(_of_host(scrubber), HOST_BYTES, HOST_SECONDS)
+    files, notes = gather(_host_sources(scrubber), HOST_BYTES, HOST_SECONDS)
     if api:
-        objects, more = gather(_of_api(scrubber), API_BYTES, HOST_SECONDS)
-        files, notes = {**files, **objects}, {**notes, **more}
+        objects, api_notes = gather(_of_api(scrubber), API_BYTES, HOST_SECONDS)
+        files, notes = {**files, **objects}, {**notes, **api_notes}
     return {"files": files, "notes": {name: scrubber.text(note) for name, note in notes.items()}}
 
 
-def gather(sources: Iterable[tuple[str, Source]], size: int, seconds: float) -> tuple[dict[str, str], dict[str, str]]:
-    """The texts of the sources that fit into these limits, and the notes."""
+def gather(
+    sources: Iterable[tuple[str, Source]], bytes_left: int, seconds: float
+) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the texts of the sources that fit into these limits, and the notes on what is missing or cut."""
     files, notes, deadline = {}, {}, time.monotonic() + seconds
     for name, source in sources:
         try:
-            with _within(min(SOURCE_SECONDS, deadline - time.monotonic())):
+            with _time_limit(min(SOURCE_SECONDS, deadline - time.monotonic())):
                 text, cut = source()
-            if len(text.encode()) > size:
+            if len(text.encode()) > bytes_left:
                 raise Missing("over the size limit of the host")
             if not text:
                 raise Missing(cut or "empty")
         except (Missing, OSError, RequestFailed) as error:
             notes[name] = f"missing: {getattr(error, 'strerror', None) or error}"
             continue
-        files[name], size = text, size - len(text.encode())
+        files[name], bytes_left = text, bytes_left - len(text.encode())
         if cut:
             notes[name] = f"cut: {cut}"
     return files, notes
 
 
 @contextlib.contextmanager
-def _within(seconds: float) -> Iterator[None]:
+def _time_limit(seconds: float) -> Iterator[None]:
     def expire(*_arguments: object) -> None:
         raise Missing("over the time limit")
 
     if seconds <= 0:
         expire()
-    before = signal.signal(signal.SIGALRM, expire)
+    former_handler = signal.signal(signal.SIGALRM, expire)
     signal.setitimer(signal.ITIMER_REAL, seconds)
     try:
         yield
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, before)
+        signal.signal(signal.SIGALRM, former_handler)
 
 
-def _of_host(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
+def _host_sources(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
     # Administrators move these two folders to other disks, and leave a link.
     kubelet, logs = os.path.realpath(constants.KUBELET), os.path.realpath(constants.POD_LOGS)
     for pattern in (f"{kubelet}/config.yaml", f"{kubelet}/kubeadm-flags.env", *_FILES):
@@ -258,33 +284,35 @@ def _of_host(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
     for name, argv in _COMMANDS.items():
         yield name, partial(read_command, argv, scrubber)
     for pod in _PODS:
-        found = []
+        log_files = []
         # Only the UID of a static pod has no hyphens.
         for path in glob.glob(f"{logs}/kube-system_{pod}-*_{'[0-9a-f]' * 32}/{pod}/*.log"):
             with contextlib.suppress(OSError):  # the kubelet removes old logs
-                found.append((os.lstat(path).st_mtime, path))
-        for name, (_time, path) in zip((pod, f"{pod}.previous"), sorted(found, reverse=True)):
+                log_files.append((os.lstat(path).st_mtime, path))
+        for name, (_time, path) in zip((pod, f"{pod}.previous"), sorted(log_files, reverse=True)):
             yield f"pods/{name}.log", partial(read_log, path, scrubber)
 
 
 def _read(path: str, end: bool) -> bytes:
-    """One byte more than the limit, from the beginning or the end."""
+    """Read at most one byte more than the limit, from the beginning or the end of a regular file."""
     if os.path.realpath(path) != path:
         raise Missing("a link, which is not followed")
     with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
-        found = os.fstat(file.fileno())
-        if not stat.S_ISREG(found.st_mode) or found.st_nlink > 1:
+        status = os.fstat(file.fileno())
+        if not stat.S_ISREG(status.st_mode) or status.st_nlink > 1:
             raise Missing("a hard link, or no regular file")
-        file.seek(max(0, found.st_size - SOURCE_BYTES - 1) if end else 0)
+        file.seek(max(0, status.st_size - SOURCE_BYTES - 1) if end else 0)
         return file.read(SOURCE_BYTES + 1)
 
 
 def _lines(data: bytes, end: bool) -> tuple[str, str]:
-    """Only whole lines, because the rules may not recognize half a secret."""
+    """Return the text, and how it was cut. Only whole lines stay, because the rules may not recognize half a secret."""
     if len(data) <= SOURCE_BYTES:
         return data.decode(errors="replace"), ""
-    whole = data.partition(b"\n")[2] if end else data.rpartition(b"\n")[0]
-    return whole.decode(errors="replace"), f"only the lines in the {'last' if end else 'first'} {SOURCE_BYTES} bytes"
+    whole_lines = data.partition(b"\n")[2] if end else data.rpartition(b"\n")[0]
+    return whole_lines.decode(
+        errors="replace"
+    ), f"only the lines in the {'last' if end else 'first'} {SOURCE_BYTES} bytes"
 
 
 def read_file(path: str, scrubber: Scrubber) -> tuple[str, str]:
@@ -296,7 +324,10 @@ def read_file(path: str, scrubber: Scrubber) -> tuple[str, str]:
 
 
 def read_log(path: str, scrubber: Scrubber) -> tuple[str, str]:
-    """The runtime splits long lines. An API server can write its audit log between the other lines."""
+    """Read the log of a container, join the long lines that the runtime has split, and leave out audit events.
+
+    An API server can write its audit log between the other lines.
+    """
     text, cut = _lines(_read(path, end=True), end=True)
     lines: list[str] = []
     unfinished: dict[str, str] = {}
@@ -334,16 +365,16 @@ def _of_api(scrubber: Scrubber) -> Iterator[tuple[str, Source]]:
     def read(path: str, first: bool) -> tuple[str, str]:
         if not first and not answered:
             raise Missing("the API server does not answer")
-        found = read_list(partial(kube_api.local_admin(5).request, "GET"), path, scrubber)
+        result = read_list(partial(kube_api.local_admin(5).request, "GET"), path, scrubber)
         answered.append(path)
-        return found
+        return result
 
-    for at, (name, path) in enumerate(_LISTS.items()):
-        yield f"api/{name}.json", partial(read, path, at == 0)
+    for index, (name, path) in enumerate(_LISTS.items()):
+        yield f"api/{name}.json", partial(read, path, index == 0)
 
 
 def read_list(get: Callable[[str], dict[str, Any]], path: str, scrubber: Scrubber) -> tuple[str, str]:
-    """A list of the API in pages, as a JSON array. A long list ends in time to keep its first part."""
+    """Read a list of the API in pages, and return it as a JSON array. A long list ends in time to keep its start."""
     items: list[str] = []
     size, token, deadline = 0, "", time.monotonic() + SOURCE_SECONDS * 0.7
     while True:

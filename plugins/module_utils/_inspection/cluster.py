@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the API server of this control plane shows of the cluster. ``plugin_utils/_health`` judges it."""
+"""Observe the cluster through the API server of this control plane. ``plugin_utils/_health`` judges the result."""
 
 from __future__ import annotations
 
@@ -106,29 +106,32 @@ class Cluster:
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
-        """From ``look``. A missing key is an error."""
+        """Build it from the result of ``look``. A missing key is an error."""
         return cls(**{**values, "pods": [components.Pod(**pod) for pod in values["pods"]]})
 
 
 def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
-    """A ``Cluster`` as a dictionary. It changes nothing.
+    """Observe the cluster without changing anything, and return a ``Cluster`` as a dictionary.
 
     Raises:
         RequestFailed: the API server does not answer.
     """
     nodes = {node["metadata"]["name"]: node for node in api.nodes()}
-    up = sorted(name for name, node in nodes.items() if kube_api.is_ready(node))
-    sample = up[:: -(-len(up) // ASKED_KUBELETS) or 1]
+    ready_nodes = sorted(name for name, node in nodes.items() if kube_api.is_ready(node))
+    stride = -(-len(ready_nodes) // ASKED_KUBELETS)  # a division that rounds up
+    sample = ready_nodes[:: stride or 1]
     hooks = [*_webhooks(api)]
     with ThreadPoolExecutor(2 * ASKED_KUBELETS + _NAMESPACES + 1) as pool:
-        admitted = [pool.submit(_admit, api, name) for name in _namespaces(api, hooks)]
+        admissions = [pool.submit(_admit, api, name) for name in _namespaces(api, hooks)]
         leaders = pool.submit(components.without_leader, api)
         kubelets = {name: pool.submit(_ask_kubelet, api, name) for name in sample}
         settings = {name: pool.submit(_settings_of_kubelet, api, name) for name in sample}
-        critical = components.pods(api, {*up}, {name for name in nodes if components.lacks_network(nodes[name])})
-        needed = sorted({name for pod in critical for name in pod.config_maps})
-        stuck, full = stuck_pods.look(api, {name: nodes[name] for name in up})
-        found = Cluster(
+        critical = components.pods(
+            api, {*ready_nodes}, {name for name in nodes if components.lacks_network(nodes[name])}
+        )
+        config_maps = sorted({name for pod in critical for name in pod.config_maps})
+        stuck, full = stuck_pods.look(api, {name: nodes[name] for name in ready_nodes})
+        cluster = Cluster(
             dns_policies=policies_for_dns(api),
             waiting_claims=[*preset_probes.waiting_claims(api)],
             lost_volumes=[*preset_probes.lost_volumes(api)],
@@ -139,24 +142,26 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
             full=full,
             token_keys=_token_keys(api),
             old_apis=_old_apis(api) if before_upgrade else {},
-            conditions={name: wrong for name, node in nodes.items() if (wrong := dict(_conditions(node)))},
+            conditions={
+                name: abnormal for name, node in nodes.items() if (abnormal := dict(_abnormal_conditions(node)))
+            },
             cordoned=sorted(name for name, node in nodes.items() if node["spec"].get("unschedulable")),
             pods=critical,
             missing_config_maps=[
-                name for name in needed if not api.find(f"/api/v1/namespaces/{name.replace('/', '/configmaps/')}")
+                name for name in config_maps if not api.find(f"/api/v1/namespaces/{name.replace('/', '/configmaps/')}")
             ],
-            aggregated=dict(_aggregated(api)),
+            aggregated=dict(_unavailable_aggregated_apis(api)),
             webhooks=[*_without_backend(api, hooks)],
             forbidden=[*permissions.forbidden(api)],
             dns_service=dns_service(api),
-            requests=_requests(api),
-            budgets=[*_budgets(api, {*up})],
-            kubelets={name: one.result() for name, one in kubelets.items()},
-            kubelet_settings={name: one.result() for name, one in settings.items()},
+            requests=_undecided_certificate_requests(api),
+            budgets=[*_exhausted_budgets(api, {*ready_nodes})],
+            kubelets={name: future.result() for name, future in kubelets.items()},
+            kubelet_settings={name: future.result() for name, future in settings.items()},
             without_leader=leaders.result(),
-            pod_error=max(one.result() for one in admitted),
+            pod_error=max(future.result() for future in admissions),
         )
-    return asdict(found)
+    return asdict(cluster)
 
 
 def _published_addresses(network: descriptions.Network, nodes: Mapping[str, Document]) -> dict[str, str]:
@@ -180,22 +185,29 @@ def _old_apis(api: KubeApi) -> dict[str, int]:
 
 
 def deprecated_apis(metrics: str) -> dict[str, int]:
-    """The APIs that clients have used since this server started, each with the minor version that removes it."""
+    """Return the deprecated APIs in use since this server started, each with the minor version that removes it."""
     rows = re.findall(r"(?m)^apiserver_requested_deprecated_apis{(.*)} 1$", metrics)
     return {
-        f"{one['resource']} of {one['group'] or 'core'}/{one['version']}": int(one["removed_release"].split(".")[1])
-        for one in (dict(re.findall(r'(\w+)="([^"]*)"', row)) for row in rows)
-        if one.get("removed_release")
+        f"{labels['resource']} of {labels['group'] or 'core'}/{labels['version']}": int(
+            labels["removed_release"].split(".")[1]
+        )
+        for labels in (dict(re.findall(r'(\w+)="([^"]*)"', row)) for row in rows)
+        if labels.get("removed_release")
     }
 
 
 def dns_service(api: KubeApi) -> str:
-    """What keeps the Ready pods of cluster DNS from getting requests, or empty. Other tools use other names for it."""
+    """Return what keeps the Ready pods of cluster DNS from getting requests, or empty.
+
+    Their Service is found by its port, because other tools use other names for it.
+    """
     if not any(map(kube_api.is_ready, api.get(dns.PODS)["items"])):
         return ""
     services = api.get("/api/v1/namespaces/kube-system/services")["items"]
     names = [
-        one["metadata"]["name"] for one in services if any(port["port"] == 53 for port in one["spec"].get("ports", ()))
+        service["metadata"]["name"]
+        for service in services
+        if any(port["port"] == 53 for port in service["spec"].get("ports", ()))
     ]
     if not names:
         return "none"
@@ -203,7 +215,7 @@ def dns_service(api: KubeApi) -> str:
 
 
 def policies_for_dns(api: KubeApi) -> list[str]:
-    """Those that limit who reaches its pods. A rule for all namespaces does not admit other nodes."""
+    """Return the network policies that limit who reaches cluster DNS. A rule for all namespaces admits no nodes."""
     names = []
     for policy in api.each("/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"):
         selector = disruptions.selector_of(policy["spec"].get("podSelector") or {})
@@ -219,12 +231,14 @@ def without_dns_service(found: str) -> list[Problem]:
     return [Problem(CLUSTER, "Service kube-system/kube-dns", found, expected, action, "ClusterDNS")] if found else []
 
 
-def _conditions(node: Document) -> Iterator[tuple[str, str]]:
-    for one in node["status"].get("conditions") or ():
-        is_problem = one["type"] == "NetworkUnavailable" or one["type"].endswith("Pressure")
-        if one["status"] != "True" if one["type"] == "Ready" else is_problem and one["status"] == "True":
-            yield one["type"], one.get("message", "").rstrip(".")
-    if any(one["key"] == "node.cloudprovider.kubernetes.io/uninitialized" for one in node["spec"].get("taints") or ()):
+def _abnormal_conditions(node: Document) -> Iterator[tuple[str, str]]:
+    for condition in node["status"].get("conditions") or ():
+        kind, is_true = condition["type"], condition["status"] == "True"
+        names_a_fault = kind == "NetworkUnavailable" or kind.endswith("Pressure")
+        if (kind == "Ready" and not is_true) or (names_a_fault and is_true):
+            yield kind, condition.get("message", "").rstrip(".")
+    taints = node["spec"].get("taints") or ()
+    if any(taint["key"] == "node.cloudprovider.kubernetes.io/uninitialized" for taint in taints):
         yield "Uninitialized", "no cloud controller manager has initialised it"
 
 
@@ -246,13 +260,15 @@ def _ask_kubelet(api: KubeApi, node: str) -> str:
 
 def _settings_of_kubelet(api: KubeApi, node: str) -> str:
     with contextlib.suppress(RequestFailed, KeyError):
-        found = api.request("GET", f"/api/v1/nodes/{node}/proxy/configz")["kubeletconfig"]
-        return json.dumps({**found, "staticPodURL": None, "staticPodURLHeader": None})  # they can have a password
+        configuration = api.request("GET", f"/api/v1/nodes/{node}/proxy/configz")["kubeletconfig"]
+        return json.dumps(
+            {**configuration, "staticPodURL": None, "staticPodURLHeader": None}
+        )  # they can have a password
     return ""
 
 
 def _namespaces(api: KubeApi, hooks: Collection[tuple[str, Document]]) -> list[str]:
-    """Namespaces in which a new pod meets each webhook that can reject it."""
+    """Return namespaces in which a new pod meets each webhook that can reject it."""
     selectors = {
         disruptions.selector_of(hook.get("namespaceSelector") or {})
         for _configuration, hook in hooks
@@ -261,12 +277,14 @@ def _namespaces(api: KubeApi, hooks: Collection[tuple[str, Document]]) -> list[s
     names = ["default"]
     for selector in sorted(filter(None, selectors)):
         query = urllib.parse.urlencode({"labelSelector": selector, "fieldSelector": "status.phase=Active"})
-        matching = [one["metadata"]["name"] for one in api.get(f"/api/v1/namespaces?{query}")["items"]]
-        names += [] if {*names} & {*matching} else matching[:1]
+        matching = [namespace["metadata"]["name"] for namespace in api.get(f"/api/v1/namespaces?{query}")["items"]]
+        if not {*names} & {*matching}:
+            names += matching[:1]
     return names[:_NAMESPACES]
 
 
 def _admit(api: KubeApi, namespace: str) -> str:
+    """Return why the API cannot admit a pod in this namespace; empty if it admits or denies it."""
     try:
         api.request("POST", f"/api/v1/namespaces/{namespace}/pods?dryRun=All", _POD, timeout=_WEBHOOK_SECONDS)
     except RequestFailed as error:
@@ -275,11 +293,11 @@ def _admit(api: KubeApi, namespace: str) -> str:
     return ""
 
 
-def _aggregated(api: KubeApi) -> Iterator[tuple[str, str]]:
+def _unavailable_aggregated_apis(api: KubeApi) -> Iterator[tuple[str, str]]:
     for service in api.get("/apis/apiregistration.k8s.io/v1/apiservices")["items"]:
-        for one in service.get("status", {}).get("conditions") or ():
-            if one["type"] == "Available" and one["status"] != "True":
-                yield service["metadata"]["name"], one.get("message") or one.get("reason", "")
+        for condition in service.get("status", {}).get("conditions") or ():
+            if condition["type"] == "Available" and condition["status"] != "True":
+                yield service["metadata"]["name"], condition.get("message") or condition.get("reason", "")
 
 
 def _webhooks(api: KubeApi) -> Iterator[tuple[str, Document]]:
@@ -315,34 +333,31 @@ def _is_for_pods(rule: Document) -> bool:
     return all(values & {*rule.get(key, ())} for key, values in wanted.items())
 
 
-def _requests(api: KubeApi) -> list[str]:
+def _undecided_certificate_requests(api: KubeApi) -> list[str]:
     return sorted(
-        one["metadata"]["name"]
-        for one in api.each("/apis/certificates.k8s.io/v1/certificatesigningrequests")
-        if not one.get("status", {}).get("conditions")
-        and components.seconds_since(one["metadata"]["creationTimestamp"]) > _REQUEST_SECONDS
+        request["metadata"]["name"]
+        for request in api.each("/apis/certificates.k8s.io/v1/certificatesigningrequests")
+        if not request.get("status", {}).get("conditions")
+        and components.seconds_since(request["metadata"]["creationTimestamp"]) > _REQUEST_SECONDS
     )
 
 
-def _budgets(api: KubeApi, up: Collection[str]) -> Iterator[dict[str, Any]]:
-    """``disruptions.blocked`` has those that allow no eviction even if all their pods are Ready."""
+def _exhausted_budgets(api: KubeApi, ready_nodes: Collection[str]) -> Iterator[dict[str, Any]]:
+    """Yield the budgets that allow no eviction now. ``disruptions.blocked`` has those that never allow one."""
     for budget in api.each(disruptions.BUDGETS):
         status = budget.get("status", {})
-        if (
-            status.get("expectedPods")
-            and not status["disruptionsAllowed"]
-            and not disruptions.forbids_evictions(budget)
-        ):
-            places, others, stuck = set(), {}, False
-            for pod in filter(pod_state.is_active, disruptions.pods_of(api, budget)):
-                if kube_api.is_ready(pod):
-                    places.add(pod["spec"]["nodeName"])
-                else:
-                    others[pod["metadata"]["name"]] = pod_state.reason(pod)
-                    stuck = stuck or pod_state.is_stuck(pod)
-            yield {
-                "name": f"{budget['metadata']['namespace']}/{budget['metadata']['name']}",
-                "nodes": sorted(places & {*up}),
-                "others": others,
-                "stuck": stuck,
-            }
+        if not status.get("expectedPods") or status["disruptionsAllowed"] or disruptions.forbids_evictions(budget):
+            continue
+        nodes, unready_pods, stuck = set(), {}, False
+        for pod in filter(pod_state.is_active, disruptions.pods_of(api, budget)):
+            if kube_api.is_ready(pod):
+                nodes.add(pod["spec"]["nodeName"])
+            else:
+                unready_pods[pod["metadata"]["name"]] = pod_state.reason(pod)
+                stuck = stuck or pod_state.is_stuck(pod)
+        yield {
+            "name": f"{budget['metadata']['namespace']}/{budget['metadata']['name']}",
+            "nodes": sorted(nodes & {*ready_nodes}),
+            "others": unready_pods,
+            "stuck": stuck,
+        }

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Leaders, and the pods that every cluster needs. The report and the verification of a run share these checks."""
+"""Check the leaders, and the pods that every cluster needs. The health report and the end of a run share this."""
 
 from __future__ import annotations
 
@@ -61,18 +61,18 @@ class Pod:
 
 
 def seconds_since(moment: str) -> float:
-    """The age of a time of the API."""
+    """Return the seconds since a timestamp of the API."""
     then = datetime.datetime.strptime(moment[:19], "%Y-%m-%dT%H:%M:%S").replace(tzinfo=datetime.timezone.utc)
     return time.time() - then.timestamp()
 
 
 def has_live_kubelet(node: Document) -> bool:
-    """Without news from its kubelet, the condition Ready of a node is Unknown."""
+    """Return whether the node's kubelet reports. Without news from it, the condition Ready is Unknown."""
     return _ready_condition(node).get("status") in ("True", "False")
 
 
 def lacks_network(node: Document) -> bool:
-    """Whether the kubelet reports that its node is not Ready for lack of a pod network."""
+    """Return whether the kubelet reports that its node is not Ready for lack of a pod network."""
     condition = _ready_condition(node)
     return condition.get("status") == "False" and "NetworkReady=false" in condition.get("message", "")
 
@@ -83,7 +83,7 @@ def _ready_condition(subject: Document) -> Document:
 
 
 def system_pods(api: KubeApi) -> Iterator[Document]:
-    """The active pods of the pod network, and those with a critical priority."""
+    """Yield the active pods of the pod network, and those with a critical priority."""
     namespaces = {"kube-system"}
     for daemon_set in api.each("/apis/apps/v1/daemonsets"):
         template = daemon_set["spec"]["template"]
@@ -95,20 +95,20 @@ def system_pods(api: KubeApi) -> Iterator[Document]:
                 yield pod
 
 
-def pods(api: KubeApi, up: Collection[str], without_network: Collection[str] = ()) -> list[Pod]:
-    """The ``system_pods`` without a node or on the Ready ones in ``up``, and the pod network's on nodes without it."""
-    found: list[Pod] = []
+def pods(api: KubeApi, ready_nodes: Collection[str], without_network: Collection[str] = ()) -> list[Pod]:
+    """Describe the ``system_pods`` that have no node or a Ready one, and network pods on nodes without a network."""
+    described: list[Pod] = []
     failing: Counter[bool] = Counter()  # other pods must not use up the quotes of the pod network
     for pod in system_pods(api):
         node, of_network = pod["spec"].get("nodeName", ""), pod_state.is_of_network(pod)
-        if not node or node in up or (of_network and node in without_network):
-            found.append(_describe(api, pod, quote=failing[of_network] < _QUOTED_LOGS))
-            failing[of_network] += bool(found[-1].reason)
-    return found
+        if not node or node in ready_nodes or (of_network and node in without_network):
+            described.append(_describe(api, pod, quote=failing[of_network] < _QUOTED_LOGS))
+            failing[of_network] += bool(described[-1].reason)
+    return described
 
 
 def is_starting(pod: Document, events: list[Document]) -> bool:
-    """Whether a pod that is not Ready has just begun, and shows no fault but a probe that does not pass yet."""
+    """Return whether a pod that is not Ready has just begun, and shows no fault but a probe that does not pass yet."""
     since = _ready_condition(pod).get("lastTransitionTime") or pod["metadata"].get("creationTimestamp")
     if not since or seconds_since(since) > _START_SECONDS:
         return False
@@ -125,13 +125,17 @@ def has_just_crashed(pod: Document) -> bool:
 
 
 def _crashes(pod: Document, state: str) -> list[float]:
-    """The seconds since each crash. The runtime reports 255 for the containers that a reboot has ended."""
-    ends = [status.get(state, {}).get("terminated") or {} for status in pod_state.containers(pod)]
-    return [seconds_since(end["finishedAt"]) for end in ends if end.get("exitCode", 0) % 255 and end["finishedAt"]]
+    """Return the seconds since each crash. The runtime reports 255 for the containers that a reboot has ended."""
+    terminations = [status.get(state, {}).get("terminated") or {} for status in pod_state.containers(pod)]
+    return [
+        seconds_since(termination["finishedAt"])
+        for termination in terminations
+        if termination.get("exitCode", 0) % 255 and termination["finishedAt"]
+    ]
 
 
 def _decisive_line(api: KubeApi, pod: Document) -> str:
-    """The last line of a program that still runs tells nothing, unless it is an error."""
+    """Return the log line that explains the pod's state. Of a program that still runs, only an error tells anything."""
     after_crash = has_just_crashed(pod)
     log = pod_evidence.log(api, pod, after_crash=after_crash)
     is_running = "running" in pod_evidence.failing_container(pod).get("state", {})
@@ -159,9 +163,11 @@ def _describe(api: KubeApi, pod: Document, *, quote: bool) -> Pod:
         log=_decisive_line(api, pod) if reason and quote else "",
         events=pod_evidence.quote_events(api, pod, events),
         starting=bool(reason) and is_starting(pod, events),
-        restarts=sum(one["restartCount"] for one in containers),
+        restarts=sum(container["restartCount"] for container in containers),
         crashed_seconds=min(_crashes(pod, "lastState"), default=None),
-        config_maps=[f"{metadata['namespace']}/{one['name']}" for one in mounted if not one.get("optional")],
+        config_maps=[
+            f"{metadata['namespace']}/{config_map['name']}" for config_map in mounted if not config_map.get("optional")
+        ],
     )
 
 
@@ -174,7 +180,7 @@ def with_log(found: str, log: str) -> str:
 
 
 def not_ready(critical: Iterable[Pod]) -> Iterator[Problem]:
-    """Those of these pods that are not Ready."""
+    """Yield a problem for each of these pods that is not Ready."""
     for pod in critical:
         if pod.reason:
             namespace, _slash, name = pod.name.partition("/")
@@ -184,24 +190,24 @@ def not_ready(critical: Iterable[Pod]) -> Iterator[Problem]:
 
 
 def electing() -> list[str]:
-    """The components that elect a leader. A single control plane can run them without."""
+    """Return the components that elect a leader. A single control plane can run them without."""
     manifests = dict(zip(constants.CONTROL_PLANE_PODS[1:], map(read_text, constants.POD_MANIFESTS[1:])))
     return [name for name, text in manifests.items() if static_pods.flags_of(text or "").get("leader-elect") != "false"]
 
 
 def without_leader(api: KubeApi) -> list[str]:
-    """The components whose lease nobody renews. Those without a lease are left out."""
+    """Return the components whose lease nobody renews. Those without a lease are left out."""
 
     def leases() -> dict[str, Document]:
-        found = {name: api.find(f"{LEASES}/{name}") for name in electing()}
-        return {name: lease["spec"] for name, lease in found.items() if lease}
+        by_name = {name: api.find(f"{LEASES}/{name}") for name in electing()}
+        return {name: lease["spec"] for name, lease in by_name.items() if lease}
 
-    old = {
+    expired = {
         name: lease
         for name, lease in leases().items()
         if not lease.get("holderIdentity") or seconds_since(lease["renewTime"]) > lease["leaseDurationSeconds"]
     }
-    if not old:
+    if not expired:
         return []
     time.sleep(_RENEWAL_SECONDS)  # the clock of this host may be wrong
-    return sorted(name for name, lease in leases().items() if lease == old.get(name))
+    return sorted(name for name, lease in leases().items() if lease == expired.get(name))

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What runs on this host, and what it reaches. ``plugin_utils/_health`` judges it."""
+"""Observe what runs on this host, and what it reaches. ``plugin_utils/_health`` judges the result."""
 
 from __future__ import annotations
 
@@ -90,15 +90,15 @@ class Host:
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Host:
-        """From ``look``. A missing key is an error."""
-        programs = {name: Program(**one) for name, one in values["programs"].items()}
+        """Build it from the result of ``look``. A missing key is an error."""
+        programs = {name: Program(**program) for name, program in values["programs"].items()}
         return cls(
             **{**values, "programs": programs, "pod_network": node_network.NodeNetwork(**values.get("pod_network", {}))}
         )
 
 
 def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> dict[str, Any]:
-    """A ``Host`` as a dictionary.
+    """Observe this host, and return a ``Host`` as a dictionary.
 
     Args:
         run: runs a command.
@@ -111,8 +111,8 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
             servers[path] = kubeconfig.parse(read_text(path) or "").server
     with ThreadPoolExecutor(8) as pool:
         programs = {name: pool.submit(_static_pod, name, timeout) for name in static_pods.NAMES if _manifest(name)}
-        of_kubelet = (constants.KUBELET_CERTIFICATE, constants.SERVICE_MANAGER)
-        if constants.KUBELET_CONF in servers or any(map(os.path.exists, of_kubelet)):
+        kubelet_files = (constants.KUBELET_CERTIFICATE, constants.SERVICE_MANAGER)
+        if constants.KUBELET_CONF in servers or any(map(os.path.exists, kubelet_files)):
             programs["kubelet"] = pool.submit(_kubelet, timeout)
         runtime = (own_node.cri_socket(version) or "").removeprefix("unix://") if "kubelet" in programs else ""
         containerd = pool.submit(_configuration_of_containerd, runtime)
@@ -120,22 +120,22 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
         pod_network = pool.submit(node_network.observe, network.plugins(), timeout)
         served = pool.submit(certificates.served, timeout)
         probed, unprobed = probes.send(timeout)
-        found = {name: one.result() for name, one in programs.items()}
+        states = {name: future.result() for name, future in programs.items()}
     for name, path in (("haproxy", constants.HAPROXY), ("keepalived", constants.KEEPALIVED)):
         if os.path.exists(path):
-            found[name] = _service(name, "" if any(static_pods.processes(name)) else "no process")
+            states[name] = _service(name, "" if any(static_pods.processes(name)) else "no process")
     for name in local_proxy.installed():
         program = os.path.basename(local_proxy.PROGRAM if name == local_proxy.PROXY else local_proxy.SCRIPT)
-        found[name] = _service(name, "" if any(static_pods.processes(program)) else "no process")
+        states[name] = _service(name, "" if any(static_pods.processes(program)) else "no process")
     for name, service in _RUNTIMES.items():
         if runtime.endswith(f"/{name}.sock"):
-            found[service] = _service(service, _listens(runtime, timeout))
-    obstacles = startup.obstacles(found.keys() - {*static_pods.NAMES}, containerd.result())
+            states[service] = _service(service, _socket_error(runtime, timeout))
+    obstacles = startup.obstacles(states.keys() - {*static_pods.NAMES}, containerd.result())
     return asdict(
         Host(
-            programs=found,
+            programs=states,
             servers=servers,
-            served=[one.as_dict() for one in served.result()],
+            served=[expiry.as_dict() for expiry in served.result()],
             reboot=reboot.reasons(run),
             probes=probed,
             unprobed=unprobed,
@@ -144,14 +144,17 @@ def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> 
             unmapped_pods=unmapped.result(),
             pod_network=pod_network.result(),
             without_hairpin=network.without_hairpin(),
-            obstacles=[[one.subject, one.found, one.expected, one.action, one.code] for one in obstacles],
-            next_start=[[*astuple(one)[1:]] for one in next_start.changes(found, containerd.result())],
-            used_up=[[*one] for one in limits.nearly_used_up()],
+            obstacles=[
+                [problem.subject, problem.found, problem.expected, problem.action, problem.code]
+                for problem in obstacles
+            ],
+            next_start=[[*astuple(problem)[1:]] for problem in next_start.changes(states, containerd.result())],
+            used_up=[[*use] for use in limits.nearly_used_up()],
         )
     )
 
 
-def _listens(path: str, timeout: float) -> str:
+def _socket_error(path: str, timeout: float) -> str:
     try:
         with socket.socket(socket.AF_UNIX) as client:
             client.settimeout(timeout)
@@ -169,27 +172,32 @@ def _configuration_of_containerd(runtime: str) -> str:
 
 
 def _cgroup_drivers(text: str) -> list[str]:
-    """From version 3 of its configuration on, which is containerd 2, a current kubelet asks containerd."""
+    """Return containerd's cgroup drivers, or none if the kubelet asks containerd for its driver.
+
+    A current kubelet does so from version 3 of containerd's configuration on, which is containerd 2.
+    """
     values = re.findall(r"(?im)^ *SystemdCgroup = (\w+)", text) if re.search(r"(?m)^version = 2$", text) else []
     return sorted({"systemd" if value == "true" else "cgroupfs" for value in values})
 
 
 def stale_kubeconfigs() -> dict[str, str]:
-    """By path, what is wrong with the kubeconfigs for this cluster in the home folders of users."""
-    found = {}
+    """Return by path what is wrong with the kubeconfigs for this cluster in the home folders of users."""
+    faults = {}
     for path in sorted(path for home in ("/root", "/home/*") for path in glob.glob(f"{home}/.kube/config")):
         # Users own these paths, which can be pipes or devices.
         with contextlib.suppress(OSError, ValueError, x509.MalformedCertificate):
             if not os.path.isfile(path) or os.path.getsize(path) > _LARGEST_KUBECONFIG:
                 continue
-            ours, theirs = (kubeconfig.parse(read_text(one) or "") for one in (constants.ADMIN_CONF, path))
-            if theirs.server != ours.server or not theirs.ca:
+            admin, copy = (kubeconfig.parse(read_text(file) or "") for file in (constants.ADMIN_CONF, path))
+            if copy.server != admin.server or not copy.ca:
                 continue
-            if not any(one.strip() and one.strip() in ours.ca for one in theirs.ca.split("-----BEGIN")):
-                found[path] = "the CA of another cluster"
-            elif theirs.certificate and x509.parse(theirs.certificate).not_after.timestamp() < time.time():
-                found[path] = "an expired certificate"
-    return found
+            if not any(
+                certificate.strip() and certificate.strip() in admin.ca for certificate in copy.ca.split("-----BEGIN")
+            ):
+                faults[path] = "the CA of another cluster"
+            elif copy.certificate and x509.parse(copy.certificate).not_after.timestamp() < time.time():
+                faults[path] = "an expired certificate"
+    return faults
 
 
 def _manifest(pod: str) -> str:
@@ -199,18 +207,20 @@ def _manifest(pod: str) -> str:
 def _static_pod(pod: str, timeout: float) -> Program:
     wanted = dict(text.partition("=")[::2] for text in static_pods.arguments_of(_manifest(pod)))
     # Pods of users can run programs with the same name. The kubelet replaces $(NAME) in arguments.
-    compared = [
+    differences_by_process = [
         sorted(name for name in {*wanted, *flags} if wanted.get(name) != flags.get(name))
         for pid, flags in static_pods.processes(pod)
         if static_pods.is_trusted(pid, pod)
     ]
-    error = _answer(pod, wanted, timeout) if compared else "no process"
-    differences = [name for name in min(compared, key=len, default=[]) if "$(" not in wanted.get(name, "")]
+    error = _health_check_error(pod, wanted, timeout) if differences_by_process else "no process"
+    differences = [
+        name for name in min(differences_by_process, key=len, default=[]) if "$(" not in wanted.get(name, "")
+    ]
     return Program(error, logs.of_static_pod(pod) if error else "", differences, static_pods.ended_seconds(pod))
 
 
-def _answer(pod: str, flags: dict[str, str], timeout: float) -> str:
-    """The error of a static pod's own health check. ``own_node.etcd_state`` asks etcd."""
+def _health_check_error(pod: str, flags: dict[str, str], timeout: float) -> str:
+    """Return the error of a static pod's own health check. ``own_node.etcd_state`` asks etcd."""
     try:
         if pod == "kube-apiserver":
             kube_api.local_admin(timeout).request("GET", "/readyz")
@@ -238,7 +248,7 @@ def _kubelet(timeout: float) -> Program:
 
 
 def _service(unit: str, error: str) -> Program:
-    """A service of systemd. An old error must not seem to be the reason, so only the end of its journal counts."""
+    """Describe a service of systemd. An old error must not seem to be the reason, so only its last lines count."""
     journal = ""
     with contextlib.suppress(OSError, subprocess.SubprocessError):
         state = commands.output("systemctl", "show", "--property=LoadState,ActiveState", unit) if error else ""

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node can use up while it stays Ready. ``machine_checks.check_disks`` has the space on its disks."""
+"""Measure what a node can use up while it stays Ready. ``machine_checks.check_disks`` has the space on its disks."""
 
 from __future__ import annotations
 
@@ -26,36 +26,45 @@ _FOLDERS = ("/", "/run", constants.KUBELET, "/var/lib/containerd", "/var/lib/con
 
 
 def nearly_used_up() -> list[Use]:
-    found: list[Use] = []
-    for kind in KINDS:
+    uses: list[Use] = []
+    for measure in KINDS:
         with contextlib.suppress(OSError, ValueError, LookupError, TypeError):  # this kernel or network lacks it
-            found += (one for one in kind() if one[1] >= NEARLY * one[2] > 0)
-    return found
+            for use in measure():
+                _subject, used, limit, _advice = use
+                if used >= NEARLY * limit > 0:
+                    uses.append(use)
+    return uses
 
 
 def _words(path: str) -> list[str]:
     return (read_text(path) or "").split()
 
 
-def _of_sysctl(subject: str, used: int, name: str) -> Use:
+def _sysctl_use(subject: str, used: int, name: str) -> Use:
     advice = f"Find the program that uses them, or raise the sysctl {name}."
     return subject, used, int(_words(f"/proc/sys/{name.replace('.', '/')}")[0]), advice
 
 
 def _addresses() -> Iterator[Use]:
-    """The plugin host-local keeps one file for each address."""
-    ranges = [{"subnet": one} for one in re.findall(r"SUBNET=(\S+)", read_text("/run/flannel/subnet.env") or "")]
+    """Yield the use of the pod subnets. The plugin host-local keeps one file for each address."""
+    ranges = [{"subnet": subnet} for subnet in re.findall(r"SUBNET=(\S+)", read_text("/run/flannel/subnet.env") or "")]
     for ipam in (plugin.get("ipam", {}) for plugin in network.plugins()):
-        ranges += [one for one in (ipam, *(both[0] for both in ipam.get("ranges", ()))) if "/" in one.get("subnet", "")]
+        candidates = (ipam, *(range_set[0] for range_set in ipam.get("ranges", ())))
+        ranges += [candidate for candidate in candidates if "/" in candidate.get("subnet", "")]
     for folder in glob.glob(f"{_LEASES}/*"):
         leases = [ipaddress.ip_address(name) for name in os.listdir(folder) if re.fullmatch(r"[0-9a-f.:]+", name)]
-        for subnet in (ipaddress.ip_network(one["subnet"], strict=False) for one in ranges):
+        for subnet in (ipaddress.ip_network(address_range["subnet"], strict=False) for address_range in ranges):
             advice = f"Delete the files in {folder} whose addresses no pod of this node has."
-            yield f"pod addresses in {subnet}", sum(one in subnet for one in leases), subnet.num_addresses - 3, advice
+            yield (
+                f"pod addresses in {subnet}",
+                sum(lease in subnet for lease in leases),
+                subnet.num_addresses - 3,
+                advice,
+            )
 
 
 def _file_systems() -> Iterator[Use]:
-    for folder in {os.stat(one).st_dev: one for one in reversed(_FOLDERS) if os.path.isdir(one)}.values():
+    for folder in {os.stat(path).st_dev: path for path in reversed(_FOLDERS) if os.path.isdir(path)}.values():
         disk = os.statvfs(folder)
         yield (
             f"inodes of {folder}",
@@ -75,73 +84,75 @@ def _memory() -> Iterator[Use]:
 
 def _processes() -> Iterator[Use]:
     for name in ("kernel.pid_max", "kernel.threads-max"):
-        yield _of_sysctl("processes and threads", int(_words("/proc/loadavg")[3].partition("/")[2]), name)
+        yield _sysctl_use("processes and threads", int(_words("/proc/loadavg")[3].partition("/")[2]), name)
     groups = ("kubepods*", *(f"system.slice/{name}.service" for name in ("kubelet", "containerd", "crio")))
     for pattern in (f"/sys/fs/cgroup/{version}{group}/pids.max" for version in ("", "pids/") for group in groups):
         for folder in map(os.path.dirname, glob.glob(pattern)):
-            if (most := _words(f"{folder}/pids.max")[0]) != "max":
+            if (limit := _words(f"{folder}/pids.max")[0]) != "max":
                 advice = "Find the pod that starts them, or raise TasksMax of this unit."
                 yield (
                     f"tasks of {os.path.basename(folder)}",
                     int(_words(f"{folder}/pids.current")[0]),
-                    int(most),
+                    int(limit),
                     advice,
                 )
 
 
 def _open_files() -> Iterator[Use]:
-    yield _of_sysctl("open files", int(_words("/proc/sys/fs/file-nr")[0]), "fs.file-max")
+    yield _sysctl_use("open files", int(_words("/proc/sys/fs/file-nr")[0]), "fs.file-max")
     for program in ("kubelet", "containerd", "crio"):
         for pid, _flags in static_pods.processes(program):
-            most = int(re.findall(r"Max open files +(\d+)", read_text(f"/proc/{pid}/limits") or "")[0])
+            limit = int(re.findall(r"Max open files +(\d+)", read_text(f"/proc/{pid}/limits") or "")[0])
             advice = "Restart it, and raise LimitNOFILE of its unit."
-            yield f"open files of {program}", len(os.listdir(f"/proc/{pid}/fd")), most, advice
+            yield f"open files of {program}", len(os.listdir(f"/proc/{pid}/fd")), limit, advice
 
 
 def _inotify() -> Iterator[Use]:
-    """The limits are for each user. The kubelet and the container runtime need those of root."""
+    """Yield root's use of inotify. The limits are for each user, and the kubelet and the runtime run as root."""
     watches = []
     for process in glob.glob("/proc/[0-9]*"):
         with contextlib.suppress(OSError):  # it has ended
-            for number in os.listdir(f"{process}/fd") if os.stat(process).st_uid == 0 else ():
+            for descriptor in os.listdir(f"{process}/fd") if os.stat(process).st_uid == 0 else ():
                 with contextlib.suppress(OSError):
-                    if os.readlink(f"{process}/fd/{number}") == "anon_inode:inotify":
-                        watches.append(_lines(f"{process}/fdinfo/{number}", b"inotify"))
-    yield _of_sysctl("inotify instances of root", len(watches), "fs.inotify.max_user_instances")
-    yield _of_sysctl("inotify watches of root", sum(watches), "fs.inotify.max_user_watches")
+                    if os.readlink(f"{process}/fd/{descriptor}") == "anon_inode:inotify":
+                        watches.append(_count_lines(f"{process}/fdinfo/{descriptor}", b"inotify"))
+    yield _sysctl_use("inotify instances of root", len(watches), "fs.inotify.max_user_instances")
+    yield _sysctl_use("inotify watches of root", sum(watches), "fs.inotify.max_user_watches")
 
 
-def _lines(path: str, start: bytes = b"") -> int:
+def _count_lines(path: str, start: bytes = b"") -> int:
     with open(path, "rb") as file:
         return sum(line.startswith(start) for line in file)
 
 
 def _connections() -> Iterator[Use]:
     used = int(_words("/proc/sys/net/netfilter/nf_conntrack_count")[0])
-    yield _of_sysctl("entries of conntrack", used, "net.netfilter.nf_conntrack_max")
+    yield _sysctl_use("entries of conntrack", used, "net.netfilter.nf_conntrack_max")
 
 
 def _neighbours() -> Iterator[Use]:
     for family, table in (("ipv4", "arp"), ("ipv6", "ndisc")):
         used = int((read_text(f"/proc/net/stat/{table}_cache") or "").splitlines()[1].split()[0], 16)
-        yield _of_sysctl(f"neighbours in the {table} cache", used, f"net.{family}.neigh.default.gc_thresh3")
+        yield _sysctl_use(f"neighbours in the {table} cache", used, f"net.{family}.neigh.default.gc_thresh3")
 
 
 def _mounts() -> Iterator[Use]:
-    yield _of_sysctl("mounts", _lines("/proc/1/mountinfo"), "fs.mount-max")
+    yield _sysctl_use("mounts", _count_lines("/proc/1/mountinfo"), "fs.mount-max")
 
 
 def _namespaces() -> Iterator[Use]:
-    yield _of_sysctl("network namespaces", len(os.listdir("/run/netns")), "user.max_net_namespaces")
+    yield _sysctl_use("network namespaces", len(os.listdir("/run/netns")), "user.max_net_namespaces")
 
 
 def _keys() -> Iterator[Use]:
-    """runc creates a keyring for each container. The first line is that of root."""
-    yield _of_sysctl("kernel keys of root", int(_words("/proc/key-users")[3].split("/")[0]), "kernel.keys.root_maxkeys")
+    """Yield root's use of kernel keys, from the first line of the file. runc creates a keyring for each container."""
+    yield _sysctl_use(
+        "kernel keys of root", int(_words("/proc/key-users")[3].split("/")[0]), "kernel.keys.root_maxkeys"
+    )
 
 
 def _asynchronous_io() -> Iterator[Use]:
-    yield _of_sysctl("requests of asynchronous I/O", int(_words("/proc/sys/fs/aio-nr")[0]), "fs.aio-max-nr")
+    yield _sysctl_use("requests of asynchronous I/O", int(_words("/proc/sys/fs/aio-nr")[0]), "fs.aio-max-nr")
 
 
 KINDS = (

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What would be different after a restart of this node. ``startup`` has what would not start at all."""
+"""Find what would be different after a restart of this node. ``startup`` has what would not start at all."""
 
 from __future__ import annotations
 
@@ -32,15 +32,15 @@ FORMER_CREDENTIALS = "CertificateNotRenewed"
 
 
 def changes(programs: Collection[str], containerd: str) -> list[Problem]:
-    """The problems, without a host. See ``startup.obstacles`` for the arguments."""
-    found = [*_at_boot(), *_static_pods(), *_kube_vip()] if "kubelet" in programs else []
+    """Return the problems, with an empty host. See ``startup.obstacles`` for the arguments."""
+    problems = [*_at_boot(), *_static_pods(), *_kube_vip()] if "kubelet" in programs else []
     for service in sorted(_FILES.keys() & {*programs}):
         with contextlib.suppress(OSError, subprocess.SubprocessError):
-            found += _service(service)
+            problems += _service(service)
     if re.search(r"""(?m)^disabled_plugins = .*[."']cri[."']""", containerd):
-        found_text, action = "cri in disabled_plugins", "No pod runs after its next start. Run site.yml."
-        found.append(Problem("", _FILES["containerd"][0], found_text, "this plugin on", action, "DamagedFile"))
-    return found
+        found, action = "cri in disabled_plugins", "No pod runs after its next start. Run site.yml."
+        problems.append(Problem("", _FILES["containerd"][0], found, "an enabled plugin cri", action, "DamagedFile"))
+    return problems
 
 
 def _unread(program: str, subject: str) -> Problem:
@@ -56,15 +56,15 @@ def _unread_credentials(pod: str, path: str) -> Problem:
 
 def _service(name: str) -> Iterator[Problem]:
     properties = "MainPID,ExecStart,Environment,EnvironmentFiles,DropInPaths"
-    shown = commands.output("systemctl", "show", f"--property={properties}", name)
-    unread = list(_changes_of_service(name, shown))
+    systemctl_output = commands.output("systemctl", "show", f"--property={properties}", name)
+    unread = list(_changes_of_service(name, systemctl_output))
     yield from unread
-    if unread and name == "kubelet" and (obstacle := kubelet_start.obstacle(shown)):
+    if unread and name == "kubelet" and (obstacle := kubelet_start.obstacle(systemctl_output)):
         yield obstacle
 
 
-def _changes_of_service(name: str, shown: str) -> Iterator[Problem]:
-    unit = dict(line.partition("=")[::2] for line in shown.splitlines())
+def _changes_of_service(name: str, systemctl_output: str) -> Iterator[Problem]:
+    unit = dict(line.partition("=")[::2] for line in systemctl_output.splitlines())
     pid = int(unit.get("MainPID", 0))
     running = os.readlink(f"/proc/{pid}/exe")
     for path in re.findall(r"\bpath=(/\S+)", unit.get("ExecStart", "")):
@@ -74,7 +74,7 @@ def _changes_of_service(name: str, shown: str) -> Iterator[Problem]:
             )
         elif running.endswith(" (deleted)"):
             yield _unread(name, path)
-    files = [*_FILES[name], *re.findall(r"(?m)^EnvironmentFiles=(\S+)", shown)]
+    files = [*_FILES[name], *re.findall(r"(?m)^EnvironmentFiles=(\S+)", systemctl_output)]
     # site.yml writes its own drop-in of the kubelet without a restart, with the same meaning as before.
     files += [path for path in unit.get("DropInPaths", "").split() if not path.endswith("/10-kubeadm.conf")]
     for path in (path for pattern in files for path in sorted(glob.glob(pattern))):
@@ -85,11 +85,11 @@ def _changes_of_service(name: str, shown: str) -> Iterator[Problem]:
 def _changed_since_start(path: str, pid: int) -> bool:
     try:
         ticks = int((read_text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()[19])
-        changed = os.stat(path).st_mtime
+        changed_at = os.stat(path).st_mtime
     except (OSError, IndexError):  # the process has ended, or the file is missing
         return False
-    began = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
-    return changed > began + 2
+    started_at = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
+    return changed_at > started_at + 2
 
 
 def _static_pods() -> Iterator[Problem]:
@@ -114,8 +114,8 @@ def _kube_vip() -> Iterator[Problem]:
 
 
 def _at_boot() -> Iterator[Problem]:
-    on = {name: 1 for name in _SYSCTLS if read_text(settings.sysctl_path(name)) == "1\n"}
-    for name, value, path in settings.undone_sysctls(on, sysctls.files()):
+    enabled = {name: 1 for name in _SYSCTLS if read_text(settings.sysctl_path(name)) == "1\n"}
+    for name, value, path in settings.undone_sysctls(enabled, sysctls.files()):
         action = "Pods lose their network after a reboot. Remove it from this file."
         yield Problem("", f"sysctl {name}", f"{value} in {path}", "1, as now", action, "SysctlOverride")
     fstab = re.sub(r"(?m)^.*\bnoauto\b.*$", "", read_text("/etc/fstab") or "")

@@ -41,7 +41,7 @@ class NodeNetwork:
 
 
 def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork:
-    """The plugins are those of the CNI configuration that the container runtime uses."""
+    """Describe the pod network, given the plugins of the CNI configuration that the container runtime uses."""
     network = descriptions.of_plugins([plugin["type"] for plugin in plugins])
     if not network:
         return NodeNetwork()
@@ -52,7 +52,7 @@ def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork
         faults[name_file] = "no such file"
     if network.kubeconfig and json.dumps(network.kubeconfig) in settings:
         faults[network.kubeconfig] = why_refused(network.kubeconfig, timeout)
-    file_faults = {path: why for path, why in faults.items() if why}
+    file_faults = {path: fault for path, fault in faults.items() if fault}
     stale_pods = _stale_pods(timeout) if reservations.are_in_api(plugins) else []
     return NodeNetwork(network.name, tunnels(network, _links()), file_faults, stale_pods)
 
@@ -78,19 +78,22 @@ def _links() -> list[dict[str, Any]]:
 
 
 def tunnels(network: descriptions.Network, links: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Read the ports from the interfaces, because users can change them."""
-    found = set()
+    """Return what the network's tunnels send. The interfaces show the ports, which users can set."""
+    ports = set()
     for link in links:
         name, port = link.get("ifname", ""), link.get("linkinfo", {}).get("info_data", {}).get("port")
         if port and any(fnmatchcase(name, pattern) for pattern in network.interfaces):
-            found.add(f"{port}/udp")
+            ports.add(f"{port}/udp")
         if name == "tunl0" and descriptions.IP_IN_IP in network.ports:
-            found.add(descriptions.IP_IN_IP)
-    return sorted(found)
+            ports.add(descriptions.IP_IN_IP)
+    return sorted(ports)
 
 
 def why_refused(path: str, timeout: float) -> str:
-    """Call the API as the plugin does. An API that does not answer is not the fault of this file."""
+    """Call the API with this kubeconfig, as the plugin does, and return what is wrong with the file, or empty.
+
+    An API that does not answer is not the fault of this file.
+    """
     text = read_text(path)
     if not text:
         return "no such file, or an empty one"

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The patches for kubeadm on this host, without their content, which can have secrets."""
+"""Describe the patches for kubeadm on this host, without their content, which can have secrets."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ def digest(name: str, content: bytes) -> str:
 
 
 def observe() -> dict[str, dict[str, Any]]:
-    """Return the ``digest`` of each, and the names of the flags or of the kubelet's fields that it ``sets``."""
-    found = {}
+    """Return by file name each patch's ``digest``, and the names of the flags or kubelet fields that it ``sets``."""
+    described = {}
     for path in filter(os.path.isfile, glob.glob(f"{patches.FOLDER}/*")):
         name = os.path.basename(path)
         if name != patches.OF_NODE and name.startswith(tuple(patches.TARGETS)):
             names = patches.kubelet_fields(target=name) if name.startswith(patches.KUBELET) else patches.flags(name)
-            found[name] = {"digest": digest(name, Path(path).read_bytes()), "sets": names}
-    return found
+            described[name] = {"digest": digest(name, Path(path).read_bytes()), "sets": names}
+    return described

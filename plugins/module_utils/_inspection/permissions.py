@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Permissions that kubeadm gives. Programs keep their open watches, so that the loss of one shows only later."""
+"""Check the permissions that kubeadm gives. Programs keep their open watches, so that a loss shows only later."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ NEEDS = {
 
 
 def forbidden(api: KubeApi) -> Iterator[str]:
-    """The keys of the needs that are not met. Those for an addon or a ConfigMap that does not exist are left out."""
+    """Yield the keys of the needs that are not met, except those for an add-on or a ConfigMap that does not exist."""
     for key, need in NEEDS.items():
         spec = {"user": need.subject, "groups": need.groups, "resourceAttributes": need.request}
         review = api.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": spec})

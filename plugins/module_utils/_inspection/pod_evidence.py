@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The events and the log of a pod, without secrets. What the API does not give quickly is left out."""
+"""Read the events and the log of a pod, without secrets. What the API does not give quickly is left out."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _PROGRESS = ("Pulling", "Pulled", "Created", "Started")
 
 
 def events(api: KubeApi, pod: Document) -> list[Document]:
-    """The events of a pod, the oldest first."""
+    """Return the events of a pod, the oldest first."""
     metadata = pod["metadata"]
     path = f"/api/v1/namespaces/{metadata['namespace']}/events?fieldSelector=involvedObject.uid%3D{metadata.get('uid')}"
     try:
@@ -38,13 +38,13 @@ def events(api: KubeApi, pod: Document) -> list[Document]:
 
 
 def current_warnings(history: list[Document]) -> list[Document]:
-    """The warnings after which the pod has made no progress."""
+    """Return the warnings after which the pod has made no progress."""
     progress = max((_last_seen(event) for event in history if event.get("reason") in _PROGRESS), default="")
     return [event for event in history if event.get("type") == "Warning" and _last_seen(event) > progress]
 
 
 def quote_events(api: KubeApi, pod: Document, history: list[Document], hide: Hide = str) -> str:
-    """The last different warnings, the newest first. Without a warning, the last event, such as a slow pull."""
+    """Quote the last different warnings, the newest first, or without any the last event, such as a slow pull."""
     warnings = [event for event in history if event.get("type") == "Warning"] or history[-1:]
     messages: dict[str, str] = {}
     for event in reversed(warnings):
@@ -63,7 +63,7 @@ def quote_events(api: KubeApi, pod: Document, history: list[Document], hide: Hid
 
 
 def failing_container(pod: Document) -> Document:
-    """The status of the first container that is not ready, or else of the first one that runs."""
+    """Return the status of the first container that is not ready, or else of the first one that runs."""
     statuses = pod_state.containers(pod)
     unready = [status for status in statuses if not status["ready"]]
     running = [status for status in statuses if "running" in status.get("state", {})]
@@ -71,7 +71,7 @@ def failing_container(pod: Document) -> Document:
 
 
 def log(api: KubeApi, pod: Document, *, after_crash: bool, hide: Hide = str) -> str:
-    """The end of the log of the failing container. After a crash, that of the attempt that has crashed."""
+    """Return the end of the failing container's log; after a crash, that of the attempt that has crashed."""
     container = failing_container(pod)
     if not container:
         return ""
@@ -87,7 +87,7 @@ def log(api: KubeApi, pod: Document, *, after_crash: bool, hide: Hide = str) -> 
 
 
 def one_line(text: str) -> str:
-    """A short, printable quote. It keeps the end, where nested errors have their cause."""
+    """Return the text as a short, printable line. It keeps the end, where nested errors have their cause."""
     line = "".join(filter(str.isprintable, " ".join(text.split())))
     if len(line) <= _LONGEST_QUOTE:
         return line
@@ -103,7 +103,7 @@ def _last_seen(event: Document) -> str:
 
 
 def _scrubber(api: KubeApi, pod: Document) -> Scrubber:
-    """A program can print its password without a word that gives it away, so this also knows the pod's own secrets."""
+    """Return a scrubber that knows the pod's own secrets: a program can print a password without a telling word."""
     spec = pod["spec"]
     containers = [*spec.get("initContainers", ()), *spec.get("containers", ())]
     variables = [variable for container in containers for variable in container.get("env", ())]

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Requests that show whether the network of a cluster works. They need no pod of their own."""
+"""Send requests that show whether the network of a cluster works. They need no pod of their own."""
 
 from __future__ import annotations
 
@@ -24,10 +24,11 @@ WRONG_ANSWER = "the answer"
 _ATTEMPTS = 3  # a packet can get lost, or go to a pod that has just ended
 _PODS = 3
 _DNS_SERVICES = ("kube-dns", "coredns")  # of kubeadm, and of kubespray
+_DNS_RESPONSE_CODES = {2: "SERVFAIL", 3: "NXDOMAIN", 5: "REFUSED"}
 
 
 def as_kubelet(timeout: float) -> kube_api.KubeApi:
-    """The API server that this node's kubelet uses, with its rights.
+    """Return the API server that this node's kubelet uses, with its rights.
 
     Raises:
         RequestFailed, ValueError: its certificate or its kubeconfig cannot be read.
@@ -48,33 +49,43 @@ def send(timeout: float) -> tuple[dict[str, dict[str, str]], str]:
     try:
         api = as_kubelet(timeout)
         # After a short stall of etcd, a load balancer has no server until one has passed two health checks.
-        service, endpoints = wait.result(lambda: _targets(api), timeout, repeats=lambda one: isinstance(one, NoAnswer))
+        service, endpoints = wait.result(
+            lambda: _targets(api), timeout, repeats=lambda failure: isinstance(failure, NoAnswer)
+        )
     except (RequestFailed, ValueError) as error:
         return {}, str(error)
     address, port = service["clusterIP"], service["ports"][0]["port"]
     server, name = cluster_dns(read_text(constants.KUBELET_CONFIGURATION) or "")
-    pods = [one for subset in endpoints.get("subsets") or () for one in subset.get("addresses") or ()][:_PODS]
+    pods = [endpoint for subset in endpoints.get("subsets") or () for endpoint in subset.get("addresses") or ()][:_PODS]
     with ThreadPoolExecutor(_PODS + 3) as pool:
-        asked = {
+        requests = {
             SERVICE: {address: pool.submit(connection, address, port, timeout)},
             DNS: {server: pool.submit(lookup, server, name, timeout)} if server and pods else {},
-            PROXY: {one: pool.submit(connection, *split_endpoint(one), timeout) for one in _server_of_kube_proxy(api)},
+            PROXY: {
+                proxy_server: pool.submit(connection, *split_endpoint(proxy_server), timeout)
+                for proxy_server in _server_of_kube_proxy(api)
+            },
             POD: {
                 f"{pod['ip']} on {pod.get('nodeName')}": pool.submit(connection, pod["ip"], 53, timeout) for pod in pods
             },
         }
-    return {kind: {target: one.result() for target, one in some.items()} for kind, some in asked.items()}, ""
+    return {
+        kind: {target: future.result() for target, future in futures.items()} for kind, futures in requests.items()
+    }, ""
 
 
 def _targets(api: kube_api.KubeApi) -> tuple[Document, Document]:
-    """The specification of the Service of the API, and the endpoints of cluster DNS."""
+    """Return the specification of the Service of the API, and the endpoints of cluster DNS."""
     service = api.get("/api/v1/namespaces/default/services/kubernetes")["spec"]
-    found = (api.find(f"/api/v1/namespaces/kube-system/endpoints/{name}") for name in _DNS_SERVICES)
-    return service, next(filter(None, found), {})
+    candidates = (api.find(f"/api/v1/namespaces/kube-system/endpoints/{name}") for name in _DNS_SERVICES)
+    return service, next(filter(None, candidates), {})
 
 
 def _server_of_kube_proxy(api: kube_api.KubeApi) -> list[str]:
-    """Without it, kube-proxy runs and is Ready, and old Services answer. A kubelet reads only what its pods mount."""
+    """Return the API server in kube-proxy's kubeconfig, if the kubelet may read it: it reads only what its pods mount.
+
+    If that server is gone, kube-proxy still runs and is Ready, and old Services answer.
+    """
     try:
         text = api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["kubeconfig.conf"]
     except (RequestFailed, KeyError):
@@ -83,7 +94,7 @@ def _server_of_kube_proxy(api: kube_api.KubeApi) -> list[str]:
 
 
 def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Problem]:
-    """The failed requests of one kind."""
+    """Yield a problem for each failed request of one kind."""
     for target, error in errors.items():
         if error and kind == SERVICE:
             action = "See the log of kube-proxy on this node, and the host's firewall."
@@ -103,7 +114,7 @@ def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Proble
 
 
 def connection(address: str, port: int, timeout: float) -> str:
-    """Why no TCP connection is possible; empty if it is."""
+    """Return why no TCP connection is possible; empty if it is."""
     errors: list[str] = []
     for _attempt in range(_ATTEMPTS):
         try:
@@ -116,14 +127,14 @@ def connection(address: str, port: int, timeout: float) -> str:
 
 
 def cluster_dns(configuration: str) -> tuple[str, str]:
-    """The name server that the kubelet gives its pods, or empty, and the name of the Service ``kubernetes``."""
+    """Return the name server that the kubelet gives its pods, or empty, and the name of the Service ``kubernetes``."""
     server = re.search(r"^clusterDNS:\s*[-\[] *['\"]?([0-9a-fA-F.:]+)", configuration, re.MULTILINE)
     domain = re.search(r"^clusterDomain: *['\"]?([\w.-]+)", configuration, re.MULTILINE)
     return server[1] if server else "", f"kubernetes.default.svc.{domain[1] if domain else 'cluster.local'}"
 
 
 def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:
-    """Why this server does not resolve the name; empty if it does. The format is that of RFC 1035."""
+    """Return why this server does not resolve the name; empty if it does. The format is that of RFC 1035."""
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.rstrip(".").split("."))
     query = struct.pack("!6H", 1, 0x0100, 1, 0, 0, 0) + labels + struct.pack("!BHH", 0, 1, 1)
     target = f"cluster DNS at {server}"
@@ -141,6 +152,6 @@ def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:
         if not code:
             repeated.note(target, errors)
             return ""
-        errors.append(f"{WRONG_ANSWER} {dict(zip((2, 3, 5), ('SERVFAIL', 'NXDOMAIN', 'REFUSED'))).get(code, code)}")
+        errors.append(f"{WRONG_ANSWER} {_DNS_RESPONSE_CODES.get(code, code)}")
     repeated.forget(target)  # a probe pod asks in several rounds
     return errors[-1]

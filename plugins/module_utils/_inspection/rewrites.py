@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What kubeadm would undo when it writes the static pods, CoreDNS and kube-proxy again.
+"""Find what kubeadm would undo when it writes the static pods, CoreDNS and kube-proxy again.
 
 The installed kubeadm writes them in a dry run. It has the cluster's version, so each difference is a change by hand.
 """
@@ -37,7 +37,7 @@ _VARYING_FOR_ETCD = re.compile(
 
 
 class Change(NamedTuple):
-    """Of one object.
+    """The changes by hand to one object.
 
     Attributes:
         differences: see ``object_diff.differences``.
@@ -53,11 +53,11 @@ class Change(NamedTuple):
 
 
 def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
-    """By the name of a static pod or an add-on. Empty in the middle of an upgrade, where versions differ."""
+    """Return the changes by static pod or add-on. It is empty in the middle of an upgrade, where versions differ."""
     cluster = own_node.cluster_configuration(api)
-    found = components.describe(cluster, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
-    version = versions.find(found["recorded"])
-    if not version or {*found["control_planes"].values(), found["kube_proxy"]} - {"", str(version)}:
+    deployed = components.describe(cluster, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
+    version = versions.find(deployed["recorded"])
+    if not version or {*deployed["control_planes"].values(), deployed["kube_proxy"]} - {"", str(version)}:
         return {}
     try:
         installed = _run("kubeadm", "version", "-o", "short").strip()
@@ -67,7 +67,7 @@ def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
         return {"static pods and add-ons": Change([], {}, {}, f"kubeadm {installed} cannot show those of {version}")}
 
     def compare(name: str) -> Change:
-        files = {file: one for file, one in wanted_patches.items() if file.startswith(TARGETS.get(name, name))}
+        files = {file: content for file, content in wanted_patches.items() if file.startswith(TARGETS.get(name, name))}
         try:
             change = _compare(api, name, cluster, version, {})
             patched = _compare(api, name, cluster, version, files) if files and change.differences else change
@@ -84,59 +84,68 @@ def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
 
 
 def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
-    """``look`` without secrets: ``differences``, ``error``, and the ``patch`` as text if it can be printed."""
+    """Return ``look`` without secrets: ``differences``, ``error``, and the ``patch`` as text if it can be printed."""
     return {
         name: {
-            "differences": one.differences,
-            "error": one.error,
-            "patch": json.dumps(one.patch) if object_diff.is_printable(one.patch) else "",
+            "differences": change.differences,
+            "error": change.error,
+            "patch": json.dumps(change.patch) if object_diff.is_printable(change.patch) else "",
         }
-        for name, one in look(api, wanted_patches).items()
-        if one.differences or one.error
+        for name, change in look(api, wanted_patches).items()
+        if change.differences or change.error
     }
 
 
 def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, files: dict[str, Any]) -> Change:
-    nothing = Change([], {}, files)
+    no_change = Change([], {}, files)
     if name in ADDONS:
         if not (present := api.find(ADDONS[name])):
-            return nothing
-        documents = re.split(r"(?m)^---", _written(name, cluster, version, files))
-        text = [one for one in documents if f"\nkind: {present['kind']}\n" in one].pop()
+            return no_change
+        documents = re.split(r"(?m)^---", _render_with_kubeadm(name, cluster, version, files))
+        text = [document for document in documents if f"\nkind: {present['kind']}\n" in document].pop()
         written = api.request("PUT", f"{ADDONS[name]}?dryRun=All", text, "application/yaml")  # for the defaults
     else:
         manifest = read_text(f"{constants.MANIFESTS}/{name}.yaml")
         if not manifest:
-            return nothing
-        texts = (manifest, cluster_ca.as_in_rotation(_written(name, cluster, version, files)))
+            return no_change
+        texts = (manifest, cluster_ca.as_in_rotation(_render_with_kubeadm(name, cluster, version, files)))
         if len({re.sub(r"(?m)^ +- --initial-cluster(-state)?=.*\n", "", text) for text in texts}) == 1:
-            return nothing
+            return no_change
         # Hosts have no library for YAML.
         convert = ("kubectl", "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json")
-        present, written = (json.loads(_run(*convert, given=text)) for text in texts)
+        present, written = (json.loads(_run(*convert, stdin=text)) for text in texts)
     present, written = map(object_diff.essence, (present, written))
-    ours, theirs = (one["spec"].get("template", one)["spec"]["containers"] for one in (present, written))
+    present_containers, written_containers = (
+        manifest_object["spec"].get("template", manifest_object)["spec"]["containers"]
+        for manifest_object in (present, written)
+    )
     if name == "etcd":
-        _without_history(ours[0], theirs[0])
+        _drop_varying_etcd_fields(present_containers[0], written_containers[0])
     differences = [*object_diff.differences(present, written)]
-    for container in (one for one in ours if one["name"] == name):
-        # A patch with these would keep them at this version.
-        container |= {key: theirs[0][key] for key in (["image"] if name in ADDONS else ["image", "command"])}
+    # A patch with these fields would keep them at this version.
+    versioned_fields = ["image"] if name in ADDONS else ["image", "command"]
+    for container in present_containers:
+        if container["name"] == name:
+            container |= {key: written_containers[0][key] for key in versioned_fields}
     return Change(differences, object_diff.patch(present, written) if differences else {}, files)
 
 
-def _without_history(present: Document, written: Document) -> None:
-    """A join sets other flags than init. And etcd keeps the manifest of an older kubeadm until its image changes."""
+def _drop_varying_etcd_fields(present: Document, written: Document) -> None:
+    """Remove from both containers of etcd what differs without any change by hand.
+
+    A join sets other flags than init. And etcd keeps the manifest of an older kubeadm until its image changes.
+    """
     if "readinessProbe" not in present:
         written.pop("readinessProbe", None)
     for container in (present, written):
-        flags = [word for word in container["command"] if not _VARYING_FOR_ETCD.match(word)]
+        flags = [argument for argument in container["command"] if not _VARYING_FOR_ETCD.match(argument)]
         container |= {"image": "", "ports": [], "command": flags}
         for probe in ("livenessProbe", "readinessProbe", "startupProbe"):
             container.get(probe, {}).pop("httpGet", None)
 
 
-def _written(name: str, cluster: str, version: versions.Version, files: Mapping[str, Any]) -> str:
+def _render_with_kubeadm(name: str, cluster: str, version: versions.Version, files: Mapping[str, Any]) -> str:
+    """Return the manifest that kubeadm would write, with the host's patches and these further ones."""
     with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as folder:
         for path in filter(os.path.isfile, glob.glob(f"{patches.FOLDER}/*")):
             shutil.copy(path, folder)
@@ -150,22 +159,24 @@ def _written(name: str, cluster: str, version: versions.Version, files: Mapping[
             "nodeRegistration": {"name": own_node.identity(), "criSocket": own_node.cri_socket(version)},
             "patches": {"directory": folder},
         }
-        phase = ["etcd", "local"] if name == "etcd" else ["control-plane", name.removeprefix("kube-")]
-        phase = ["addon", name, "--print-manifest"] if name in ADDONS else [*phase, "--dry-run"]
+        if name in ADDONS:
+            phase = ["addon", name, "--print-manifest"]
+        elif name == "etcd":
+            phase = ["etcd", "local", "--dry-run"]
+        else:
+            phase = ["control-plane", name.removeprefix("kube-"), "--dry-run"]
         with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as output:
-            command, given = (
-                ("kubeadm", "init", "phase", *phase, "--config=/dev/stdin"),
-                f"{json.dumps(init)}\n---\n{cluster}",
-            )
-            printed = _run(*command, given=given, KUBEADM_INIT_DRYRUN_DIR=output)
-            return (
-                printed if name in ADDONS else read_text(glob.glob(f"{output}/**/{name}.yaml", recursive=True)[0]) or ""
-            )
+            command = ("kubeadm", "init", "phase", *phase, "--config=/dev/stdin")
+            configuration = f"{json.dumps(init)}\n---\n{cluster}"
+            printed = _run(*command, stdin=configuration, KUBEADM_INIT_DRYRUN_DIR=output)
+            if name in ADDONS:
+                return printed
+            return read_text(glob.glob(f"{output}/**/{name}.yaml", recursive=True)[0]) or ""
 
 
-def _run(program: str, *arguments: str, given: str = "", **environment: str) -> str:
+def _run(program: str, *arguments: str, stdin: str = "", **environment: str) -> str:
     path, variables = find_program(program) or f"/opt/bin/{program}", {**os.environ, **without_proxy(), **environment}
     # pylint: disable-next=ansible-bad-function  # run_command has no timeout
     return subprocess.run(
-        [path, *arguments], input=given, env=variables, capture_output=True, text=True, check=True, timeout=30
+        [path, *arguments], input=stdin, env=variables, capture_output=True, text=True, check=True, timeout=30
     ).stdout

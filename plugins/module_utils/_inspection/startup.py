@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What would keep the programs of this host from starting again. They read their files only when they start."""
+"""Find what would keep the programs of this host from starting again. They read their files only at their start."""
 
 from __future__ import annotations
 
@@ -23,21 +23,21 @@ _PULLED_IN = ("WantedBy", "RequiredBy", "TriggeredBy")
 
 
 def obstacles(services: Collection[str], containerd: str) -> list[Problem]:
-    """The problems, without a host.
+    """Return the problems, with an empty host.
 
     Args:
         services: those of the cluster on this host.
         containerd: its effective configuration, or empty.
     """
-    found = [*_kubelet_files(), *_kubeconfigs(), *_plugins(containerd)]
-    found += (problem for service in sorted(services) for problem in _disabled(service))
+    problems = [*_kubelet_files(), *_kubeconfigs(), *_plugins(containerd)]
+    problems += (problem for service in sorted(services) for problem in _disabled(service))
     if "haproxy" in services:
-        found += _refused(constants.HAPROXY, "haproxy", "-c", "-f", constants.HAPROXY)
+        problems += _refused(constants.HAPROXY, "haproxy", "-c", "-f", constants.HAPROXY)
     if local_proxy.PROXY in services:
-        found += _refused(local_proxy.CONFIGURATION, "haproxy", "-c", "-f", local_proxy.CONFIGURATION)
+        problems += _refused(local_proxy.CONFIGURATION, "haproxy", "-c", "-f", local_proxy.CONFIGURATION)
     if "containerd" in services and not containerd:
-        found += _refused("/etc/containerd/config.toml", runtime_releases.containerd(), "config", "dump")
-    return found
+        problems += _refused("/etc/containerd/config.toml", runtime_releases.containerd(), "config", "dump")
+    return problems
 
 
 def _kubelet_files() -> Iterator[Problem]:
@@ -77,8 +77,8 @@ def _plugins(containerd: str) -> Iterator[Problem]:
 
 def _disabled(service: str) -> Iterator[Problem]:
     with contextlib.suppress(OSError, subprocess.SubprocessError):
-        shown = commands.output("systemctl", "show", f"--property=UnitFileState,{','.join(_PULLED_IN)}", service)
-        unit = dict(line.partition("=")[::2] for line in shown.splitlines())
+        output = commands.output("systemctl", "show", f"--property=UnitFileState,{','.join(_PULLED_IN)}", service)
+        unit = dict(line.partition("=")[::2] for line in output.splitlines())
         state = unit.get("UnitFileState", "")
         if state == "masked" or (state == "disabled" and not any(map(unit.get, _PULLED_IN))):
             action = f"Run `systemctl {'unmask' if state == 'masked' else 'enable'} {service}`."

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with nodes and etcd members. The report, the plans and the waits of a run share this. Pure."""
+"""Decide what is wrong with nodes and etcd members. The report, the plans and the waits of a run share this. Pure."""
 
 from __future__ import annotations
 
@@ -23,20 +23,23 @@ def not_ready(
 
 
 def of_nodes(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[str], *, ready: bool = True) -> list[Problem]:
-    """The nodes with these names have to exist, and with ``ready`` to be Ready."""
-    wrong = (name for name in sorted({*names}) if name not in nodes or (ready and not nodes[name]["ready"]))
-    return [not_ready(name, name, "not Ready" if name in nodes else "no such node") for name in wrong]
+    """Return a problem for each of these names that has no node or, with ``ready``, no Ready one."""
+    failing = (name for name in sorted({*names}) if name not in nodes or (ready and not nodes[name]["ready"]))
+    return [not_ready(name, name, "not Ready" if name in nodes else "no such node") for name in failing]
 
 
 def healthy_voters(members: Iterable[Member]) -> list[str]:
-    return sorted(one.name for one in members if one.healthy and not one.learner)
+    return sorted(member.name for member in members if member.healthy and not member.learner)
 
 
 def of_members(
     members: Collection[Member], names: Iterable[str], repair_of: Callable[[str], str] = lambda _name: _REPAIR
 ) -> list[Problem]:
-    """The members with these names have to be healthy voters."""
-    states = {one.name: "a learner" if one.healthy else f"not healthy ({one.error or 'no answer'})" for one in members}
+    """Return a problem for each of these names that is not a healthy voting member."""
+    states = {
+        member.name: "a learner" if member.healthy else f"not healthy ({member.error or 'no answer'})"
+        for member in members
+    }
     problems = []
     for name in sorted({*names} - {*healthy_voters(members)}):
         host, found = name or CLUSTER, states.get(name, "not healthy")
@@ -46,5 +49,5 @@ def of_members(
 
 
 def spare_voters(members: Collection[Member]) -> int:
-    """How many more may fail; negative without a quorum."""
+    """Return how many more voting members may fail; negative without a quorum."""
     return len(healthy_voters(members)) - quorum(len(membership.voters(members)))

@@ -149,7 +149,7 @@ def test_wait_gives_up_only_if_the_network_can_never_start(clock, states, mount_
 )
 def test_report_tells_a_starting_pod_from_a_broken_one(state, event, starting, quotes_log):
     api = Api(pod(**state), pod("coredns-a"), events=[warning(event)], log="[INFO][9] any line")
-    (described,) = components.pods(api, up=(), without_network=["w1"])
+    (described,) = components.pods(api, ready_nodes=(), without_network=["w1"])
     assert (described.starting, bool(described.log)) == (starting, quotes_log)
     assert event in next(components.not_ready([described])).found
 
