@@ -20,7 +20,10 @@ _ATTEMPTS = 3
 
 
 def save(url: str, path: str, pause: float, **options: Any) -> None:
-    """Raises the last of the ``ERRORS``. The pause grows with each attempt. ``Request.open`` gets the options."""
+    """Download the URL to the path, or raise the last of the ``ERRORS``.
+
+    The pause grows with each attempt. ``Request.open`` gets the options.
+    """
     for attempt in range(1, _ATTEMPTS + 1):
         try:
             answer = Request().open("GET", url, http_agent="ansible-httpget", **options)

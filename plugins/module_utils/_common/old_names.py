@@ -26,25 +26,25 @@ RETURNS = {
 
 
 def warning(subject: str, replacement: str) -> str:
-    """The text for an ordinary warning. Ansible's own deprecations are off in ansible.cfg, and announce a removal."""
+    """Return the text of a warning. Ansible's own deprecations are off in ansible.cfg, and announce a removal."""
     action = "It still works. See docs/compatibility.md."
     return str(Problem(CLUSTER, subject, "a deprecated form", replacement, action, "OldName"))
 
 
 def with_old_keys(module: str, result: Mapping[str, Any]) -> dict[str, Any]:
-    """The result of a module, with its values also under their old names."""
-    found = dict(result)
+    """Return the result of a module, with its values also under their old names."""
+    extended = dict(result)
     for old, current in RETURNS.get(module, {}).items():
-        found = _copied(found, old.split("."), current)
-    return found
+        extended = _copied(extended, old.split("."), current)
+    return extended
 
 
 def _copied(value: Any, path: list[str], current: str) -> Any:
     step, *rest = path
     if isinstance(value, list):
-        return [_copied(one, rest, current) for one in value]
+        return [_copied(child, rest, current) for child in value]
     if not isinstance(value, Mapping):
         return value
     if not rest:
         return {**value, step: value[current]} if current in value else value
-    return {name: _copied(one, rest, current) if step in (name, "*") else one for name, one in value.items()}
+    return {name: _copied(child, rest, current) if step in (name, "*") else child for name, child in value.items()}

@@ -25,7 +25,7 @@ def note(target: str, errors: Sequence[str]) -> None:
 
 
 def note_request(failures: Sequence[RequestFailed]) -> None:
-    """The same for an HTTPS request, whose error names the target."""
+    """Record that an HTTPS request has succeeded after these failures, which name the target."""
     if failures:
         note(failures[0].request or "a request", [failures[0].reason])
 
@@ -57,7 +57,7 @@ def request(is_answer: Callable[[RequestFailed], bool] = _is_about_existence) ->
 
 
 def noted() -> list[list[str]]:
-    """Each target with its first error, in the order of their success."""
+    """Return each target with its first error, in the order of their success."""
     return [
         [without_secrets(target), " ".join(without_secrets(error).split())[:_LONGEST_ERROR]]
         for target, error in _first_errors.items()

@@ -26,7 +26,7 @@ from .files import read_text, write_atomic
 
 
 def read() -> dict[str, Any]:
-    """The record; empty without one."""
+    """Return the record; empty without one."""
     try:
         return dict(json.loads(read_text(constants.RESTORE_RECORD) or "{}"))
     except (ValueError, TypeError, PermissionError):

@@ -17,29 +17,29 @@ _NAME = re.compile(r"(?P<id>\w+)-(?P<time>\d{8}T\d{6}Z)-(?:v(?P<version>[\d.]+)|
 
 
 def path_of(cluster_id: str, time: str, version: versions.Version | None, *, encrypted: bool) -> str:
-    """Return the path of a new one. In the middle of an upgrade, the cluster has no single version."""
+    """Return the path of a new snapshot. In the middle of an upgrade, the cluster has no single version."""
     label = f"v{version}" if version else "continued"
     return f"{constants.SNAPSHOTS}/{cluster_id}-{time}-{label}{ENCRYPTED if encrypted else '.db'}"
 
 
 def stored() -> list[str]:
-    """Return those on this host, the oldest first."""
+    """Return the paths of the snapshots on this host, the oldest first."""
     return sorted(filter(time_of, glob.glob(f"{constants.SNAPSHOTS}/*")), key=time_of)
 
 
 def time_of(path: str) -> str:
-    """Return when it was taken, or an empty text for another file."""
+    """Return when the snapshot was taken, or an empty text for another file."""
     name = _NAME.fullmatch(os.path.basename(path))
     return name["time"] if name else ""
 
 
 def cluster_id_of(path: str) -> str:
-    """Return the ID that its cluster had, or an empty text for another file."""
+    """Return the ID that the snapshot's cluster had, or an empty text for another file."""
     name = _NAME.fullmatch(os.path.basename(path))
     return name["id"] if name else ""
 
 
 def version_of(path: str, cluster_id: str) -> versions.Version | None:
-    """Return the version to which it brings this cluster back."""
+    """Return the version to which the snapshot brings this cluster back."""
     name = _NAME.fullmatch(os.path.basename(path))
     return versions.find(name["version"]) if name and name["id"] == cluster_id else None

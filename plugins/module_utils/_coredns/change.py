@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gives CoreDNS the settings of the inventory. One that has left the inventory gets its former value back."""
+"""Give CoreDNS the settings of the inventory. One that has left the inventory gets its former value back."""
 
 from __future__ import annotations
 
@@ -32,11 +32,13 @@ def obstacle(wanted: Mapping[str, str], present: Mapping[str, str]) -> Problem |
 
 
 def diffs(changes: settings.Settings, present: settings.Settings) -> list[dict[str, str]]:
-    found = []
+    differences = []
     for name, value in changes.items():
         before, after = settings.shown(name, present.get(name)), settings.shown(name, value)
-        found.append(difference(f"CoreDNS {name}", f"{before}\n", f"{after}{', changed' if after == before else ''}\n"))
-    return found
+        differences.append(
+            difference(f"CoreDNS {name}", f"{before}\n", f"{after}{', changed' if after == before else ''}\n")
+        )
+    return differences
 
 
 class Change:

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads and changes the forwarders and single zones of a Corefile. The rest of its text stays. Pure."""
+"""Read and change the forwarders and single zones of a Corefile. The rest of its text stays. Pure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def _tokens(text: str) -> Iterator[re.Match[str]]:
 
 
 def words(text: str) -> list[str]:
-    """When kubeadm migrates a Corefile, it drops comments and needless quotes, and changes the indentation."""
+    """Return the tokens that matter. When kubeadm migrates a Corefile, it changes comments, quotes and indentation."""
     return [token[0].strip('"') for token in _tokens(text)]
 
 
@@ -59,7 +59,7 @@ def _zone(key: str) -> str:
 
 
 def is_body(text: str) -> bool:
-    """Whether a text stays inside the braces that are put around it."""
+    """Return whether a text stays inside the braces that are put around it."""
     whole = f"zone {{\n{text}\n}}"
     has_open_quote = any(token[0].startswith('"') and not token[0][1:].endswith('"') for token in _tokens(text))
     return not has_open_quote and [block.whole for block in blocks(whole)] == [slice(0, len(whole))]
@@ -75,7 +75,7 @@ def zones(text: str) -> dict[str, str]:
 
 
 def with_zone(text: str, zone: str, body: str | None) -> str:
-    """None removes the zone."""
+    """Return the Corefile with this body for the zone, or without the zone if the body is None."""
     new = "" if body is None else f"{zone}:53 {{\n{textwrap.indent(body.strip(), '    ')}\n}}\n"
     for block in blocks(text):
         if block.zones == (zone,):

@@ -20,7 +20,7 @@ CONFIG_MAP, DEPLOYMENT = f"{constants.CONFIG_MAPS}/coredns", kept_changes.ADDONS
 
 @dataclass(frozen=True)
 class Installed:
-    """``original`` has the former value of each setting that an inventory has named."""
+    """The objects of CoreDNS. ``original`` has the former value of each setting that an inventory has named."""
 
     config_map: Document
     deployment: Document
@@ -47,13 +47,13 @@ def read(api: KubeApi) -> Installed | None:
 def observe(api: KubeApi) -> dict[str, Any]:
     """Return ``present``, ``original`` and ``unfinished``, or an ``error``. Zones of others are without their text."""
     try:
-        found = read(api)
+        coredns = read(api)
     except RequestFailed as error:
         return {"error": error.reason}
-    if found is None:
+    if coredns is None:
         return {}
-    present = found.present
-    for name in present.keys() - found.original.keys():
+    present = coredns.present
+    for name in present.keys() - coredns.original.keys():
         present[name] = settings.shown(name, present[name])
-    original = {name: settings.shown(name, value) for name, value in found.original.items()}
-    return {"present": present, "original": original, "unfinished": found.is_unfinished}
+    original = {name: settings.shown(name, value) for name, value in coredns.original.items()}
+    return {"present": present, "original": original, "unfinished": coredns.is_unfinished}

@@ -22,16 +22,16 @@ Settings = Mapping[str, Optional[str]]
 """None stands for a setting that does not exist."""
 
 
-def of_variable(given: Mapping[str, Any]) -> dict[str, str]:
-    found = _of_resources(given.get("resources") or {})
-    if given.get(FORWARDERS):
-        found[FORWARDERS] = " ".join(dict.fromkeys(given[FORWARDERS]))
-    if given.get(REPLICAS):
-        found[REPLICAS] = str(given[REPLICAS])
-    for zone, content in (given.get("zones") or {}).items():
+def of_variable(variable: Mapping[str, Any]) -> dict[str, str]:
+    settings = _of_resources(variable.get("resources") or {})
+    if variable.get(FORWARDERS):
+        settings[FORWARDERS] = " ".join(dict.fromkeys(variable[FORWARDERS]))
+    if variable.get(REPLICAS):
+        settings[REPLICAS] = str(variable[REPLICAS])
+    for zone, content in (variable.get("zones") or {}).items():
         is_body = isinstance(content, str)
-        found[ZONES + zone] = content if is_body else f"errors\ncache 30\nloop\nforward . {' '.join(content)}"
-    return found
+        settings[ZONES + zone] = content if is_body else f"errors\ncache 30\nloop\nforward . {' '.join(content)}"
+    return settings
 
 
 def as_variable(settings: Mapping[str, str]) -> dict[str, Any]:
@@ -48,17 +48,17 @@ def as_variable(settings: Mapping[str, str]) -> dict[str, Any]:
 
 
 def of_cluster(text: str, deployment: Document) -> dict[str, str]:
-    found = _of_resources(container(deployment["spec"]["template"]["spec"]).get("resources") or {})
-    found[REPLICAS] = str(deployment["spec"]["replicas"])
+    settings = _of_resources(container(deployment["spec"]["template"]["spec"]).get("resources") or {})
+    settings[REPLICAS] = str(deployment["spec"]["replicas"])
     if addresses := corefile.forwarders(text):
-        found[FORWARDERS] = " ".join(addresses)
-    return found | {ZONES + zone: body for zone, body in corefile.zones(text).items()}
+        settings[FORWARDERS] = " ".join(addresses)
+    return settings | {ZONES + zone: body for zone, body in corefile.zones(text).items()}
 
 
 def container(spec: Document) -> Document:
-    """Return that of CoreDNS in the spec of a pod."""
+    """Return the container of CoreDNS in the spec of a pod."""
     containers: list[Document] = spec["containers"]
-    return next((found for found in containers if found["name"] == "coredns"), containers[0])
+    return next((candidate for candidate in containers if candidate["name"] == "coredns"), containers[0])
 
 
 def differing(wanted: Settings, present: Settings) -> dict[str, str | None]:
@@ -74,23 +74,23 @@ def changed_corefile(text: str, changes: Settings) -> str:
 
 
 def resources(settings: Settings) -> Document:
-    """Return them as a container has them."""
-    found = {kind: _below(f"{RESOURCES}{kind}.", settings) for kind in ("requests", "limits")}
-    return {kind: amounts for kind, amounts in found.items() if amounts}
+    """Return the settings for resources in the form in which a container has them."""
+    by_kind = {kind: _below(f"{RESOURCES}{kind}.", settings) for kind in ("requests", "limits")}
+    return {kind: amounts for kind, amounts in by_kind.items() if amounts}
 
 
 def shown(name: str, value: str | None) -> str:
-    """The plugins of a zone can have a password."""
+    """Return a value as it may be printed. The plugins of a zone can have a password."""
     if value is None:
         return "none"
     return "a server block" if name.startswith(ZONES) else value
 
 
-def _of_resources(given: Mapping[str, Any]) -> dict[str, str]:
+def _of_resources(requirements: Mapping[str, Any]) -> dict[str, str]:
     return {
         f"{RESOURCES}{kind}.{name}": str(amount)
         for kind in ("requests", "limits")
-        for name, amount in (given.get(kind) or {}).items()
+        for name, amount in (requirements.get(kind) or {}).items()
     }
 
 

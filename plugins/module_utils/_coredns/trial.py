@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tries new settings in a pod that gets no queries. CoreDNS has no command that checks a Corefile."""
+"""Try new settings in a pod that gets no queries. CoreDNS has no command that checks a Corefile."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def expect_start(api: KubeApi, config_map: Document, spec: Document, own_node: s
     def pod() -> Document:
         return temporary.patiently(lambda: next(group.pods(), {"metadata": {}, "status": {"phase": "Failed"}}))
 
-    def is_decided(found: Document) -> bool:
-        return is_ready(found) or not pods.is_active(found)
+    def is_decided(trial_pod: Document) -> bool:
+        return is_ready(trial_pod) or not pods.is_active(trial_pod)
 
     try:
         serving = dns.describe(api.get(dns.PODS)["items"], api.nodes())["ready"]
@@ -37,7 +37,7 @@ def expect_start(api: KubeApi, config_map: Document, spec: Document, own_node: s
         node = own_node if own_node in serving or not serving else serving[0]
         group.start(0, node, spec)
         wait.result(pod, seconds, 1, done=is_decided)
-        last = wait.result(pod, _STEADY_SECONDS, 1, done=lambda found: not is_ready(found))
+        last = wait.result(pod, _STEADY_SECONDS, 1, done=lambda trial_pod: not is_ready(trial_pod))
     except RequestFailed as error:
         raise _refusal(f"no pod to try them ({error.reason})") from None
     finally:
@@ -60,9 +60,9 @@ def _for_trial(spec: Document, config_map: str) -> Document:
 
 def _cause(pod: Document) -> str:
     for container in pods.containers(pod):
-        if end := container["state"].get("terminated"):
-            lines = end.get("message", "").strip().splitlines()
-            return ": ".join([end.get("reason", "ended"), *lines[-1:]])
+        if terminated := container["state"].get("terminated"):
+            lines = terminated.get("message", "").strip().splitlines()
+            return ": ".join([terminated.get("reason", "ended"), *lines[-1:]])
     return str(pod["status"].get("message") or pods.reason(pod))
 
 

@@ -14,25 +14,27 @@ _RESTART_SECONDS = 90.0
 
 
 def is_full(cluster: EtcdCluster) -> bool:
-    return any(NOSPACE in one.error for one in cluster.members())
+    return any(NOSPACE in member.error for member in cluster.members())
 
 
 def let_others_go_first(cluster: EtcdCluster, name: str) -> None:
-    """Without the lock, hosts that run in parallel raise their quotas in the order of the members' names.
+    """Wait until the members with earlier names have a higher quota. This orders the hosts while etcd grants no lock.
 
     The wait has a limit, because the run may leave hosts out.
     """
     members = cluster.members()
-    own = max((cluster.quota(one) for one in members if one.name == name), default=0)
-    earlier = [one for one in members if one.name < name]
-    wait.until(lambda: all(cluster.quota(one) > own for one in earlier), _RESTART_SECONDS * len(earlier), pause=1.0)
+    own_quota = max((cluster.quota(member) for member in members if member.name == name), default=0)
+    earlier = [member for member in members if member.name < name]
+    wait.until(
+        lambda: all(cluster.quota(member) > own_quota for member in earlier), _RESTART_SECONDS * len(earlier), pause=1.0
+    )
 
 
 def disarm_if_raised(cluster: EtcdCluster, name: str) -> None:
     """End the alarm if all running members have the new quota of this one, and their files fit into it."""
-    members = [one for one in despite_alarm(cluster.members()) if one.healthy]
-    quotas = {one.name: cluster.quota(one) for one in members}
-    if all(one.file_bytes < quotas.get(name, 0) <= quotas[one.name] for one in members):
+    members = [member for member in despite_alarm(cluster.members()) if member.healthy]
+    quotas = {member.name: cluster.quota(member) for member in members}
+    if all(member.file_bytes < quotas.get(name, 0) <= quotas[member.name] for member in members):
         disarm(cluster)
 
 

@@ -39,7 +39,7 @@ class Rule(NamedTuple):
 
 
 def look(run: Runner, request: Request, owned: Collection[str], *, closes: bool) -> Edit:
-    """The changes of firewalld. While it is stopped, it only loses rules, and only if the caller ``closes``.
+    """Return the changes of firewalld. While it is stopped, it only loses rules, and only if the caller ``closes``.
 
     Args:
         run: runs a command.
@@ -65,7 +65,7 @@ def look(run: Runner, request: Request, owned: Collection[str], *, closes: bool)
 
 
 def parse(listing: str) -> Zones:
-    """The settings of each zone, from the output of ``--list-all-zones``."""
+    """Return the settings of each zone, from the output of ``--list-all-zones``."""
     zones: dict[str, dict[str, list[str]]] = {}
     settings: dict[str, list[str]] = {}
     for line in filter(str.strip, listing.splitlines()):
@@ -78,11 +78,11 @@ def parse(listing: str) -> Zones:
 
 
 def edit(scopes: Mapping[str, Zones], default: str, request: Request, owned: Collection[str]) -> Edit:
-    """The changes that open what a request asks for, and close the other owned rules."""
+    """Return the changes that open what a request asks for, and close the other owned rules."""
     present = _present(scopes)
     before = _read(owned) & present
-    users = present - before
-    bound = {(rule.kind, rule.value): rule.zone for rule in users if rule.kind in _BINDINGS}
+    user_rules = present - before
+    bound = {(rule.kind, rule.value): rule.zone for rule in user_rules if rule.kind in _BINDINGS}
     wanted = {
         Rule(scope, zone, kind, value)
         for zone, kind, value in _wanted(scopes, default, request)
@@ -90,7 +90,7 @@ def edit(scopes: Mapping[str, Zones], default: str, request: Request, owned: Col
         if bound.get((kind, value), zone) == zone
     }
     # The runtime rule for a permanent rule of the user is the user's, too.
-    after = {rule for rule in wanted - users if rule._replace(scope=PERMANENT) not in users}
+    after = {rule for rule in wanted - user_rules if rule._replace(scope=PERMANENT) not in user_rules}
     commands = [
         [_ONLINE, *(["--permanent"] if scope == PERMANENT else []), *options]
         for scope, options in (*_options("remove", before - wanted), *_options("add", wanted - present))
@@ -99,7 +99,7 @@ def edit(scopes: Mapping[str, Zones], default: str, request: Request, owned: Col
 
 
 def _wanted(scopes: Mapping[str, Zones], default: str, request: Request) -> Iterator[tuple[str, str, str]]:
-    """The zone, kind and value of each rule."""
+    """Yield the zone, kind and value of each rule."""
     for subnet in request.subnets:
         yield _TRUSTED, "source", subnet
     zones = _zones_of_hosts(scopes, default, request)
@@ -115,79 +115,88 @@ def _wanted(scopes: Mapping[str, Zones], default: str, request: Request) -> Iter
 
 def _openings(request: Request) -> list[tuple[str, str]]:
     protocols = [*request.protocols, *(["vrrp"] if request.vrrp_peers else [])]
-    return [*(("port", one) for one in _single(request.all_ports)), *(("protocol", one) for one in protocols)]
+    return [
+        *(("port", value) for value in _single_ports(request.all_ports)),
+        *(("protocol", value) for value in protocols),
+    ]
 
 
 def _zones_of_hosts(scopes: Mapping[str, Zones], default: str, request: Request) -> list[str]:
-    """The zones in which the packets of other hosts arrive. A zone for the host's network has precedence."""
+    """Return the zones in which the packets of other hosts arrive. A zone for the host's network has precedence."""
     zones = [pair for scope in (RUNTIME, PERMANENT) for pair in sorted(scopes[scope].items())]
-    found = [name for name, zone in zones if any(_has(one, request.address) for one in zone.get("sources", ()))]
+    names = [
+        name for name, zone in zones if any(_contains(source, request.address) for source in zone.get("sources", ()))
+    ]
     for interface in request.interfaces or [""]:
         if not any(interface in zone.get("interfaces", ()) for zone in scopes[RUNTIME].values()):
-            found.append(default)
-        found += [name for name, zone in zones if interface in zone.get("interfaces", ())]
-    return [name for name in dict.fromkeys(found) if all(name in scope for scope in scopes.values())]
+            names.append(default)
+        names += [name for name, zone in zones if interface in zone.get("interfaces", ())]
+    return [name for name in dict.fromkeys(names) if all(name in scope for scope in scopes.values())]
 
 
-def _has(source: str, address: str) -> bool:
+def _contains(source: str, address: str) -> bool:
     with contextlib.suppress(ValueError):  # a MAC address, or a set
         return ipaddress.ip_address(address) in ipaddress.ip_network(source, strict=False)
     return False
 
 
 def _present(scopes: Mapping[str, Zones]) -> set[Rule]:
-    found = set()
+    rules = set()
     for scope, zones in scopes.items():
         for name, zone in zones.items():
             values = {kind: zone.get(f"{kind}s", []) for kind in (*_BINDINGS, "protocol")}
             values |= {
-                "port": _single(zone.get("ports", ())),
+                "port": _single_ports(zone.get("ports", ())),
                 "forward": [""] if zone.get("forward") == ["yes"] else [],
             }
-            found |= {Rule(scope, name, kind, value) for kind, each in values.items() for value in each}
-    return found
+            rules |= {Rule(scope, name, kind, value) for kind, kind_values in values.items() for value in kind_values}
+    return rules
 
 
-def _single(ports: Iterable[str]) -> list[str]:
-    """Each port of these ports and ranges."""
-    found = []
+def _single_ports(ports: Iterable[str]) -> list[str]:
+    """Return each port of these ports and ranges."""
+    single_ports = []
     for text in ports:
         numbers, _slash, protocol = text.partition("/")
         first, _dash, last = numbers.partition("-")
         if first.isdigit():  # firewalld also accepts the names of /etc/services
-            found += [f"{port}/{protocol}" for port in range(int(first), int(last or first) + 1)]
-    return found
+            single_ports += [f"{port}/{protocol}" for port in range(int(first), int(last or first) + 1)]
+    return single_ports
 
 
 def _ranges(ports: Iterable[str]) -> Iterator[str]:
-    """The reverse of ``_single``."""
+    """Yield these ports with consecutive ones merged into ranges. This is the reverse of ``_single_ports``."""
     ordered = sorted((protocol, int(port)) for port, protocol in (text.split("/") for text in ports))
-    for (protocol, _offset), same in itertools.groupby(enumerate(ordered), lambda one: (one[1][0], one[1][1] - one[0])):
-        first, *others = (port for _index, (_protocol, port) in same)
-        yield f"{first}-{others[-1]}/{protocol}" if others else f"{first}/{protocol}"
+    # Consecutive ports have the same distance from their index.
+    entries = ((protocol, port - index, port) for index, (protocol, port) in enumerate(ordered))
+    for (protocol, _distance), group in itertools.groupby(entries, lambda entry: entry[:2]):
+        first, *later = (port for _protocol, _offset, port in group)
+        yield f"{first}-{later[-1]}/{protocol}" if later else f"{first}/{protocol}"
 
 
 def _grouped(rules: Iterable[Rule]) -> Iterator[tuple[str, str, str, list[str]]]:
-    for (scope, zone, kind), same in itertools.groupby(sorted(rules), lambda rule: rule[:3]):
-        values = [rule.value for rule in same]
+    for (scope, zone, kind), group in itertools.groupby(sorted(rules), lambda rule: rule[:3]):
+        values = [rule.value for rule in group]
         yield scope, zone, kind, [*_ranges(values)] if kind == "port" else values
 
 
 def _options(verb: str, rules: Iterable[Rule]) -> Iterator[tuple[str, list[str]]]:
-    """The scope and the options of each command."""
+    """Yield the scope and the options of each command."""
     for scope, zone, kind, values in _grouped(rules):
         yield scope, [f"--zone={zone}", *(f"--{verb}-{kind}={value}".rstrip("=") for value in values)]
 
 
 def _lines(rules: Iterable[Rule]) -> list[str]:
-    return [f"{scope} {zone} {kind} {one}".strip() for scope, zone, kind, values in _grouped(rules) for one in values]
+    return [
+        f"{scope} {zone} {kind} {value}".strip() for scope, zone, kind, values in _grouped(rules) for value in values
+    ]
 
 
 def _read(lines: Iterable[str]) -> set[Rule]:
-    """The reverse of ``_lines``."""
+    """Return the rules in the lines of ``_lines``."""
     rules = (Rule(*line.split()) for line in lines)
     return {
         rule._replace(value=value)
         for rule in rules
-        for value in (_single([rule.value]) if rule.kind == "port" else [rule.value])
+        for value in (_single_ports([rule.value]) if rule.kind == "port" else [rule.value])
     }

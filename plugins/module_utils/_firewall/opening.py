@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Opens firewalld and ufw for a cluster, and closes what it has opened.
+"""Open firewalld and ufw for a cluster, and close what runs have opened.
 
 A record has the last request, and the rules that runs have added to firewalld, whose rules have no comments.
 """
@@ -25,7 +25,7 @@ RECORD = "/var/lib/kubeadm.ha/firewall.json"
 
 
 def applied(run: Runner) -> dict[str, Any] | None:
-    """The last request, if the firewalls still have its rules. Without a record, this runs no program."""
+    """Return the last request, if the firewalls still have its rules. Without a record, this runs no program."""
     try:
         request, _owned = _record()
         return asdict(request) if request and not changes(run, request) else None
@@ -34,7 +34,7 @@ def applied(run: Runner) -> dict[str, Any] | None:
 
 
 def changes(run: Runner, request: Request, *, closes: bool = False) -> list[Change]:
-    """The changes of both firewalls, without a difference if only the record changes.
+    """Return the changes of both firewalls, without a difference if only the record changes.
 
     Args:
         run: runs a command.
@@ -45,26 +45,26 @@ def changes(run: Runner, request: Request, *, closes: bool = False) -> list[Chan
         ChangeFailed: a firewall does not answer, or the record is damaged.
     """
     recorded, owned = _record()
-    of_firewalld = firewalld.look(run, request, owned, closes=closes)
-    edits = {"firewalld": of_firewalld, "ufw": ufw.look(run, request, closes=closes)}
-    found = [
+    firewalld_edit = firewalld.look(run, request, owned, closes=closes)
+    edits = {"firewalld": firewalld_edit, "ufw": ufw.look(run, request, closes=closes)}
+    rule_changes = [
         Change(f"rules of {name}", "\n".join(edit.before), "\n".join(edit.after), functools.partial(_edit, run, edit))
         for name, edit in edits.items()
         if edit.commands
     ]
-    if not found and recorded == request and list(owned) == list(of_firewalld.after):
+    if not rule_changes and recorded == request and list(owned) == list(firewalld_edit.after):
         return []
     # The record gets each rule before the firewall does, so that an interruption leaves no rule without an owner.
-    both = sorted({*of_firewalld.before, *of_firewalld.after})
+    both = sorted({*firewalld_edit.before, *firewalld_edit.after})
     return [
         Change(RECORD, "", "", lambda: _write(recorded or request, both)),
-        *found,
-        Change(RECORD, "", "", lambda: _write(request, of_firewalld.after)),
+        *rule_changes,
+        Change(RECORD, "", "", lambda: _write(request, firewalld_edit.after)),
     ]
 
 
 def closing(run: Runner, *, keeps_load_balancer: bool) -> list[Change]:
-    """The changes that close what runs have opened, optionally except what a load balancer needs."""
+    """Return the changes that close what runs have opened, optionally except what a load balancer needs."""
     request, _owned = _record()
     if request is None:
         return []
@@ -84,8 +84,8 @@ def _record() -> tuple[Request | None, Collection[str]]:
     if text is None:
         return None, []
     try:
-        kept = json.loads(text)
-        return Request(**kept["request"]), kept["firewalld"]
+        record = json.loads(text)
+        return Request(**record["request"]), record["firewalld"]
     except (ValueError, KeyError, TypeError) as error:
         raise ChangeFailed(
             f"{RECORD}: found a damaged file ({error}), expected the rules that runs have added [UnreadableFile]. "

@@ -48,7 +48,7 @@ class Edit(NamedTuple):
 
 
 def output(run: Runner, command: Iterable[str]) -> str:
-    """The output of a command.
+    """Return the output of a command.
 
     Raises:
         ChangeFailed: it fails.

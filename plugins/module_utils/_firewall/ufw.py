@@ -17,12 +17,12 @@ _FIRST_WITH_VRRP = [0, 36, 2]
 
 
 def is_enabled() -> bool:
-    """The state of ufw.service is no evidence: ufw can be enabled without it until the next boot, and the reverse."""
+    """Return whether ufw is enabled. ufw.service is no evidence, because both can differ until the next boot."""
     return bool(re.search(r"^ENABLED=yes", read_text("/etc/ufw/ufw.conf") or "", re.M) and find_program("ufw"))
 
 
 def look(run: Runner, request: Request, *, closes: bool) -> Edit:
-    """The changes of ufw. While it is disabled, it only loses rules, and only if the caller ``closes``."""
+    """Return the changes of ufw. While it is disabled, it only loses rules, and only if the caller ``closes``."""
     enabled = is_enabled()
     if not enabled and not (closes and find_program("ufw")):
         return Edit()
@@ -32,7 +32,7 @@ def look(run: Runner, request: Request, *, closes: bool) -> Edit:
 
 
 def rules(request: Request, *, knows_vrrp: bool) -> set[str]:
-    """The rules for a request, as ufw prints them. ufw has no rules for other protocols."""
+    """Return the rules for a request, as ufw prints them. ufw has no rules for other protocols."""
     return {
         *(f"allow {port.replace('-', ':')}" for port in request.all_ports),
         *(f"{rule} {net}" for net in request.subnets for rule in ("allow from", "route allow from", "route allow to")),
@@ -41,11 +41,11 @@ def rules(request: Request, *, knows_vrrp: bool) -> set[str]:
 
 
 def edit(added: str, wanted: set[str], *, adds: bool = True) -> Edit:
-    """The changes that give ufw these rules, from the output of ``ufw show added``."""
+    """Return the changes that give ufw these rules, from the output of ``ufw show added``."""
     present = [(f"{route}allow {match}", comment) for route, match, comment in _RULE.findall(added)]
-    users = {rule for rule, comment in present if comment != COMMENT}
-    before = {rule for rule, _comment in present} - users
-    after = wanted - users if adds else wanted & before
+    user_rules = {rule for rule, comment in present if comment != COMMENT}
+    before = {rule for rule, _comment in present} - user_rules
+    after = wanted - user_rules if adds else wanted & before
     commands = [
         *(["ufw", *rule.split(), "comment", COMMENT] for rule in sorted(after - before)),
         *(["ufw", *rule.replace("allow", "delete allow").split()] for rule in sorted(before - after)),

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs, upgrades or uninstalls one release with Helm, on a control plane."""
+"""Install, upgrade or uninstall one release with Helm, on a control plane."""
 
 from __future__ import annotations
 
@@ -66,39 +66,39 @@ class Change:
             Refusal: Helm has failed, or another one works on the release.
             RequestFailed: the API server does not answer.
         """
-        last = self._last() if self._module.check_mode else self._settled()
-        content = releases.stored(self._api, last) if last else {}
-        found = releases.revision(last, content) if last else None
-        exists = found is not None and found.status != releases.UNINSTALLED
+        last_secret = self._last() if self._module.check_mode else self._settled()
+        content = releases.stored(self._api, last_secret) if last_secret else {}
+        revision = releases.revision(last_secret, content) if last_secret else None
+        exists = revision is not None and revision.status != releases.UNINSTALLED
         if self._options["state"] == "absent":
             return self._uninstall(content) if exists else ""
-        is_same = found and (found.status, found.digest) == (releases.DEPLOYED, self._options["digest"])
+        is_same = revision and (revision.status, revision.digest) == (releases.DEPLOYED, self._options["digest"])
         if is_same and not self._options.get("force"):
             return ""
-        self._has_own_manager = last is None or _OWN_MANAGER in last["labels"]
+        self._has_own_manager = last_secret is None or _OWN_MANAGER in last_secret["labels"]
         self._apply_first()
         if self._module._diff or self._module.check_mode:
             self._compare(content if exists else {}, self._render())
         if not self._module.check_mode:
-            if last and found and found.status in releases.UNFINISHED:
-                releases.mark_failed(self._api, last)
-            self._upgrade(found.number + 1 if found else 1)
+            if last_secret and revision and revision.status in releases.UNFINISHED:
+                releases.mark_failed(self._api, last_secret)
+            self._upgrade(revision.number + 1 if revision else 1)
         return "upgraded" if exists else "installed"
 
     def _last(self) -> Document | None:
         return releases.last_secrets(self._api, self._namespace).get(f"{self._namespace}/{self._name}")
 
     def _settled(self) -> Document | None:
-        """The last revision, after a Helm elsewhere has had the time to finish it. One on this host had the lock."""
-        patience = self._options["timeout_seconds"]
+        """Return the last revision, after a Helm elsewhere has had time to finish it. One on this host had the lock."""
+        timeout_seconds = self._options["timeout_seconds"]
 
         def is_free() -> bool:
             last = self._last()
-            if last is None or (found := releases.revision(last, {})).status not in releases.UNFINISHED:
+            if last is None or (revision := releases.revision(last, {})).status not in releases.UNFINISHED:
                 return True
-            return bool(last["labels"].get(_LABEL) == _mark(found.number) or found.seconds > patience)
+            return bool(last["labels"].get(_LABEL) == _run_label(revision.number) or revision.seconds > timeout_seconds)
 
-        if not wait.until(is_free, patience + 10, pause=2):
+        if not wait.until(is_free, timeout_seconds + 10, pause=2):
             found, action = "another Helm that changes it again and again", "Let only one program manage it."
             raise Refusal([Problem(CLUSTER, self._subject(), found, "none", action, "AnotherRun")])
         return self._last()
@@ -115,10 +115,10 @@ class Change:
 
     def _apply_first(self) -> None:
         """Apply the namespace, and the folder crds of the chart. Helm would create these, but never change them."""
-        found = self._api.find(f"/api/v1/namespaces/{self._namespace}")
-        labels = found["metadata"].get("labels", {}) if found else {}  # also those of other releases stay
+        namespace = self._api.find(f"/api/v1/namespaces/{self._namespace}")
+        labels = namespace["metadata"].get("labels", {}) if namespace else {}  # also those of other releases stay
         metadata = {"name": self._namespace, "labels": {**labels, **self._options["namespace_labels"]}}
-        is_right = found and metadata["labels"] == labels
+        is_right = namespace and metadata["labels"] == labels
         wanted = [] if is_right else [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}]
         definitions = (
             [] if self._options["skip_crds"] else self._objects(self._helm("show", "crds", self._options["chart"]))
@@ -126,27 +126,27 @@ class Change:
         if definitions:
             # They include those of subcharts that the values turn off.
             code, text, _error = self._run(*self._template(), "--include-crds")
-            used = {apply.title(one) for one in (definitions if code else self._objects(text))}
-            wanted += [one for one in definitions if apply.title(one) in used]
-        first = apply.Objects(self._api, wanted, check_mode=self._module.check_mode, query=self._query)
-        first.keep()
-        self.diffs += first.diffs
-        if first.refused:
-            raise self._failed("; ".join(first.refused))
-        if first.foreign:
-            what = f"{some(first.foreign)} with another owner and content"
+            used = {apply.title(definition) for definition in (definitions if code else self._objects(text))}
+            wanted += [definition for definition in definitions if apply.title(definition) in used]
+        prerequisites = apply.Objects(self._api, wanted, check_mode=self._module.check_mode, query=self._query)
+        prerequisites.keep()
+        self.diffs += prerequisites.diffs
+        if prerequisites.refused:
+            raise self._failed("; ".join(prerequisites.refused))
+        if prerequisites.foreign:
+            description = f"{some(prerequisites.foreign)} with another owner and content"
             action = "They stay as they are. Set skip_crds: true to accept this, or adopt: true to overwrite them."
             self._module.warn(
-                str(Problem(CLUSTER, self._subject(), what, "those of its chart", action, "ForeignDefinition"))
+                str(Problem(CLUSTER, self._subject(), description, "those of its chart", action, "ForeignDefinition"))
             )
 
-    def _query(self, found: Document | None) -> str:
-        if found and found["kind"] == "Namespace":
+    def _query(self, present: Document | None) -> str:
+        if present and present["kind"] == "Namespace":
             return apply.APPLY
         manager, force = f"{apply.MANAGER}/{self._namespace}/{self._name}", self._options["adopt"]
         if not self._has_own_manager:
-            fields = found["metadata"].get("managedFields", ()) if found else ()
-            owners = {one.get("manager") for one in fields if "f:spec" in one.get("fieldsV1", {})}
+            fields = present["metadata"].get("managedFields", ()) if present else ()
+            owners = {entry.get("manager") for entry in fields if "f:spec" in entry.get("fieldsV1", {})}
             manager, force = apply.MANAGER, force or owners <= {apply.MANAGER, "helm"}
         return f"fieldManager={manager}&force={str(force).lower()}"
 
@@ -174,13 +174,15 @@ class Change:
 
     def _upgrade(self, number: int) -> None:
         deadline = time.monotonic() + _WEBHOOK_SECONDS
+        wait_flags = ["--wait"] if self._options["wait"] else []
+        manager_label = f",{_OWN_MANAGER}=own" if self._has_own_manager else ""
         while True:
             code, _output, error = self._run(
                 *self._install(),
-                *["--wait"] * self._options["wait"],
+                *wait_flags,
                 f"--timeout={self._options['timeout_seconds']}s",
                 f"--description={releases.OURS}{self._options['digest']}",
-                f"--labels={_LABEL}={_mark(number)}" + f",{_OWN_MANAGER}=own" * self._has_own_manager,
+                f"--labels={_LABEL}={_run_label(number)}{manager_label}",
             )
             if code == 0:
                 return
@@ -190,21 +192,23 @@ class Change:
             number += 1
 
     def _objects(self, manifest: str) -> list[Document]:
-        """Hosts have no library for YAML. kubectl converts it without a server."""
+        """Return the objects in a manifest. Hosts have no library for YAML, so kubectl converts it without a server."""
         if "kind" not in manifest:
             return []
         kubectl = self._module.get_bin_path("kubectl", required=True, opt_dirs=["/usr/local/bin", "/opt/bin"])
         argv = [kubectl, "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json"]
         # run_command writes all input before it reads. kubectl answers meanwhile, so both would wait at full pipes.
         # pylint: disable-next=ansible-bad-function
-        done = subprocess.run(argv, input=manifest.encode(errors="surrogateescape"), capture_output=True, check=False)
-        if done.returncode != 0:  # its message can quote a Secret
+        process = subprocess.run(
+            argv, input=manifest.encode(errors="surrogateescape"), capture_output=True, check=False
+        )
+        if process.returncode != 0:  # its message can quote a Secret
             raise self._failed("objects that kubectl cannot read")
-        found, end, decoder, text = [], 0, json.JSONDecoder(), done.stdout.decode().strip()
+        documents, end, decoder, text = [], 0, json.JSONDecoder(), process.stdout.decode().strip()
         while end < len(text):
             document, end = decoder.raw_decode(text, text.index("{", end))
-            found.append(document)
-        return [*rendered.objects(found)]
+            documents.append(document)
+        return [*rendered.objects(documents)]
 
     def _helm(self, *argv: str) -> str:
         code, output, error = self._run(*argv)
@@ -216,7 +220,7 @@ class Change:
         folders = {f"HELM_{name}_HOME": self._module.tmpdir for name in ("CACHE", "CONFIG", "DATA")}
         packed = self._options.get("packed_text")
         text = base64.b64decode(packed).decode() if packed else json.dumps(self._values, ensure_ascii=False)
-        more: dict[str, Any] = {"data": text} if "--values=-" in argv else {}
+        stdin_option: dict[str, Any] = {"data": text} if "--values=-" in argv else {}
         # Helm repeats no request, and the endpoint is away for a moment when a build restarts kube-vip.
         access = [f"--kubeconfig={constants.ADMIN_CONF}", f"--kube-apiserver={self._api.server}"]
         code, output, error = self._module.run_command(
@@ -224,7 +228,7 @@ class Change:
             environ_update={**folders, "HELM_DRIVER": "secret", "KUBECACHEDIR": self._module.tmpdir, **without_proxy()},
             pass_fds=() if self._lock is None else (self._lock,),
             expand_user_and_vars=False,
-            **more,
+            **stdin_option,
         )
         return code, output, error
 
@@ -243,6 +247,6 @@ class Change:
         return failure([Problem(CLUSTER, self._subject(), found, "a deployed release", action, "ReleaseFailed")])
 
 
-def _mark(number: int) -> str:
-    """Later revisions inherit labels, so it has the number of its revision."""
+def _run_label(number: int) -> str:
+    """Return the label of a revision from this host. It has the revision's number, as later ones inherit labels."""
     return f"{number}.{socket.gethostname()}"[:63].rstrip(".-_")

@@ -18,8 +18,17 @@ POLICIES, STORAGE, GATEWAY_API, GATEWAY = "kube-router", "local-path-provisioner
 DNS_CACHE = "node-local-dns"
 NAMES = (POLICIES, STORAGE, GATEWAY_API, GATEWAY, DNS_CACHE)
 _CLASSES = {STORAGE: "/apis/storage.k8s.io/v1/storageclasses", GATEWAY: "/apis/networking.k8s.io/v1/ingressclasses"}
-_OF_CLUSTER = ("ClusterRole", "ClusterRoleBinding", "GatewayClass", "IngressClass", "StorageClass")
-_OF_NAMESPACE = ("ConfigMap", "DaemonSet", "Deployment", "Gateway", "Role", "RoleBinding", "Service", "ServiceAccount")
+_CLUSTER_KINDS = ("ClusterRole", "ClusterRoleBinding", "GatewayClass", "IngressClass", "StorageClass")
+_NAMESPACED_KINDS = (
+    "ConfigMap",
+    "DaemonSet",
+    "Deployment",
+    "Gateway",
+    "Role",
+    "RoleBinding",
+    "Service",
+    "ServiceAccount",
+)
 _GROUP = "gateway.networking.k8s.io"
 # After its next start, Traefik serves no route at all without one of these.
 _DEFINITIONS = {
@@ -34,22 +43,24 @@ _DEFINITIONS = {
 
 
 def look(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
-    """The state of one release, whose ``manifest`` is empty if it is not installed.
+    """Return the state of one release, whose ``manifest`` is empty if it is not installed.
 
     Returns:
         ``missing`` has the objects that somebody has deleted. ``faults`` has those that do not work, each with what
         was found, and whether a part of it still serves. ``classes`` has all of its kind; see ``describe_class``.
     """
     namespace, _slash, name = key.partition("/")
-    found = {title: api.find(path) for title, path in paths(manifest, namespace)}
+    objects = {title: api.find(path) for title, path in paths(manifest, namespace)}
     if name == GATEWAY_API:
         served = (api.find(f"/apis/{_GROUP}/v1") or {}).get("resources", ())
-        for plural in sorted(_DEFINITIONS - {one["name"] for one in served}):
+        for plural in sorted(_DEFINITIONS - {resource["name"] for resource in served}):
             path = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.{_GROUP}"
-            found[f"CustomResourceDefinition {plural}.{_GROUP}"] = api.find(path)
+            objects[f"CustomResourceDefinition {plural}.{_GROUP}"] = api.find(path)
     return {
-        "missing": sorted(title for title, one in found.items() if one is None),
-        "faults": [[title, *fault] for title, one in found.items() if one for fault in faults(one)],
+        "missing": sorted(title for title, live_object in objects.items() if live_object is None),
+        "faults": [
+            [title, *fault] for title, live_object in objects.items() if live_object for fault in faults(live_object)
+        ],
         "classes": [*map(describe_class, api.each(_CLASSES[name]))] if name in _CLASSES else [],
         **({"caches": _dns_caches(api)} if name == DNS_CACHE and not manifest else {}),
         **({"is_own_cache": True} if is_own_cache(manifest) else {}),
@@ -61,48 +72,60 @@ def is_own_cache(manifest: str) -> bool:
 
 
 def _dns_caches(api: KubeApi) -> list[str]:
-    """The DaemonSets of kubespray and of upstream's manifest."""
+    """Return the DaemonSets of kubespray and of upstream's manifest."""
     names = ("nodelocaldns", DNS_CACHE)
     return [name for name in names if api.find(f"/apis/apps/v1/namespaces/kube-system/daemonsets/{name}")]
 
 
 def paths(manifest: str, namespace: str) -> Iterator[tuple[str, str]]:
-    """The title and the path of each object. Hosts have no library for YAML, and these charts use its plain form."""
+    """Yield the title and the API path of each object. Hosts have no YAML library, and these charts use plain YAML."""
     for text in re.split(r"(?m)^---$", manifest):
         metadata = "".join(re.findall(r"(?m)^metadata:\n((?:(?: .*)?\n)*)", f"{text}\n"))
         fields = dict(re.findall(r"(?m)^(apiVersion|kind): +\"?([\w./-]+)", text))
         fields.update(re.findall(r"(?m)^  (name|namespace): +[\"']?([\w.:-]+)", metadata))
-        kind, group, name = (fields.get(one, "") for one in ("kind", "apiVersion", "name"))
-        if name and kind in _OF_CLUSTER + _OF_NAMESPACE:
-            home = f"{fields.get('namespace', namespace)}/" if kind in _OF_NAMESPACE else ""
-            root, plural = "apis" if "/" in group else "api", kind.lower() + ("es" if kind[-1] == "s" else "s")
-            yield f"{kind} {home}{name}", f"/{root}/{group}/{home and 'namespaces/'}{home}{plural}/{name}"
+        kind, group, name = (fields.get(field, "") for field in ("kind", "apiVersion", "name"))
+        if name and kind in _CLUSTER_KINDS + _NAMESPACED_KINDS:
+            root = "apis" if "/" in group else "api"
+            plural = kind.lower() + ("es" if kind[-1] == "s" else "s")
+            if kind in _NAMESPACED_KINDS:
+                home = fields.get("namespace", namespace)
+                yield f"{kind} {home}/{name}", f"/{root}/{group}/namespaces/{home}/{plural}/{name}"
+            else:
+                yield f"{kind} {name}", f"/{root}/{group}/{plural}/{name}"
 
 
-def faults(found: Document) -> Iterator[tuple[str, bool]]:
-    kind, status = found["kind"], found.get("status", {})
+def faults(live_object: Document) -> Iterator[tuple[str, bool]]:
+    kind, status = live_object["kind"], live_object.get("status", {})
     if kind in ("Deployment", "DaemonSet"):
         ready = status.get("readyReplicas", status.get("numberReady", 0))
-        wanted = found["spec"].get("replicas", status.get("desiredNumberScheduled", 0))
+        wanted = live_object["spec"].get("replicas", status.get("desiredNumberScheduled", 0))
         if ready < max(wanted, 1):
             yield f"{ready} of {wanted} pods Ready", ready > 0
     elif kind == "CustomResourceDefinition":
         yield "no version v1, which Gateway API 1.5 has", False
     elif kind == "Service":
-        if found["spec"]["type"] == "LoadBalancer" and not find(status, "loadBalancer.ingress"):
+        if live_object["spec"]["type"] == "LoadBalancer" and not find(status, "loadBalancer.ingress"):
             yield "no external address", False
     elif kind in ("GatewayClass", "Gateway"):
-        conditions = (one for one in status.get("conditions", ()) if one["type"] in ("Accepted", "Programmed"))
-        if wrong := [f"not {one['type']} ({one['message']})" for one in conditions if one["status"] != "True"]:
+        conditions = (
+            condition for condition in status.get("conditions", ()) if condition["type"] in ("Accepted", "Programmed")
+        )
+        if wrong := [
+            f"not {condition['type']} ({condition['message']})"
+            for condition in conditions
+            if condition["status"] != "True"
+        ]:
             yield some(wrong), False
 
 
-def describe_class(found: Document) -> dict[str, Any]:
-    """Of a StorageClass or an IngressClass. ``release`` is ``namespace/name`` of the one that owns it."""
-    notes = found["metadata"].get("annotations") or {}
+def describe_class(class_object: Document) -> dict[str, Any]:
+    """Describe a StorageClass or an IngressClass. ``release`` is ``namespace/name`` of the release that owns it."""
+    annotations = class_object["metadata"].get("annotations") or {}
     return {
-        "name": found["metadata"]["name"],
-        "default": any(key.endswith(".kubernetes.io/is-default-class") and notes[key] == "true" for key in notes),
-        "controller": found.get("provisioner") or find(found, "spec.controller") or "",
-        "release": "/".join(notes.get(f"meta.helm.sh/release-{part}", "") for part in ("namespace", "name")),
+        "name": class_object["metadata"]["name"],
+        "default": any(
+            key.endswith(".kubernetes.io/is-default-class") and annotations[key] == "true" for key in annotations
+        ),
+        "controller": class_object.get("provisioner") or find(class_object, "spec.controller") or "",
+        "release": "/".join(annotations.get(f"meta.helm.sh/release-{part}", "") for part in ("namespace", "name")),
     }

@@ -1,7 +1,10 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Helm's releases in a cluster. Helm keeps each revision in a Secret, which also has the values. None is returned."""
+"""Read Helm's releases in a cluster. Helm keeps each revision in a Secret, which also has the values.
+
+The result of ``look`` has none of these values.
+"""
 
 from __future__ import annotations
 
@@ -48,15 +51,15 @@ class Revision:
 
 
 def digest(chart: str, values: Any) -> str:
-    """It appears in logs. So it is slow to compute, because the values can have a weak password."""
+    """Return the digest of a chart and its values for logs. It is slow, as the values can have a weak password."""
     text = json.dumps(values, sort_keys=True)
     return hashlib.pbkdf2_hmac("sha256", text.encode(), chart.encode(), 20_000).hex()[:16]
 
 
 def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
-    """The last ``revisions`` by ``namespace/name``, or an ``error``. Those ``asked`` for have all fields.
+    """Return the last ``revisions`` by ``namespace/name``, or an ``error``. Those ``asked`` for have all fields.
 
-    Those with the name of an add-on are also in ``add_ons``; see ``add_ons.look``.
+    Those with the name of an add-on are also in ``add_ons``; see ``preset_objects.look``.
     """
     manifests = {key: "" for key in asked if key.partition("/")[2] in preset_objects.NAMES}
     revisions = {}
@@ -73,12 +76,13 @@ def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
 
 
 def last_secrets(api: KubeApi, namespace: str = "") -> dict[str, Document]:
-    """By ``namespace/name``, the metadata of the Secret with the last revision."""
-    path = f"/api/v1{namespace and '/namespaces/'}{namespace}/secrets?labelSelector=owner=helm,name,status,version"
-    listed = [one["metadata"] for one in api.get(path, accept=_METADATA)["items"] or ()]
-    numbered = (one for one in listed if one["labels"]["version"].isdigit())
-    in_order = sorted(numbered, key=lambda one: int(one["labels"]["version"]))
-    return {f"{one['namespace']}/{one['labels']['name']}": one for one in in_order}
+    """Return the metadata of the Secret with the last revision of each release, by ``namespace/name``."""
+    scope = f"/namespaces/{namespace}" if namespace else ""
+    path = f"/api/v1{scope}/secrets?labelSelector=owner=helm,name,status,version"
+    secrets = [secret["metadata"] for secret in api.get(path, accept=_METADATA)["items"] or ()]
+    numbered = (secret for secret in secrets if secret["labels"]["version"].isdigit())
+    in_order = sorted(numbered, key=lambda secret: int(secret["labels"]["version"]))
+    return {f"{secret['namespace']}/{secret['labels']['name']}": secret for secret in in_order}
 
 
 def revision(metadata: Document, content: Document) -> Revision:
@@ -94,7 +98,7 @@ def revision(metadata: Document, content: Document) -> Revision:
 
 
 def stored(api: KubeApi, metadata: Document) -> Document:
-    """The content of a revision; empty if it is damaged. Source: pkg/storage/driver/util.go of Helm."""
+    """Return the content of a revision; empty if it is damaged. Source: pkg/storage/driver/util.go of Helm."""
     secret = api.find(_path(metadata)) or {}
     try:
         return dict(json.loads(gzip.decompress(base64.b64decode(base64.b64decode(secret["data"]["release"])))))

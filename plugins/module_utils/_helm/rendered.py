@@ -30,21 +30,21 @@ _HIDDEN = "(not shown)"
 
 
 def secrets(values: Any, *, is_secret: bool = False) -> Iterator[str]:
-    """The values below names such as ``password``. Charts also write them to other objects than Secrets."""
+    """Yield the values below names such as ``password``. Charts also write them to other objects than Secrets."""
     if isinstance(values, Mapping):
         for name, inner in values.items():
-            says = f"{values.get('name', '')}" if name == "value" else str(name)  # as in a list of variables
-            is_section = says == "auth" and isinstance(inner, Mapping)  # also has the names of users and databases
-            if says.startswith("tlsSecret") and isinstance(inner, Mapping) and not is_secret:
+            setting = f"{values.get('name', '')}" if name == "value" else str(name)  # as in a list of variables
+            is_section = setting == "auth" and isinstance(inner, Mapping)  # also has the names of users and databases
+            if setting.startswith("tlsSecret") and isinstance(inner, Mapping) and not is_secret:
                 # Its prefix is that of the names of Secrets, and often the name of the application.
-                yield from secrets({key: one for key, one in inner.items() if key != "prefix"}, is_secret=True)
+                yield from secrets({key: value for key, value in inner.items() if key != "prefix"}, is_secret=True)
                 continue
-            yield from secrets(inner, is_secret=is_secret or bool(_SECRET_NAME.search(says) and not is_section))
+            yield from secrets(inner, is_secret=is_secret or bool(_SECRET_NAME.search(setting) and not is_section))
     elif isinstance(values, list):
-        for before, inner in zip([None, *values], values):
+        for previous, inner in zip([None, *values], values):
             yield from secrets(inner, is_secret=is_secret)
-            if isinstance(before, str) and re.fullmatch(r"-[\w.-]+", before) and not str(inner).startswith("-"):
-                yield from _in_text(f"{before}={inner}")
+            if isinstance(previous, str) and re.fullmatch(r"-[\w.-]+", previous) and not str(inner).startswith("-"):
+                yield from _in_text(f"{previous}={inner}")
     elif isinstance(values, (str, int)) and not isinstance(values, bool):
         text = str(values)
         if len(text) >= _SHORTEST and (is_secret or "PRIVATE KEY" in text):
@@ -61,51 +61,53 @@ def _in_text(text: str) -> Iterator[str]:
 
 
 def hidden(text: str, values: Any, former: Any = None) -> str:
-    """A text without private keys, logins in URLs, and the secrets in these values and the former ones."""
-    text, old = _PRIVATE_KEY.sub(_HIDDEN, text), {*secrets(former)}
-    found = sorted({*secrets(values), *old}, key=len, reverse=True)
-    if found:
-        changed = "(not shown, changed)" if old else _HIDDEN
-        forms = "|".join(f"({_in_any_quoting(one)})" for one in found)
-        text = re.sub(forms, lambda one: _HIDDEN if found[(one.lastindex or 1) - 1] in old else changed, text)
+    """Return the text without private keys, logins in URLs, and the secrets in these values and the former ones."""
+    text, former_secrets = _PRIVATE_KEY.sub(_HIDDEN, text), {*secrets(former)}
+    all_secrets = sorted({*secrets(values), *former_secrets}, key=len, reverse=True)
+    if all_secrets:
+        changed = "(not shown, changed)" if former_secrets else _HIDDEN
+        forms = "|".join(f"({_in_any_quoting(secret)})" for secret in all_secrets)
+        text = re.sub(
+            forms, lambda match: _HIDDEN if all_secrets[(match.lastindex or 1) - 1] in former_secrets else changed, text
+        )
     return without_secrets(text)
 
 
 def _in_any_quoting(secret: str) -> str:
-    """A pattern. Charts quote a value for YAML, JSON, URLs or HTML, and the diff quotes their text again."""
+    """Return a pattern for the secret. Charts quote it for YAML, JSON, URLs or HTML, and the diff quotes it again."""
 
     def forms(sign: re.Match[str]) -> str:
-        one = sign[0]
+        character = sign[0]
         plain = {"\n": r"(?:\n|\\{1,8}n) *", "\r": r"\r|\\{1,8}r", "\t": r"\t|\\{1,8}t", " ": "[ +]", "'": "''?"}
-        units = len(one.encode("utf-16-le", "surrogatepass")) // 2
-        percent = "".join(f"%{byte:02X}" for byte in one.encode(errors="surrogatepass"))
+        units = len(character.encode("utf-16-le", "surrogatepass")) // 2
+        percent = "".join(f"%{byte:02X}" for byte in character.encode(errors="surrogatepass"))
         escaped = rf"(?:\\{{1,8}}u[0-9a-fA-F]{{4}}){{{units}}}|{percent}|&#?\w{{2,6}};"
-        return "(?:" + escaped + "|" + plain.get(one, r"\\{0,7}" + re.escape(one)) + ")"
+        return "(?:" + escaped + "|" + plain.get(character, r"\\{0,7}" + re.escape(character)) + ")"
 
     # A row of backslashes is one part. Otherwise, the search would try each way to split it.
     parts = (re.sub(r"[^A-Za-z0-9]", forms, part) for part in re.split(r"\\+", secret))
-    first, *others = parts
+    first, *rest = parts
     # The diff shows a backslash with an n as a line break.
-    return r"(?:\\|%5C)+".join([first, *(rf"[n\n]{one[1:]}" if one[:1] == "n" else one for one in others)])
+    return r"(?:\\|%5C)+".join([first, *(rf"[n\n]{part[1:]}" if part[:1] == "n" else part for part in rest)])
 
 
 def differences(
     before: Iterable[Document], after: Iterable[Document], values: Any, former: Any = None
 ) -> list[dict[str, str]]:
-    """The objects that differ, for Ansible's diff mode."""
-    old, new = ({_key(one): one for one in objects} for objects in (before, after))
-    found = []
+    """Return the objects that differ, for Ansible's diff mode."""
+    old, new = ({_key(document): document for document in objects} for objects in (before, after))
+    diffs = []
     for key in [*new, *(key for key in old if key not in new)]:
         if key not in new:
             gone = apply.difference(None, old[key])
-            found.append({**gone, "before": gone["after"], "after": ""})
+            diffs.append({**gone, "before": gone["after"], "after": ""})
         elif old.get(key) != new[key]:
-            found.append(apply.difference(old.get(key), new[key]))
-    return [{**one, **{side: hidden(one[side], values, former) for side in ("before", "after")}} for one in found]
+            diffs.append(apply.difference(old.get(key), new[key]))
+    return [{**diff, **{side: hidden(diff[side], values, former) for side in ("before", "after")}} for diff in diffs]
 
 
 def objects(documents: Iterable[Any]) -> Iterator[Document]:
-    """The objects with a name, also those in a List."""
+    """Yield the objects with a name, also those in a List."""
     for document in documents:
         if isinstance(document, dict) and isinstance(document.get("items"), list):
             yield from objects(document["items"])
@@ -114,7 +116,7 @@ def objects(documents: Iterable[Any]) -> Iterator[Document]:
 
 
 def is_pod_network(manifest: str) -> bool:
-    """Whether a release writes the configuration of CNI on the nodes."""
+    """Return whether a release writes the configuration of CNI on the nodes."""
     return "DaemonSet" in manifest and CNI_CONFIGURATIONS in manifest
 
 

@@ -33,7 +33,10 @@ def pins() -> list[str]:
 
 
 def removal(run: Runner) -> Iterator[Change]:
-    """Detach all programs first. One that has lost its maps would drop the packets of the host, also those of SSH."""
+    """Yield the changes that remove Cilium's programs, and then its maps.
+
+    A program that has lost its maps would drop the packets of the host, also those of SSH.
+    """
     if os.path.isdir(LINKS):
         yield Change(f"BPF links in {LINKS}", "there", "removed", lambda: shutil.rmtree(LINKS))
     maps = sorted(glob.glob(MAPS))
@@ -71,7 +74,7 @@ def _interfaces_with_filters(run: Runner) -> list[str]:
 
 
 def _remove_filters(run: Runner, place: Sequence[str]) -> None:
-    """Before Linux 6.6, a program on an interface is a filter of tc, which has no link."""
+    """Delete Cilium's tc filters. Before Linux 6.6, a program on an interface is such a filter, which has no link."""
     for protocol, priority, handle in _FILTER.findall(output_of(run, "tc", "filter", "show", *place)):
         selector = ("protocol", protocol, "pref", priority, "handle", handle, "bpf")
         output_of(run, "tc", "filter", "delete", *place, *selector)

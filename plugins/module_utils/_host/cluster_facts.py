@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the state of the cluster from this host's own API server. No function returns a secret."""
+"""Read the state of the cluster from this host's own API server. No function returns a secret."""
 
 from __future__ import annotations
 
@@ -63,14 +63,14 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
     try:
         api = kube_api.local_admin(timeout)
         nodes = api.nodes()
-        found = finished_phases(api, version) if version else []
+        done_phases = finished_phases(api, version) if version else []
         configuration, network = own_node.cluster_configuration(api), cluster_network(api)
         dns = cluster_dns.describe(api.get(cluster_dns.PODS)["items"], nodes)
         kube_proxy = api.find(components.KUBE_PROXY) if version else None
-        running = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
+        running_versions = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
         settings = cluster_settings(api, version, kube_proxy) if version else {}
         servers = published_servers(api, kube_proxy=bool(kube_proxy)) if version else {}
-        permits = bool(local_proxy.installed()) and bridge.is_applied(api, bridge.OF_PROXIES)
+        permits_proxies = bool(local_proxy.installed()) and bridge.is_applied(api, bridge.OF_PROXIES)
         blocked = disruptions.blocked(api) if budgets else {}
     except RequestFailed as error:
         # A new server forbids all requests until it is ready. The request for its readiness needs no permissions.
@@ -85,34 +85,35 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "answers": True,
         "nodes": {node["metadata"]["name"]: kube_api.describe_node(node) for node in nodes},
         "labels": node_labels.describe(nodes),
-        "finished_phases": found,
-        "emptied": bool(version) and not found and has_lost_data(timeout),
+        "finished_phases": done_phases,
+        "emptied": bool(version) and not done_phases and has_lost_data(timeout),
         "subnets": cluster_subnets(configuration),
         "etcd": cluster_etcd(configuration),
         "network": network,
         "dns": dns,
-        "versions": running or {},
+        "versions": running_versions or {},
         "settings": {"cluster": configuration, **settings} if version else {},
         "servers": servers,
-        "permits_proxies": permits,
+        "permits_proxies": permits_proxies,
         "budgets": blocked,
     }
 
 
 def published_servers(api: kube_api.KubeApi, *, kube_proxy: bool) -> dict[str, str]:
-    """By ConfigMap, the API server that joining hosts and kube-proxy use.
+    """Return the API server that joining hosts and kube-proxy use, by the ConfigMap that names it.
 
     Raises:
         RequestFailed: the API server does not answer.
     """
     paths = {"kube-public/cluster-info": kube_api.CLUSTER_INFO}
-    paths |= {"kube-system/kube-proxy": f"{constants.CONFIG_MAPS}/kube-proxy"} if kube_proxy else {}
-    found = {name: published_endpoint.server(api.find(path) or {}) for name, path in paths.items()}
-    return {name: server for name, server in found.items() if server}
+    if kube_proxy:
+        paths["kube-system/kube-proxy"] = f"{constants.CONFIG_MAPS}/kube-proxy"
+    servers = {name: published_endpoint.server(api.find(path) or {}) for name, path in paths.items()}
+    return {name: server for name, server in servers.items() if server}
 
 
 def has_lost_data(timeout: float) -> bool:
-    """Whether the etcd of this control plane runs without the objects of kubeadm, although kubeadm has finished here.
+    """Return whether this host's etcd runs without the objects of kubeadm, although kubeadm has finished here.
 
     The API server does not show it: it lists objects from its cache. After a restart, it denies all requests.
     """
@@ -131,7 +132,7 @@ def has_lost_data(timeout: float) -> bool:
 def cluster_settings(
     api: kube_api.KubeApi, version: versions.Version, kube_proxy: https_json.Document | None
 ) -> dict[str, Any]:
-    """The configurations that kubeadm keeps in the cluster for all nodes, as YAML. Missing ones are empty.
+    """Return the configurations that kubeadm keeps in the cluster for all nodes, as YAML. Missing ones are empty.
 
     Args:
         api: the API server.
@@ -159,7 +160,7 @@ def cluster_settings(
 
 
 def cluster_etcd(configuration: str) -> dict[str, Any]:
-    """The settings of etcd in a ClusterConfiguration.
+    """Return the settings of etcd in a ClusterConfiguration.
 
     Returns:
         ``topology`` (``stacked`` or ``external``), ``endpoints``, and ``files`` by kubeadm's names. The last two are
@@ -176,15 +177,15 @@ def cluster_etcd(configuration: str) -> dict[str, Any]:
 
 
 def cluster_subnets(configuration: str) -> dict[str, str]:
-    """The subnets in a ClusterConfiguration, by ``cluster_*`` variable. Missing ones are left out."""
+    """Return the subnets in a ClusterConfiguration, by ``cluster_*`` variable. Missing ones are left out."""
     # kubeadm writes each field on its own line. With this indentation, only networking has these names.
-    found = dict(re.findall(r"^  (podSubnet|serviceSubnet): [\"']?([^\"'\s]+)", configuration, re.MULTILINE))
+    subnets = dict(re.findall(r"^  (podSubnet|serviceSubnet): [\"']?([^\"'\s]+)", configuration, re.MULTILINE))
     names = {"podSubnet": constants.POD_SUBNET, "serviceSubnet": constants.SERVICE_SUBNET}
-    return {names[field]: value for field, value in found.items()}
+    return {names[field]: value for field, value in subnets.items()}
 
 
 def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
-    """The recorded pod network; empty without a record.
+    """Return the recorded pod network; empty without a record.
 
     Returns:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
@@ -197,19 +198,19 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     data = (api.find(constants.NETWORK_RECORD) or {}).get("data") or {}
     if "network" not in data:
         return {}
-    found = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
+    network = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
     if data["network"] == "bridge":
-        found["applied"] = bridge.is_applied(api)
+        network["applied"] = bridge.is_applied(api)
     if data["network"] == "calico":
-        found |= {**calico.installation(api), "calico_mode": data.get("calico_mode", "")}
+        network |= {**calico.installation(api), "calico_mode": data.get("calico_mode", "")}
     if data["network"] in network_policies.IGNORED_BY and not any(api.each(network_policies.ENFORCERS)):
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
-        found["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)
-    return found
+        network["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)
+    return network
 
 
 def finished_phases(api: kube_api.KubeApi, version: versions.Version) -> list[str]:
-    """The phases of ``INIT_PHASES`` whose objects exist in the cluster.
+    """Return the phases of ``INIT_PHASES`` whose objects exist in the cluster.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -223,5 +224,5 @@ def finished_phases(api: kube_api.KubeApi, version: versions.Version) -> list[st
 
 
 def without_headers(configuration: str | None) -> str:
-    """A kubelet's configuration, or nothing if it has HTTP headers for static pods, which can have a password."""
+    """Return a kubelet's configuration, or nothing if it has HTTP headers for static pods, which can be secret."""
     return "" if configuration is None or "staticPodURLHeader:" in configuration else configuration

@@ -19,45 +19,54 @@ from .virtual_ip_probe import KUBE_VIP_MANIFEST
 OF_PEOPLE = (constants.ADMIN_CONF, constants.SUPER_ADMIN_CONF)
 OF_PODS = {constants.CONTROLLER_MANAGER_CONF: "kube-controller-manager", constants.SCHEDULER_CONF: "kube-scheduler"}
 FORMER = "/run/kubeadm-ha-former-server"
-"""Has the kubelet's server until the kubelet works with another one. A boot starts the kubelet, and deletes it."""
+"""It has the kubelet's server until the kubelet works with another one. A boot starts the kubelet, and deletes it."""
 
 
 def look() -> dict[str, Any]:
-    """``servers`` by kubeconfig, ``ports`` and virtual ``addresses`` of a load balancer, endpoints of a ``proxy``."""
+    """Return the ``servers`` by kubeconfig, the load balancer's ``ports`` and virtual ``addresses``, and the endpoints
+    of the local ``proxy``.
+
+    What the host does not have is left out.
+    """
     haproxy, keepalived = read_text(constants.HAPROXY) or "", read_text(constants.KEEPALIVED) or ""
     front_end = re.search(r"^frontend kube_apiserver\n((?: .*\n)+)", haproxy, re.MULTILINE)
-    ours = "".join(re.findall(r"virtual_ipaddress\w* \{([^}]*)", keepalived)) if "kube_apiserver" in keepalived else ""
-    in_pod = re.findall(r'name: address\s+value: "(\S+)"', read_text(KUBE_VIP_MANIFEST) or "")
-    found = {
+    in_keepalived = (
+        "".join(re.findall(r"virtual_ipaddress\w* \{([^}]*)", keepalived)) if "kube_apiserver" in keepalived else ""
+    )
+    in_kube_vip = re.findall(r'name: address\s+value: "(\S+)"', read_text(KUBE_VIP_MANIFEST) or "")
+    observed = {
         "servers": servers(),
         "ports": [*map(int, re.findall(r"bind \S+:(\d+)", front_end[1] if front_end else ""))],
-        "addresses": re.findall(r"^ +([\da-fA-F.:]+(?:/\d+)?)(?!\S)", ours, re.MULTILINE) or in_pod,
+        "addresses": re.findall(r"^ +([\da-fA-F.:]+(?:/\d+)?)(?!\S)", in_keepalived, re.MULTILINE) or in_kube_vip,
         "proxy": re.findall(r"^ +bind (\S+)", read_text(local_proxy.CONFIGURATION) or "", re.MULTILINE),
     }
-    return {name: value for name, value in found.items() if value}
+    return {name: value for name, value in observed.items() if value}
 
 
 def servers() -> dict[str, str]:
-    found = {}
+    by_path = {}
     for path in (*OF_PEOPLE, *OF_PODS, constants.KUBELET_CONF):
         with contextlib.suppress(ValueError):
-            found[path] = kubeconfig.parse(read_text(path) or "").server
-    former = read_text(FORMER) if constants.KUBELET_CONF in found else None
-    return {**found, constants.KUBELET_CONF: former} if former else found
+            by_path[path] = kubeconfig.parse(read_text(path) or "").server
+    former = read_text(FORMER) if constants.KUBELET_CONF in by_path else None
+    return {**by_path, constants.KUBELET_CONF: former} if former else by_path
 
 
-def targets(found: Mapping[str, str], endpoint: str, own: str) -> dict[str, str]:
-    """The new server of each kubeconfig that needs one. Pure.
+def targets(current: Mapping[str, str], endpoint: str, own_server: str) -> dict[str, str]:
+    """Return the new server of each kubeconfig that needs one. Pure.
 
     Args:
-        found: see ``servers``.
+        current: see ``servers``.
         endpoint: ``host:port``.
-        own: the URL of the host's API server; empty on workers. Programs that use it need no endpoint.
+        own_server: the URL of the host's API server; empty on workers. Programs that use it need no endpoint.
     """
     wanted = f"https://{endpoint}"
-    local = {own, *(f"https://{name}:{own.rpartition(':')[2]}" for name in ("127.0.0.1", "localhost", "[::1]"))}
+    local = {
+        own_server,
+        *(f"https://{name}:{own_server.rpartition(':')[2]}" for name in ("127.0.0.1", "localhost", "[::1]")),
+    }
     return {
-        path: own if own and path in OF_PODS else wanted
-        for path, server in found.items()
+        path: own_server if own_server and path in OF_PODS else wanted
+        for path, server in current.items()
         if server != wanted and (path in OF_PEOPLE or server not in local)
     }

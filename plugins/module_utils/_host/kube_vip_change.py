@@ -20,7 +20,11 @@ _LOCK_SECONDS = 600.0
 
 
 def replace(before: str, after: str) -> None:
-    """Raises Refusal if kube-vip does not keep running with the new manifest. It then has the former one again."""
+    """Give kube-vip the new manifest.
+
+    Raises:
+        Refusal: kube-vip does not keep running with it. It then has the former one again.
+    """
     if not _is_steady() or not kube_api.local_is_ready():
         _write(after)  # nothing depends on this kube-vip, and the change may be its repair
         return
@@ -58,8 +62,8 @@ def _is_steady() -> bool:
     return bool(running & kube_vip.processes())
 
 
-def _failure(log: str, is_back: bool) -> Problem:
-    outcome = "and runs again" if is_back else "but does not run yet"
+def _failure(log: str, has_recovered: bool) -> Problem:
+    outcome = "and runs again" if has_recovered else "but does not run yet"
     return Problem(
         host=api_servers.own_name(),
         subject=kube_vip.POD,

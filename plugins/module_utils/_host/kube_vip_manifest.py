@@ -18,16 +18,16 @@ _VARIABLE = r'(name: {}\s+value: )"(\d+)"'
 
 
 def image(manifest: str) -> str:
-    """Return an empty text for a manifest that the collection has not written."""
+    """Return kube-vip's image, or an empty text for a manifest that the collection has not written."""
     match = _IMAGE.search(manifest)
     return match[2] if match and manifest.startswith(WRITTEN) else ""
 
 
 def times(manifest: str) -> dict[str, int]:
     """Return the times of the leader election, or the default ones if the manifest has no valid pair."""
-    found = {name: int(match[2]) for name in TIMES if (match := re.search(_VARIABLE.format(name), manifest))}
-    is_valid = found.get("vip_leaseduration", 0) > found.get("vip_renewdeadline", 0) > 1
-    return found if is_valid and image(manifest) else dict(TIMES)
+    configured = {name: int(match[2]) for name in TIMES if (match := re.search(_VARIABLE.format(name), manifest))}
+    is_valid = configured.get("vip_leaseduration", 0) > configured.get("vip_renewdeadline", 0) > 1
+    return configured if is_valid and image(manifest) else dict(TIMES)
 
 
 def upgraded(manifest: str, new_image: str, *, default_times: bool) -> str:

@@ -28,25 +28,33 @@ _PEER, _ESTABLISHED = re.compile(r"(?:(?:0{16}FFFF0000)?0100007F|0{24}01000000):
 
 
 def look(timeout: float) -> dict[str, Any]:
-    """``kubespray_proxy``, see ``own``. On a control plane that answers also ``loopback_clients``, see ``clients``."""
-    found: dict[str, Any] = {"kubespray_proxy": proxy} if (proxy := own()) else {}
+    """Return ``kubespray_proxy`` (see ``own``), and on a control plane that answers ``loopback_clients`` (see
+    ``clients``).
+
+    What the host does not have is left out.
+    """
+    observed: dict[str, Any] = {"kubespray_proxy": proxy} if (proxy := own()) else {}
     if os.path.isdir(constants.KUBESPRAY_CERTIFICATES) and os.path.exists(constants.ADMIN_CONF):
         with contextlib.suppress(RequestFailed):
-            found["loopback_clients"] = clients(kube_api.local_admin(timeout))
-    return found
+            observed["loopback_clients"] = clients(kube_api.local_admin(timeout))
+    return observed
 
 
 def own() -> dict[str, Any]:
-    """Its ``manifest``, its ``port``, and its ``users`` on this host: programs and files. Empty without one."""
+    """Return the ``manifest``, the ``port`` and the ``users`` (programs and files) of this host's proxy, if any."""
     for manifest, configuration in _FILES.items():
         if re.search(r"k8s-app: kube-(nginx|haproxy)\b", read_text(manifest) or ""):
             bound = re.search(r"(?m)^\s*(?:listen|bind)\s+127\.0\.0\.1:(\d+)", read_text(configuration) or "")
             port = int(bound[1]) if bound else constants.API_PORT
-            return {"manifest": manifest, "port": port, "users": sorted({*_connected(port), *_naming(port)})}
+            return {
+                "manifest": manifest,
+                "port": port,
+                "users": sorted({*_connected_programs(port), *_files_that_name(port)}),
+            }
     return {}
 
 
-def _connected(port: int) -> Iterator[str]:
+def _connected_programs(port: int) -> Iterator[str]:
     rows = (line.split() for path in glob.glob("/proc/net/tcp*") for line in (read_text(path) or "").splitlines()[1:])
     peers = ((_PEER.fullmatch(row[2]), row[9]) for row in rows if row[3] == _ESTABLISHED)
     sockets = {f"socket:[{inode}]" for peer, inode in peers if peer and int(peer[1], 16) == port}
@@ -56,8 +64,8 @@ def _connected(port: int) -> Iterator[str]:
                 yield (read_text(f"/proc/{path.split('/')[2]}/comm") or "a process").strip()
 
 
-def _naming(port: int) -> Iterator[str]:
-    """A plugin of the pod network connects only while a pod starts or ends."""
+def _files_that_name(port: int) -> Iterator[str]:
+    """Yield the files that name this port. A plugin of the pod network connects only while a pod starts or ends."""
     for path in (*glob.glob(f"{constants.CNI_CONFIGURATIONS}/**", recursive=True), constants.KUBELET_CONF):
         text = (read_text(path) or "") if os.path.isfile(path) else ""
         if str(port) in _URL.findall(text.replace("[localhost]", "localhost").replace("[127.0.0.1]", "127.0.0.1")):
@@ -65,19 +73,23 @@ def _naming(port: int) -> Iterator[str]:
 
 
 def clients(api: kube_api.KubeApi) -> dict[str, list[int]]:
-    """By workload in the network of its host, the ports on the loopback address that its settings name.
+    """Return for each workload in its host's network the ports on the loopback address that its settings name.
 
     Raises:
         RequestFailed: the API server does not answer.
     """
-    found = {}
+    ports_by_workload = {}
     for kind, path in (("DaemonSet", "daemonsets"), ("Deployment", "namespaces/kube-system/deployments")):
-        for one in api.get(f"/apis/apps/v1/{path}")["items"]:
-            pod, (space, name) = one["spec"]["template"]["spec"], map(one["metadata"].get, ("namespace", "name"))
-            if pod.get("hostNetwork") and (space, name) != ("kube-system", "kube-proxy"):
-                maps = (api.find(f"/api/v1/namespaces/{space}/configmaps/{each}") for each in _config_maps(pod))
-                found[f"{kind} {space}/{name}"] = named_ports(pod, filter(None, maps))
-    return {name: ports for name, ports in found.items() if ports}
+        for workload in api.get(f"/apis/apps/v1/{path}")["items"]:
+            pod = workload["spec"]["template"]["spec"]
+            namespace, name = workload["metadata"].get("namespace"), workload["metadata"].get("name")
+            if pod.get("hostNetwork") and (namespace, name) != ("kube-system", "kube-proxy"):
+                config_maps = (
+                    api.find(f"/api/v1/namespaces/{namespace}/configmaps/{config_map}")
+                    for config_map in _config_maps(pod)
+                )
+                ports_by_workload[f"{kind} {namespace}/{name}"] = named_ports(pod, filter(None, config_maps))
+    return {name: ports for name, ports in ports_by_workload.items() if ports}
 
 
 def _containers(pod: Document) -> list[Document]:
@@ -87,16 +99,21 @@ def _containers(pod: Document) -> list[Document]:
 def _config_maps(pod: Document) -> set[str]:
     references = [volume.get("configMap") for volume in pod.get("volumes", ())]
     for container in _containers(pod):
-        references += [one.get("configMapRef") for one in container.get("envFrom", ())]
-        references += [one.get("valueFrom", {}).get("configMapKeyRef") for one in container.get("env", ())]
-    return {one["name"] for one in references if one}
+        references += [source.get("configMapRef") for source in container.get("envFrom", ())]
+        references += [variable.get("valueFrom", {}).get("configMapKeyRef") for variable in container.get("env", ())]
+    return {reference["name"] for reference in references if reference}
 
 
 def named_ports(pod: Document, config_maps: Iterable[Document]) -> list[int]:
-    """The ports on the loopback address in URLs, and in the variables with which pods find the API. Pure."""
-    settings = [one.get("data") or {} for one in config_maps]
-    settings += [{one["name"]: one.get("value", "") for one in each.get("env", ())} for each in _containers(pod)]
-    texts = [text for each in _containers(pod) for text in (*each.get("command", ()), *each.get("args", ()))]
+    """Return the ports on the loopback address in URLs, and in the variables with which pods find the API. Pure."""
+    settings = [config_map.get("data") or {} for config_map in config_maps]
+    settings += [
+        {variable["name"]: variable.get("value", "") for variable in container.get("env", ())}
+        for container in _containers(pod)
+    ]
+    texts = [
+        text for container in _containers(pod) for text in (*container.get("command", ()), *container.get("args", ()))
+    ]
     ports = _URL.findall(" ".join([*texts, *(text for values in settings for text in values.values())]))
     for values in settings:
         if re.fullmatch(_LOOPBACK, values.get("KUBERNETES_SERVICE_HOST", "")):

@@ -25,7 +25,7 @@ PROGRAM = f"/opt/kubeadm-ha/{PROXY}"
 
 
 def configuration(endpoints: Sequence[str]) -> str:
-    """It has only empty slots for servers, so that it does not change with the control planes."""
+    """Return HAProxy's configuration. It has only empty slots for servers, so no control plane changes it."""
     binds = "".join(f"    bind {endpoint}\n" for endpoint in endpoints)
     return f"""{WRITTEN}
 global
@@ -107,12 +107,12 @@ WantedBy=multi-user.target
 
 
 def installed() -> list[str]:
-    """The names of those services whose units this host has."""
+    """Return the names of those services whose units this host has."""
     return [name for name, path in UNITS.items() if os.path.exists(path)]
 
 
 def removal(run: systemd.Runner) -> Iterator[Change]:
-    """The changes that remove the proxy. The package stays."""
+    """Yield the changes that remove the proxy. The package stays."""
 
     def remove_service(name: str) -> None:
         systemd.control(run, "disable", "--now", f"{name}.service")

@@ -36,42 +36,42 @@ class VirtualServer(NamedTuple):
 
 
 def tables() -> dict[str, Delete]:
-    """Those for IPv4 or IPv6, by family and name, such as ``ip filter``."""
+    """Map each table for IPv4 or IPv6, such as ``ip filter``, to a function that deletes it."""
     begin, end = (_message(kind, 0, struct.pack("!2xH", _NFTABLES), {}) for kind in (_BATCH_BEGIN, _BATCH_END))
-    found: dict[str, Delete] = {}
+    deleters: dict[str, Delete] = {}
     for family, number in (("ip", 2), ("ip6", 10)):
-        for one in _list(_NETFILTER, _message(_GET_TABLE, _DUMP, bytes([number]), {})):
-            request = begin + _message(_DELETE_TABLE, _ACKNOWLEDGE, bytes([number]), {1: one[1]}) + end
-            found[f"{family} {_text(one[1])}"] = functools.partial(_delete, _NETFILTER, request)
-    return found
+        for attributes in _query(_NETFILTER, _message(_GET_TABLE, _DUMP, bytes([number]), {})):
+            request = begin + _message(_DELETE_TABLE, _ACKNOWLEDGE, bytes([number]), {1: attributes[1]}) + end
+            deleters[f"{family} {_text(attributes[1])}"] = functools.partial(_delete, _NETFILTER, request)
+    return deleters
 
 
 def sets() -> dict[str, Delete]:
-    found: dict[str, Delete] = {}
-    for one in _list(_NETFILTER, _message(_LIST_SETS, _DUMP, b"", {**_SET_PROTOCOL, **_ONLY_NAMES})):
-        request = _message(_DESTROY_SET, _ACKNOWLEDGE, b"", {**_SET_PROTOCOL, 2: one[2]})
-        found[_text(one[2])] = functools.partial(_delete, _NETFILTER, request)
-    return found
+    deleters: dict[str, Delete] = {}
+    for attributes in _query(_NETFILTER, _message(_LIST_SETS, _DUMP, b"", {**_SET_PROTOCOL, **_ONLY_NAMES})):
+        request = _message(_DESTROY_SET, _ACKNOWLEDGE, b"", {**_SET_PROTOCOL, 2: attributes[2]})
+        deleters[_text(attributes[2])] = functools.partial(_delete, _NETFILTER, request)
+    return deleters
 
 
 def virtual_servers() -> dict[VirtualServer, Delete]:
-    """Without those that match a firewall mark."""
-    found: dict[VirtualServer, Delete] = {}
-    for ipvs in _list(_GENERIC, _message(_CONTROL, _ACKNOWLEDGE, bytes([_GET_FAMILY, 1]), {2: b"IPVS\0"})):
+    """Map each IPVS entry to a function that deletes it. Those that match a firewall mark are left out."""
+    deleters: dict[VirtualServer, Delete] = {}
+    for ipvs in _query(_GENERIC, _message(_CONTROL, _ACKNOWLEDGE, bytes([_GET_FAMILY, 1]), {2: b"IPVS\0"})):
         (kind,) = struct.unpack("=H", ipvs[1])
-        for entry in _list(_GENERIC, _message(kind, _DUMP, bytes([_GET_SERVICE, 1]), {})):
+        for entry in _query(_GENERIC, _message(kind, _DUMP, bytes([_GET_SERVICE, 1]), {})):
             key = {number: value for number, value in _parsed(entry[1]).items() if 1 <= number <= 4}
             if len(key) == 4:
                 family, protocol = struct.unpack("=HH", key[1] + key[2])
                 address = socket.inet_ntop(family, key[3][: 4 if family == socket.AF_INET else 16])
                 server = VirtualServer(_PROTOCOLS.get(protocol, ""), address, int.from_bytes(key[4], "big"))
                 request = _message(kind, _ACKNOWLEDGE, bytes([_DELETE_SERVICE, 1]), {_NESTED | 1: _packed(key)})
-                found[server] = functools.partial(_delete, _GENERIC, request)
-    return found
+                deleters[server] = functools.partial(_delete, _GENERIC, request)
+    return deleters
 
 
-def _list(protocol: int, request: bytes) -> list[Attributes]:
-    """Empty if the kernel lacks the feature."""
+def _query(protocol: int, request: bytes) -> list[Attributes]:
+    """Return the kernel's answers; none if it lacks the feature."""
     try:
         return [*_answers(protocol, request)]
     except OSError as error:
@@ -107,16 +107,16 @@ def _message(kind: int, flags: int, header: bytes, attributes: Attributes) -> by
 
 def _packed(attributes: Attributes) -> bytes:
     return b"".join(
-        struct.pack("=HH", 4 + len(one), key) + one + bytes(-len(one) % 4) for key, one in attributes.items()
+        struct.pack("=HH", 4 + len(value), key) + value + bytes(-len(value) % 4) for key, value in attributes.items()
     )
 
 
 def _parsed(data: bytes) -> Attributes:
-    found = {}
+    attributes = {}
     while data:
         length, key = struct.unpack_from("=HH", data)
-        found[key & 0x3FFF], data = data[4:length], data[length + -length % 4 :]
-    return found
+        attributes[key & 0x3FFF], data = data[4:length], data[length + -length % 4 :]
+    return attributes
 
 
 def _text(value: bytes) -> str:

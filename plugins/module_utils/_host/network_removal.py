@@ -18,7 +18,10 @@ FOLDERS = tuple(folder for network in descriptions.ALL for folder in network.fol
 
 
 def tables_and_sets() -> Iterator[Change]:
-    """Remove those of kube-proxy, too. The iptables rules have to go first, because they refer to the sets."""
+    """Yield the removal of the nftables tables and ipsets of the pod networks and of kube-proxy.
+
+    The iptables rules have to go first, because they refer to the sets.
+    """
     yield from proxy_rules.tables([table for network in descriptions.ALL for table in network.tables])
     yield from proxy_rules.sets([network.ip_sets for network in descriptions.ALL])
 
@@ -33,7 +36,7 @@ def files(run: Runner) -> Iterator[Change]:
 
 
 def _empty(run: Runner, folder: str) -> None:
-    """Calico and Cilium mount all control groups of the host below their folders."""
+    """Unmount what is below the folder, and empty it. Calico and Cilium mount all of the host's cgroups there."""
     for point in mounts.below(os.path.realpath(folder)):
         output_of(run, "umount", "--lazy", point)
     mounts.empty(folder)

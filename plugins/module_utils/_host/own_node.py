@@ -35,7 +35,7 @@ _KUBEADM_FILES = (
 
 
 def identity() -> str | None:
-    """The name of the node in the kubelet's client certificate; None without one."""
+    """Return the name of the node in the kubelet's client certificate; None without one."""
     try:
         name = x509.parse(read_text(constants.KUBELET_CERTIFICATE) or "").common_name
     except x509.MalformedCertificate:
@@ -44,21 +44,19 @@ def identity() -> str | None:
 
 
 def cri_socket(version: versions.Version) -> str | None:
-    """The socket of the container runtime in the kubelet's configuration; None if it is not there."""
-    flags, instance = (
-        read_text(f"{constants.KUBELET}/kubeadm-flags.env"),
-        read_text(f"{constants.KUBELET}/instance-config.yaml"),
-    )
+    """Return the socket of the container runtime in the kubelet's configuration; None if it is not there."""
+    flags = read_text(f"{constants.KUBELET}/kubeadm-flags.env")
+    instance = read_text(f"{constants.KUBELET}/instance-config.yaml")
     return container_runtimes.socket_of_kubelet(flags, instance, version)
 
 
 def has_run() -> bool:
-    """Whether the kubelet has a certificate from a running cluster. kubeadm then sets its path in kubelet.conf."""
+    """Return whether the kubelet has a certificate from a running cluster, whose path kubeadm sets in kubelet.conf."""
     return constants.KUBELET_CERTIFICATE in (read_text(constants.KUBELET_CONF) or "")
 
 
 def kubeadm_files(etcd_data_dir: str = constants.ETCD_DATA_DIR) -> list[str]:
-    """The existing files of kubeadm, and the data of etcd."""
+    """Return the existing files of kubeadm, and the data of etcd."""
     return [path for path in (*_KUBEADM_FILES, f"{etcd_data_dir}/member") if os.path.lexists(path)]
 
 
@@ -79,23 +77,23 @@ def etcd_state(timeout: float, port: int = constants.ETCD_CLIENT_PORT, prefix: s
         - ``error``: only without an answer.
     """
     endpoint = https_json.url(etcd.local_address(), port)
-    found: dict[str, Any] = {"answers": False, "members": [], "cluster_id": "", "leader": False, "keys": None}
+    state: dict[str, Any] = {"answers": False, "members": [], "cluster_id": "", "leader": False, "keys": None}
     try:
         context = etcd.local_context()
         status = etcd.call(endpoint, context, "/maintenance/status", timeout)
-        found.update(cluster_id=status.get("header", {}).get("cluster_id", ""), leader=bool(status.get("leader")))
-        found["members"] = [member.as_dict() for member in etcd.members(endpoint, context, timeout)]
+        state.update(cluster_id=status.get("header", {}).get("cluster_id", ""), leader=bool(status.get("leader")))
+        state["members"] = [member.as_dict() for member in etcd.members(endpoint, context, timeout)]
     except (RequestFailed, OSError) as error:
-        return {**found, "error": str(error)}
-    if prefix and found["leader"]:
+        return {**state, "error": str(error)}
+    if prefix and state["leader"]:
         with contextlib.suppress(RequestFailed):
             counted = etcd.call(endpoint, context, "/kv/range", timeout, etcd.count_below(prefix))
-            found["keys"] = int(counted.get("count", 0))
-    return {**found, "answers": True}
+            state["keys"] = int(counted.get("count", 0))
+    return {**state, "answers": True}
 
 
 def cluster_configuration(api: kube_api.KubeApi) -> str:
-    """kubeadm's ClusterConfiguration in the cluster, as YAML; empty if there is none.
+    """Return kubeadm's ClusterConfiguration in the cluster, as YAML; empty if there is none.
 
     Raises:
         RequestFailed: the API server does not answer.

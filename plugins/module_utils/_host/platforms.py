@@ -22,17 +22,17 @@ KERNEL_PACKAGE = "kernel-modules-extra"
 
 
 def architecture() -> str:
-    """The architecture of this host, as downloads name it."""
+    """Return the architecture of this host, as downloads name it."""
     return _ARCHITECTURES.get(platform.machine(), platform.machine())
 
 
 def for_this_host(url: str) -> str:
-    """The URL with this host's architecture in the place of ``ARCHITECTURE``."""
+    """Return the URL with this host's architecture in the place of ``ARCHITECTURE``."""
     return url.replace(ARCHITECTURE, architecture())
 
 
 def kernel_packages(root: str = "") -> list[str]:
-    """The packages with modules that the running kernel lacks.
+    """Return the packages with modules that the running kernel lacks.
 
     They have its version. Without one, dnf would install the modules of the newest kernel.
     """

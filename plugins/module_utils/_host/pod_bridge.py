@@ -28,7 +28,7 @@ _GRACE_SECONDS = 30
 
 
 class PodBridge:
-    """Each method raises ``ChangeFailed`` if a command fails."""
+    """The bridge on this host. Each method raises ``ChangeFailed`` if a command fails."""
 
     def __init__(self, module: AnsibleModule, cri_socket: str | None) -> None:
         self._module = module
@@ -40,7 +40,7 @@ class PodBridge:
         return machine.bridge_subnets(json.loads(self._run("ip", "-json", "address", "show", NAME)))
 
     def sandboxes(self) -> list[Sandbox]:
-        """Return the running ones with an address of the bridge."""
+        """Return the running sandboxes that have an address of the bridge."""
         ranges = [ipaddress.ip_network(text) for text in self.ranges()]
         return [
             sandbox
@@ -49,7 +49,10 @@ class PodBridge:
         ]
 
     def replace(self, pod_range: str) -> list[Sandbox]:
-        """Return the stopped sandboxes. The bridge goes last, so that the next run finds an interrupted repair."""
+        """Stop the sandboxes on the bridge, delete the bridge, and return the stopped sandboxes.
+
+        The bridge goes last, so that the next run finds an interrupted repair.
+        """
         self._wait_for_configuration(pod_range)
         sandboxes = self.sandboxes()
         for sandbox in sandboxes:
@@ -58,7 +61,7 @@ class PodBridge:
         return sandboxes
 
     def _wait_for_configuration(self, pod_range: str) -> None:
-        """With the former one, the stopped pods would get addresses of the former range again."""
+        """Wait for the new CNI configuration, so that the stopped pods get no address of the former range again."""
         self._run("systemctl", "start", _SERVICE)
         if not wait.until(lambda: f'"subnet": "{pod_range}"' in (read_text(_CONFIGURATION) or ""), _SERVICE_SECONDS):
             action = f"No pod was stopped. Check the node's podCIDR, and see `journalctl --unit {_SERVICE}`."

@@ -34,7 +34,10 @@ def are_written(run: Runner, mode: str) -> bool:
 
 
 def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[tuple[str, int]]]) -> Iterator[Change]:
-    """In the order of their removal: rules refer to sets, and the link shows which IPVS entries are the cluster's."""
+    """Yield the changes that remove what the other modes have left.
+
+    Their order matters: rules refer to sets, and the link shows which IPVS entries are the cluster's.
+    """
     if mode != "nftables":
         yield from tables()
     for tool, saved in _saved(run):
@@ -45,17 +48,19 @@ def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[t
     if mode != "ipvs":
         yield from sets()
     if mode != "ipvs" and os.path.exists(f"/sys/class/net/{_LINK}"):
-        shown, ports = output_of(run, "ip", "-oneline", "address", "show", "dev", _LINK), node_ports()
-        addresses = {*re.findall(r" inet6? ([^/]+)", shown)}
-        for one, delete in netlink.virtual_servers().items():
-            if one.address in addresses or (one.protocol, one.port) in ports:
-                yield Change(f"IPVS entry {one.protocol} {one.address} port {one.port}", "there", "removed", delete)
+        output, ports = output_of(run, "ip", "-oneline", "address", "show", "dev", _LINK), node_ports()
+        addresses = {*re.findall(r" inet6? ([^/]+)", output)}
+        for server, delete in netlink.virtual_servers().items():
+            if server.address in addresses or (server.protocol, server.port) in ports:
+                yield Change(
+                    f"IPVS entry {server.protocol} {server.address} port {server.port}", "there", "removed", delete
+                )
         yield Change(f"link {_LINK}", "there", "removed", lambda: _change(run, "ip", "link", "delete", _LINK))
 
 
-def tables(others: Collection[str] = ()) -> Iterator[Change]:
+def tables(other_tables: Collection[str] = ()) -> Iterator[Change]:
     for name, delete in netlink.tables().items():
-        if name in ("ip kube-proxy", "ip6 kube-proxy", *others):
+        if name in ("ip kube-proxy", "ip6 kube-proxy", *other_tables):
             yield Change(f"table {name} of nftables", "there", "removed", delete)
 
 
@@ -66,7 +71,7 @@ def sets(other_patterns: Collection[str] = ()) -> Iterator[Change]:
 
 
 def _destroy_set(name: str, delete: netlink.Delete) -> None:
-    """With nftables, the kernel releases the sets of deleted rules a moment later."""
+    """Destroy an ipset, in several attempts: with nftables, the kernel releases the sets of deleted rules later."""
 
     def error_number() -> int:
         try:
@@ -83,7 +88,7 @@ def _destroy_set(name: str, delete: netlink.Delete) -> None:
 
 
 def _saved(run: Runner) -> Iterator[tuple[str, str]]:
-    """kube-proxy can use another variant of iptables than the host."""
+    """Yield each variant of iptables with its saved rules. kube-proxy can use another variant than the host."""
     variants = [tool for tool in iptables.VARIANTS if find_program(f"{tool}-save")]
     for tool in variants or iptables.FAMILIES:
         if program := find_program(f"{tool}-save"):

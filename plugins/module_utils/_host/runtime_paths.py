@@ -13,7 +13,7 @@ BASE_SPEC, PROGRAM = "base_runtime_spec", "BinaryName"
 
 
 def missing(variables: Mapping[str, Any]) -> dict[str, str]:
-    """By path, the name of its setting. ``variables`` are those of the lookup host_settings."""
+    """Return the name of the setting for each missing path. ``variables`` are those of the lookup host_settings."""
     runtime = variables.get("container_runtime_name") or variables.get("cluster_container_runtime") or "containerd"
     cri = variables.get("container_runtime_cri_settings", variables.get("cluster_containerd_cri_settings"))
     return {path: name for name, path in _named(cri) if not os.path.isfile(path)} if runtime == "containerd" else {}

@@ -27,29 +27,29 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 def number(text: str) -> str:
-    """The release in the output of ``--version``, or in a node's ``containerd://1.6.20~ds1``; empty without one."""
-    found = re.search(r"(?<![\w.])v?([0-9]+\.[0-9]+\.[0-9]+)", text)
-    return found[1] if found else ""
+    """Return the release in the output of ``--version``, or in a node's ``containerd://1.6.20~ds1``; or empty."""
+    match = re.search(r"(?<![\w.])v?([0-9]+\.[0-9]+\.[0-9]+)", text)
+    return match[1] if match else ""
 
 
 def fits(release: str, wanted: str) -> bool:
-    """Whether a release is the wanted one, which can be a minor version."""
+    """Return whether a release is the wanted one, which can be a minor version."""
     return f"{release}.".startswith(f"{wanted}.")
 
 
 def drop_in(folder: str) -> str:
-    """The content of ``DROP_IN``. containerd looks for its shims in the PATH."""
+    """Return the content of ``DROP_IN``. containerd looks for its shims in the PATH."""
     return f"{WRITTEN}\n[Service]\nExecStart=\nExecStart={folder}/containerd\nEnvironment=PATH={folder}:{PATH}\n"
 
 
 def selected() -> str:
-    """The folder in the drop-in; empty without one."""
-    found = re.search(r"^ExecStart=(.+)/containerd$", read_text(DROP_IN) or "", re.MULTILINE)
-    return found[1] if found else ""
+    """Return the folder in the drop-in; empty without one."""
+    match = re.search(r"^ExecStart=(.+)/containerd$", read_text(DROP_IN) or "", re.MULTILINE)
+    return match[1] if match else ""
 
 
 def containerd() -> str:
-    """The program of the service. Red Hat's sudo has no /usr/local/bin in its PATH."""
+    """Return the program of the service. Red Hat's sudo has no /usr/local/bin in its PATH."""
     return os.path.join(selected(), CONTAINERD)
 
 
@@ -57,21 +57,26 @@ def link(folder: str, *, check_mode: bool) -> list[str]:
     """Point ``LINKS`` to the programs in a folder, and return those that change."""
     targets = {path: os.path.join(folder, os.path.basename(path)) for path in LINKS}
     wrong = [path for path, target in targets.items() if not os.path.islink(path) or os.readlink(path) != target]
-    for path in () if check_mode else wrong:
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(path)
-        os.symlink(targets[path], path)
+    if not check_mode:
+        for path in wrong:
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(path)
+            os.symlink(targets[path], path)
     return wrong
 
 
 def running() -> dict[str, str]:
-    """By installed runtime, the release of its process. If it does not run, the release that would start."""
+    """Return the release of each installed runtime's process or, if it does not run, the release that would start."""
     path = f"{selected()}:{PATH}".lstrip(":")
     programs = {name: shutil.which(RUNTIMES[name].command, path=path) for name in (CONTAINERD, CRIO)}
-    return {name: _of_service(name) or number(_output(found, "--version")) for name, found in programs.items() if found}
+    return {
+        name: _release_of_service(name) or number(_output(program, "--version"))
+        for name, program in programs.items()
+        if program
+    }
 
 
-def _of_service(name: str) -> str:
+def _release_of_service(name: str) -> str:
     pid = _output("systemctl", "show", "--property=MainPID", "--value", RUNTIMES[name].service).strip()
     return number(_output(f"/proc/{pid}/exe", "--version"))  # this also works after a package has replaced the file
 

@@ -16,7 +16,7 @@ from .commands import output_of
 
 
 class Sandbox(NamedTuple):
-    """``pod`` is its namespace and name."""
+    """The sandbox of a pod. ``pod`` is the pod's namespace and name."""
 
     id: str
     pod: str
@@ -25,7 +25,7 @@ class Sandbox(NamedTuple):
 
 
 class Sandboxes:
-    """Each method raises ``ChangeFailed`` if crictl fails."""
+    """The sandboxes of this node. Each method raises ``ChangeFailed`` if crictl fails."""
 
     def __init__(self, module: AnsibleModule, cri_socket: str | None) -> None:
         self._module = module
@@ -48,7 +48,7 @@ class Sandboxes:
         return sandboxes
 
     def stop(self, sandbox: Sandbox, grace_seconds: int) -> None:
-        """The kubelet then starts the pod again in a new sandbox, as its restart policy says."""
+        """Stop a sandbox. The kubelet then starts the pod again in a new one, as its restart policy says."""
         # The end of a sandbox would kill its containers at once.
         if containers := self._crictl("ps", "--quiet", f"--pod={sandbox.id}").split():
             self._crictl("stop", f"--timeout={grace_seconds}", *containers)

@@ -32,19 +32,19 @@ def kept(pod: str) -> str:
 
 
 def uids(name: str) -> list[str]:
-    """Those of the kubelet's pods in kube-system whose names begin so. It keeps their folders over a reboot."""
+    """Return the UIDs of the kubelet's pods in kube-system whose names begin so. Their folders outlast a reboot."""
     logged = (path.rpartition("_")[2] for path in glob.glob(f"{constants.POD_LOGS}/kube-system_{name}-*"))
     return [uid for uid in logged if os.path.isdir(f"{constants.KUBELET}/pods/{uid}")]  # logs outlast a reset
 
 
 def replaced() -> list[str]:
-    """The static pods of this host that have given way to the pod of a DaemonSet. This needs no API server."""
+    """Return the static pods of this host that have given way to the pod of a DaemonSet. This needs no API server."""
     missing = (pod for pod in constants.CONTROL_PLANE_PODS if not os.path.exists(stopped_pods.manifest(pod)))
     return [pod for pod in missing if os.path.exists(kept(pod)) or uids(PREFIX + pod)]
 
 
 def minor() -> int | None:
-    """The minor version of this host's API server, from its manifest."""
+    """Return the minor version of this host's API server, from its manifest."""
     pod = constants.CONTROL_PLANE_PODS[0]
     manifest = read_text(stopped_pods.manifest(pod)) or read_text(kept(pod)) or ""
     version = components.image_version(static_pods.image_of(manifest))
@@ -52,7 +52,7 @@ def minor() -> int | None:
 
 
 def found(timeout: float = 5.0) -> bool:
-    """Whether this host shows that a part of the control plane is self-hosted.
+    """Return whether this host shows that a part of the control plane is self-hosted.
 
     Not so with all manifests and without an API server: then the other operations have to repair etcd or certificates
     before the way back can end.

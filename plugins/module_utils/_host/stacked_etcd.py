@@ -32,7 +32,7 @@ _COPY = "member.incomplete"
 
 @contextlib.contextmanager
 def patched(configuration: str, image: str = "") -> Iterator[str]:
-    """A folder with the host's patches, and one more. With it, etcd does not start a new cluster if it loses its data.
+    """Yield a folder with the host's patches and one more, with which etcd starts no new cluster after a loss of data.
 
     Args:
         configuration: the text of the ClusterConfiguration. If it sets the flag itself, it has precedence.
@@ -40,7 +40,8 @@ def patched(configuration: str, image: str = "") -> Iterator[str]:
     """
     flag = {"op": "add", "path": "/spec/containers/0/command/-", "value": "--initial-cluster-state=existing"}
     operations = [] if "initial-cluster-state" in configuration else [flag]
-    operations += [{"op": "replace", "path": "/spec/containers/0/image", "value": image}] if image else []
+    if image:
+        operations.append({"op": "replace", "path": "/spec/containers/0/image", "value": image})
     with tempfile.TemporaryDirectory(prefix="kubeadm-patches-") as folder:
         for path in glob.glob(f"{patches.FOLDER}/*"):
             shutil.copy2(path, folder)
@@ -51,13 +52,13 @@ def patched(configuration: str, image: str = "") -> Iterator[str]:
 
 
 def differences(cluster: Mapping[str, Any], removed: Collection[str] = ()) -> list[control_plane.Difference]:
-    """The settings of a ClusterConfiguration that this host's member does not have, and removed flags that it has."""
-    own = facts.etcd_files()
+    """Return the settings of a ClusterConfiguration that this host's member lacks, and removed flags that it has."""
+    member = facts.etcd_files()
     flags = (
-        control_plane.Difference(f"etcd --{name}", value, control_plane.NONE) for name, value in own["flags"].items()
+        control_plane.Difference(f"etcd --{name}", value, control_plane.NONE) for name, value in member["flags"].items()
     )
     surplus = [flag for flag in flags if flag.setting in removed]
-    return control_plane.etcd_differences(cluster, own["flags"], own["folder"], own["patched"]) + surplus
+    return control_plane.etcd_differences(cluster, member["flags"], member["folder"], member["patched"]) + surplus
 
 
 def apply(
@@ -65,7 +66,7 @@ def apply(
     run: systemd.Runner,
     host: str,
     cluster: Mapping[str, Any],
-    patience: float,
+    timeout_seconds: float,
     removed: Collection[str] = (),
 ) -> list[dict[str, str]]:
     """Restart the member if it has such differences, and return the diff.
@@ -75,52 +76,63 @@ def apply(
         KubeadmFailed: kubeadm refuses the configuration.
         RequestFailed: see ``pod_restart.change_member``.
     """
-    own, changes = facts.etcd_files(), differences(cluster, removed)
+    member, changes = facts.etcd_files(), differences(cluster, removed)
     if not changes:
         return []
-    old, before = own["folder"], read_text(constants.ETCD_MANIFEST) or ""
-    new = control_plane.etcd_folder(cluster, old, own["patched"])
-    is_bind_mount = os.path.exists(new) and os.path.exists(old) and os.path.samefile(new, old)
-    moves = os.path.realpath(new) != os.path.realpath(old) and not is_bind_mount
+    old_folder, old_manifest = member["folder"], read_text(constants.ETCD_MANIFEST) or ""
+    new_folder = control_plane.etcd_folder(cluster, old_folder, member["patched"])
+    is_bind_mount = (
+        os.path.exists(new_folder) and os.path.exists(old_folder) and os.path.samefile(new_folder, old_folder)
+    )
+    moves = os.path.realpath(new_folder) != os.path.realpath(old_folder) and not is_bind_mount
     if moves:
-        _check_folder(host, old, new)
-    text, stale = kubeadm_config.dump([dict(cluster)]), f"member-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
+        _check_folder(host, old_folder, new_folder)
+    text, backup_name = kubeadm_config.dump([dict(cluster)]), f"member-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
 
     def switch(source: str, target: str, write: Callable[[], None]) -> None:
-        with _moved(run, host, source, target, stale) if moves else contextlib.nullcontext():
+        with _moved(run, host, source, target, backup_name) if moves else contextlib.nullcontext():
             write()
 
-    with patched(text, static_pods.image_of(before)) as folder:
+    with patched(text, static_pods.image_of(old_manifest)) as folder:
         config = init_phase.configuration(kubeadm, host, text, folder)
-        name, members = pod_restart.own_member(host, patience)
-        full = any(space.FLAG in one.setting for one in changes) and space.is_full(members)
+        name, members = pod_restart.own_member(host, timeout_seconds)
+        is_full = any(space.FLAG in change.setting for change in changes) and space.is_full(members)
         try:
             pod_restart.change_member(
                 name,
                 members,
                 run,
-                patience,
-                lambda: switch(old, new, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)),
-                lambda: switch(new, old, lambda: write_atomic(constants.ETCD_MANIFEST, before.encode(), 0o600)),
+                timeout_seconds,
+                lambda: switch(
+                    old_folder, new_folder, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)
+                ),
+                lambda: switch(
+                    new_folder, old_folder, lambda: write_atomic(constants.ETCD_MANIFEST, old_manifest.encode(), 0o600)
+                ),
                 unavoidable=True,
-                full=full,
+                full=is_full,
             )
         except Refusal:
             # A move that was undone leaves two copies of all Secrets. They would outlast a reset.
-            copies = [path for path in (f"{old}/{stale}", f"{new}/{stale}") if os.path.isdir(path)]
-            if copies and wait.until(lambda: pod_restart.is_healthy_member(name, members, full=full), 0.0):
+            copies = [
+                path for path in (f"{old_folder}/{backup_name}", f"{new_folder}/{backup_name}") if os.path.isdir(path)
+            ]
+            if copies and wait.until(lambda: pod_restart.is_healthy_member(name, members, full=is_full), 0.0):
                 for path in copies:
                     shutil.rmtree(path)
             raise
     if moves:
-        shutil.rmtree(f"{old}/{stale}")
-    return [difference(constants.ETCD_MANIFEST, before, read_text(constants.ETCD_MANIFEST) or "")]
+        shutil.rmtree(f"{old_folder}/{backup_name}")
+    return [difference(constants.ETCD_MANIFEST, old_manifest, read_text(constants.ETCD_MANIFEST) or "")]
 
 
 def _check_folder(host: str, old: str, new: str) -> None:
-    """An interrupted move can have left a copy of this member's data in the new folder."""
-    subject, found, own = f"etcd's data folder {new}", etcd_data.look(new), etcd_data.look(old) or {}
-    if found and (not found["member_id"] or found["member_id"] != own.get("member_id")):
+    """Check that the new folder has enough space, and no data of another member.
+
+    An interrupted move can have left a copy of this member's data there.
+    """
+    subject, new_data, old_data = f"etcd's data folder {new}", etcd_data.look(new), etcd_data.look(old) or {}
+    if new_data and (not new_data["member_id"] or new_data["member_id"] != old_data.get("member_id")):
         action = "Choose another folder, or move this data away."
         raise Refusal([Problem(host, subject, "data of another member", "none", action, "InvalidVariable")])
     nearest = new
@@ -134,13 +146,13 @@ def _check_folder(host: str, old: str, new: str) -> None:
 
 
 def _is_up_to_date(copy: str, member: str) -> bool:
-    """Whether the copy of a member's folder exists, and has all that is in the member's write-ahead log."""
+    """Return whether the copy of a member's folder exists, and has all that is in the member's write-ahead log."""
     logs = [os.path.relpath(path, member) for path in glob.glob(f"{glob.escape(member)}/wal/*.wal")]
     return os.path.isdir(copy) and filecmp.cmpfiles(member, copy, logs, shallow=False)[0] == logs
 
 
 @contextlib.contextmanager
-def _moved(run: systemd.Runner, host: str, source: str, target: str, stale: str) -> Iterator[None]:
+def _moved(run: systemd.Runner, host: str, source: str, target: str, backup_name: str) -> Iterator[None]:
     """Stop the member and copy its data, so that the caller can change the manifest.
 
     At any time, the folder in the manifest has the member's latest data. A rename would leave it empty for a moment,
@@ -153,26 +165,26 @@ def _moved(run: systemd.Runner, host: str, source: str, target: str, stale: str)
             action = f"The member keeps its data in {source}. Correct the cause, and run again."
             raise Refusal([Problem(host, " ".join(argv), error.strip(), "success", action, "ServiceFailed")])
 
-    flag = static_pods.flags_of(read_text(constants.ETCD_MANIFEST) or "")["data-dir"]
+    data_dir = static_pods.flags_of(read_text(constants.ETCD_MANIFEST) or "")["data-dir"]
     try:
         call("systemctl", "stop", "kubelet.service")  # it would start the member again
-        stopped_pods.end(host, [stopped_pods.ETCD], 60.0, data_dir=flag)
+        stopped_pods.end(host, [stopped_pods.ETCD], 60.0, data_dir=data_dir)
         os.makedirs(target, exist_ok=True)
         os.chmod(target, 0o700)
         os.chown(target, os.stat(source).st_uid, os.stat(source).st_gid)
         shutil.rmtree(f"{target}/{_COPY}", ignore_errors=True)
-        if _is_up_to_date(f"{target}/{stale}", f"{source}/member"):
+        if _is_up_to_date(f"{target}/{backup_name}", f"{source}/member"):
             # The way back. It needs no space, and works if the new folder has lost its data.
-            os.rename(f"{target}/{stale}", f"{target}/{_COPY}")
+            os.rename(f"{target}/{backup_name}", f"{target}/{_COPY}")
         else:
             call("cp", "--archive", f"{source}/member", f"{target}/{_COPY}")
         if os.path.lexists(f"{target}/member"):
-            os.rename(f"{target}/member", f"{target}/{stale}.earlier")
+            os.rename(f"{target}/member", f"{target}/{backup_name}.earlier")
         os.rename(f"{target}/{_COPY}", f"{target}/member")
         call("sync", "--file-system", target)
         yield
         call("sync", "--file-system", constants.ETCD_MANIFEST)
         with contextlib.suppress(FileNotFoundError):
-            os.rename(f"{source}/member", f"{source}/{stale}")
+            os.rename(f"{source}/member", f"{source}/{backup_name}")
     finally:
         run(["systemctl", "start", "kubelet.service"])

@@ -18,7 +18,7 @@ FILE = "/etc/sysctl.d/00-kubeadm-ha-defaults.conf"
 
 
 def changes(defaults: Mapping[str, int], wanted: Collection[str]) -> Iterator[Change]:
-    """``wanted`` has the names of the sysctls that this run sets to other values."""
+    """Yield the changes that raise the limits. ``wanted`` names the sysctls that this run sets to other values."""
     chosen = _set_by_other_files() | {settings.sysctl_path(name) for name in wanted}
     written = _set_by(FILE) | _set_by(settings.SYSCTL_CONF)
     at_boot, raised = {}, []
@@ -39,8 +39,8 @@ def changes(defaults: Mapping[str, int], wanted: Collection[str]) -> Iterator[Ch
 
 
 def _set_by_other_files() -> set[str]:
-    others = [text for file, text in sysctls.files().items() if file not in (FILE, settings.SYSCTL_CONF)]
-    return {path for text in others for path in settings.sysctl_settings(text)}
+    texts = [text for file, text in sysctls.files().items() if file not in (FILE, settings.SYSCTL_CONF)]
+    return {path for text in texts for path in settings.sysctl_settings(text)}
 
 
 def _set_by(file: str) -> set[str]:

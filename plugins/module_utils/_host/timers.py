@@ -25,14 +25,14 @@ UNITS = "/etc/systemd/system"
 
 
 def read_json(path: str) -> dict[str, Any]:
-    """A missing or damaged file counts as empty."""
+    """Return the object in a JSON file. A missing or damaged file counts as empty."""
     with contextlib.suppress(ValueError, TypeError, OSError):
         return dict(json.loads(read_text(path) or "{}"))
     return {}
 
 
 def periods(schedule: str, after: float, variable: str) -> list[int]:
-    """When the next two periods begin.
+    """Return the times at which the next two periods of a systemd calendar event begin.
 
     Raises:
         Refusal: systemd does not know this schedule, or it ends.
@@ -41,11 +41,11 @@ def periods(schedule: str, after: float, variable: str) -> list[int]:
     with contextlib.suppress(subprocess.CalledProcessError):
         options = ("--iterations=2", f"--base-time=@{int(after)}", "--", schedule)
         text = commands.output("env", "TZ=UTC", "systemd-analyze", "calendar", *options)
-    found = re.findall(r"(?m)^ *(?:Next|Iter).* (\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+) UTC", text)
-    if len(found) != 2:
+    starts = re.findall(r"(?m)^ *(?:Next|Iter).* (\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+) UTC", text)
+    if len(starts) != 2:
         expected, action = "a calendar event that repeats", "Try it with `systemd-analyze calendar`."
         raise Refusal([Problem("", variable, repr(schedule), expected, action, "InvalidVariable")])
-    return [calendar.timegm(tuple(map(int, one))) for one in found]
+    return [calendar.timegm(tuple(map(int, start))) for start in starts]
 
 
 def removal(run: systemd.Runner, name: str, program: str, folder: str) -> Iterator[Change]:

@@ -19,7 +19,7 @@ from . import systemd
 
 
 def build(main: ModuleType) -> bytes:
-    """A zip application of the files that this process has imported from the collection, without their times."""
+    """Return a zip application of the files that this process has imported from the collection, without their times."""
     root = __name__.rsplit(".", 2)[0]
     entry = main.__name__.replace(root, "kubeadm_ha")
     sources = {"__main__.py": f"from {entry} import main\nraise SystemExit(main())\n"}

@@ -26,7 +26,7 @@ def without(text: str, names: Collection[str]) -> str:
 
 
 def _split(line: str) -> list[str]:
-    """A person may have written ``--name value``."""
+    """Split a line into its flags. A person may have written ``--name value``."""
     return [flag for flag in re.split(r"\s+(?=--?[a-z])", line.strip()) if flag]
 
 

@@ -18,7 +18,9 @@ _CONFLICT = 409
 
 
 def transfer(api: KubeApi, path: str, leader: str, candidate: str, seconds: float) -> bool:
-    """Return whether another than ``leader`` now renews the Lease. Otherwise, the leader has it back.
+    """Offer the Lease to the candidate, and return whether another than ``leader`` now renews it.
+
+    Otherwise, the leader has it back.
 
     Args:
         seconds: how long the candidate may take. It must be well below the leader's deadline for a renewal.

@@ -25,7 +25,7 @@ _MAY_BE_SECRET = re.compile(r"\b(env|command|args|annotations|httpHeaders|option
 
 
 def essence(described: Document) -> Document:
-    """An object without what the API server, controllers and restarts add, and without what kubeadm keeps."""
+    """Return an object without what the API server, controllers and restarts add, and without what kubeadm keeps."""
     metadata, spec = described.get("metadata", {}), {**described["spec"]}
     spec.pop("replicas", None)
     if "template" in spec:
@@ -37,52 +37,54 @@ def essence(described: Document) -> Document:
 def _by_key(field: str, entries: Any) -> dict[Any, Any] | None:
     if field not in _MERGED or not isinstance(entries or [], list):
         return None
-    found = {entry.get(_MERGED[field]): entry for entry in entries or ()}
-    return found if len(found) == len(entries or ()) else None  # CoreDNS has port 53 twice
+    by_key = {entry.get(_MERGED[field]): entry for entry in entries or ()}
+    return by_key if len(by_key) == len(entries or ()) else None  # CoreDNS has port 53 twice
 
 
-def _flags(words: Any) -> dict[str, list[str]]:
-    found: dict[str, list[str]] = {}
-    for name, _sign, value in (str(word).partition("=") for word in words or ()):
-        found.setdefault(name if name.startswith("--") else "", []).append(value or name)
-    return found
+def _flags(arguments: Any) -> dict[str, list[str]]:
+    values: dict[str, list[str]] = {}
+    for name, _sign, value in (str(argument).partition("=") for argument in arguments or ()):
+        values.setdefault(name if name.startswith("--") else "", []).append(value or name)
+    return values
 
 
 def differences(present: Any, written: Any, path: str = "", field: str = "") -> Iterator[tuple[str, str, str]]:
-    """The path, the present value and kubeadm's value of each difference, without values that can be secret."""
+    """Yield the path, the present value and kubeadm's value of each difference, without values that can be secret."""
     if present == written:
         return
-    ours, theirs, step = _by_key(field, present), _by_key(field, written), "{}[{}]"
+    present_parts, written_parts, path_format = _by_key(field, present), _by_key(field, written), "{}[{}]"
     if field == "command":
-        ours, theirs, step = _flags(present), _flags(written), "{} {}"
+        present_parts, written_parts, path_format = _flags(present), _flags(written), "{} {}"
     elif isinstance(present, dict) and isinstance(written, dict):
-        ours, theirs, step = present, written, "{}.{}"
-    if ours is None or theirs is None:
+        present_parts, written_parts, path_format = present, written, "{}.{}"
+    if present_parts is None or written_parts is None:
         yield path.strip(". "), _shown(path, present, "a value"), _shown(path, written, "another one")
         return
-    for key in sorted({*ours, *theirs}, key=str):
-        yield from differences(ours.get(key), theirs.get(key), step.format(path, key), str(key))
+    for key in sorted({*present_parts, *written_parts}, key=str):
+        yield from differences(present_parts.get(key), written_parts.get(key), path_format.format(path, key), str(key))
 
 
 def _shown(path: str, value: Any, hidden: str) -> str:
+    if value is None:
+        return "none"
     text = value if isinstance(value, str) else json.dumps(value)
-    return "none" if value is None else hidden if _MAY_BE_SECRET.search(f"{path} {text}") or len(text) > 200 else text
+    return hidden if _MAY_BE_SECRET.search(f"{path} {text}") or len(text) > 200 else text
 
 
 def patch(present: Any, written: Any, field: str = "") -> Any:
-    """The strategic merge patch that turns kubeadm's object into the present one."""
+    """Return the strategic merge patch that turns kubeadm's object into the present one."""
     if isinstance(present, dict) and isinstance(written, dict):
         keys = [key for key in {**present, **written} if present.get(key) != written.get(key)]
         return {key: patch(present.get(key), written.get(key), key) for key in keys}
     if field not in _MERGED or not isinstance(present, list) or not written:
         return present
-    ours, theirs = _by_key(field, present), _by_key(field, written)
-    if ours is None or theirs is None:
+    present_entries, written_entries = _by_key(field, present), _by_key(field, written)
+    if present_entries is None or written_entries is None:
         return [*present, {"$patch": "replace"}]
     # All entries are named, because new ones would otherwise come first.
-    kept = [{_MERGED[field]: key, **patch(one, theirs.get(key))} for key, one in ours.items()]
-    return kept + [{_MERGED[field]: key, "$patch": "delete"} for key in theirs if key not in ours]
+    kept = [{_MERGED[field]: key, **patch(entry, written_entries.get(key))} for key, entry in present_entries.items()]
+    return kept + [{_MERGED[field]: key, "$patch": "delete"} for key in written_entries if key not in present_entries]
 
 
-def is_printable(made: Document) -> bool:
-    return not _MAY_BE_SECRET.search(json.dumps(made))
+def is_printable(merge_patch: Document) -> bool:
+    return not _MAY_BE_SECRET.search(json.dumps(merge_patch))

@@ -30,8 +30,8 @@ def title(described: Document) -> str:
 
 
 def controller(pod: Document) -> Document:
-    """The reference to it; empty without one."""
-    return next((one for one in pod["metadata"].get("ownerReferences", ()) if one.get("controller")), {})
+    """Return the owner reference to the pod's controller; empty without one."""
+    return next((owner for owner in pod["metadata"].get("ownerReferences", ()) if owner.get("controller")), {})
 
 
 def is_temporary(pod: Document) -> bool:
@@ -43,23 +43,26 @@ def is_evicted_by_drain(pod: Document) -> bool:
 
 
 def installs_network(spec: Document) -> bool:
-    """Whether a pod mounts the host's folder for the configurations or the plugins of CNI."""
+    """Return whether a pod mounts the host's folder for the configurations or the plugins of CNI."""
     paths = (volume["hostPath"]["path"].rstrip("/") for volume in spec.get("volumes", ()) if "hostPath" in volume)
     return any(path.startswith("/etc/cni") or path.endswith("/cni/bin") for path in paths)
 
 
 def is_of_network(pod: Document) -> bool:
-    """Whether it is the pod network's agent on its node, such as calico-node."""
+    """Return whether the pod is the pod network's agent on its node, such as calico-node."""
     return controller(pod).get("kind") == "DaemonSet" and installs_network(pod["spec"])
 
 
 def is_cilium_operator(labels: Mapping[str, str]) -> bool:
-    """No two of its pods share a node, and one is enough, because they elect a leader."""
+    """Return whether these are the labels of Cilium's operator.
+
+    No two of its pods share a node, and one is enough, because they elect a leader.
+    """
     return labels.get("io.cilium/app") == "operator"
 
 
 def containers(pod: Document) -> list[Document]:
-    """Their statuses, in the order in which they start."""
+    """Return the statuses of the pod's containers, in the order in which they start."""
     status = pod.get("status") or {}
     return [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
 
@@ -69,24 +72,26 @@ def on_node(api: KubeApi, node: str) -> Iterator[Document]:
 
 
 def reason(pod: Document) -> str:
-    """Why a pod is not Ready, as its kubelet or the scheduler reports it."""
+    """Return why a pod is not Ready, as its kubelet or the scheduler reports it."""
     status = pod.get("status") or {}
-    waiting = [(one.get("state") or {}).get("waiting") or {} for one in containers(pod)]
-    unscheduled = [one.get("message") for one in status.get("conditions") or () if one["type"] == "PodScheduled"]
-    reasons = [*(one.get("reason") for one in waiting), *unscheduled]
+    waiting = [(container.get("state") or {}).get("waiting") or {} for container in containers(pod)]
+    unscheduled = [
+        condition.get("message") for condition in status.get("conditions") or () if condition["type"] == "PodScheduled"
+    ]
+    reasons = [*(state.get("reason") for state in waiting), *unscheduled]
     return str(next(filter(None, reasons), f"{status.get('phase', 'Pending')}, not Ready"))
 
 
 def is_stuck(pod: Document) -> bool:
-    """Whether waiting is unlikely to make a pod Ready: it has no node, crashes, or cannot get its image."""
+    """Return whether waiting is unlikely to make a pod Ready: it has no node, crashes, or cannot get its image."""
     status = pod.get("status") or {}
-    return any(one.get("reason") == "Unschedulable" for one in status.get("conditions") or ()) or any(
-        word in reason(pod) for word in ("BackOff", "Err")
-    )
+    if any(condition.get("reason") == "Unschedulable" for condition in status.get("conditions") or ()):
+        return True
+    return any(part in reason(pod) for part in ("BackOff", "Err"))
 
 
 def workloads_on(api: KubeApi, nodes: Iterable[str]) -> dict[str, int]:
-    """The controllers of the pods on these nodes, as ``kind/namespace/name``, with their numbers of Ready pods."""
+    """Return the number of Ready pods of each controller with pods on these nodes, by ``kind/namespace/name``."""
     owners = {
         (owner["kind"], pod["metadata"]["namespace"], owner["name"])
         for node in nodes
@@ -94,8 +99,8 @@ def workloads_on(api: KubeApi, nodes: Iterable[str]) -> dict[str, int]:
         for owner in pod["metadata"].get("ownerReferences", ())
         if owner["kind"] in WORKLOADS and owner["apiVersion"] in ("v1", "apps/v1")
     }
-    found = {"/".join(owner): api.find(WORKLOADS[owner[0]].format(*owner[1:])) for owner in sorted(owners)}
-    return {name: _ready(workload) for name, workload in found.items() if workload and _ready(workload)}
+    workloads = {"/".join(owner): api.find(WORKLOADS[owner[0]].format(*owner[1:])) for owner in sorted(owners)}
+    return {name: _ready(workload) for name, workload in workloads.items() if workload and _ready(workload)}
 
 
 def _ready(workload: Document) -> int:
@@ -103,7 +108,7 @@ def _ready(workload: Document) -> int:
 
 
 def unavailable(api: KubeApi, before: Mapping[str, int]) -> list[Problem]:
-    """Workloads with fewer Ready pods than before. Those that were deleted or scaled down meanwhile need fewer.
+    """Return a problem for each workload with fewer Ready pods than before. One that was scaled down needs fewer.
 
     Args:
         api: an API server.
@@ -119,8 +124,10 @@ def unavailable(api: KubeApi, before: Mapping[str, int]) -> list[Problem]:
             needed = min(needed, max(len(schedulable), 1))
         if workload and _ready(workload) < needed:
             conditions = workload["status"].get("conditions") or ()
-            why = "".join(f" ({one['message']})" for one in conditions if one["type"] == "ReplicaFailure")
-            found, expected = f"{_ready(workload)} Ready pods{why}", f"{needed}, as before the drain"
+            failures = "".join(
+                f" ({condition['message']})" for condition in conditions if condition["type"] == "ReplicaFailure"
+            )
+            found, expected = f"{_ready(workload)} Ready pods{failures}", f"{needed}, as before the drain"
             action = f"See `kubectl --namespace {namespace} get pods,events`. Then run again for the other hosts."
             problems.append(
                 Problem(CLUSTER, f"{kind} {namespace}/{name}", found, expected, action, "WorkloadUnavailable")

@@ -26,12 +26,12 @@ from .client import KubeApi
 RECORD_NAME = "kubeadm-ha-proxy-mode"
 _RECORD, _CONFIG_MAP = (f"{constants.CONFIG_MAPS}/{name}" for name in (RECORD_NAME, "kube-proxy"))
 _PODS = "/api/v1/namespaces/kube-system/pods"
-_OURS = f"{_PODS}?labelSelector=k8s-app%3Dkube-proxy"
+_KUBE_PROXY_PODS = f"{_PODS}?labelSelector=k8s-app%3Dkube-proxy"
 
 
 def mode_of(configuration: str) -> str:
-    found = re.search(r"""(?m)(?:^mode|"mode"): *["']?(ipvs|nftables|userspace)""", configuration)
-    return found[1] if found else "iptables"
+    match = re.search(r"""(?m)(?:^mode|"mode"): *["']?(ipvs|nftables|userspace)""", configuration)
+    return match[1] if match else "iptables"
 
 
 def configured(api: KubeApi) -> str:
@@ -43,15 +43,17 @@ def waiting(api: KubeApi) -> list[str]:
 
 
 def pods_on(api: KubeApi, node: str) -> list[Document]:
-    return [*api.get(f"{_OURS}&fieldSelector=spec.nodeName%3D{node}")["items"]]
+    return [*api.get(f"{_KUBE_PROXY_PODS}&fieldSelector=spec.nodeName%3D{node}")["items"]]
 
 
 def has_exited(pod: Document) -> bool:
-    return any(one.get("restartCount") or "terminated" in one["state"] for one in pods.containers(pod))
+    return any(
+        container.get("restartCount") or "terminated" in container["state"] for container in pods.containers(pod)
+    )
 
 
 def begun(record: Mapping[str, str], present: str, nodes: Collection[str]) -> dict[str, str]:
-    """The record for another configuration. One with which no node has passed is nothing to return to."""
+    """Return the record for another configuration. One with which no node has passed is nothing to return to."""
     former = record["former"] if record and not record["passed"] else present
     return {"nodes": "\n".join(sorted({*nodes, *record.get("nodes", "").split()})), "former": former, "passed": ""}
 
@@ -61,7 +63,10 @@ def begin(api: KubeApi, configuration: str) -> Iterator[Change]:
 
 
 def undo(api: KubeApi) -> Iterator[Change]:
-    """All nodes wait again, because any pod may have started with the configuration that has failed."""
+    """Yield the changes that return to the former configuration.
+
+    All nodes wait again, because any pod may have started with the configuration that has failed.
+    """
     if former := _record(api).get("former"):
         yield from _configure(api, former, former)
 
@@ -69,7 +74,7 @@ def undo(api: KubeApi) -> Iterator[Change]:
 def _configure(api: KubeApi, wanted: str, fallback: str) -> Iterator[Change]:
     present, record = configured(api), _record(api)
     if present != wanted:
-        nodes = [pod["spec"]["nodeName"] for pod in api.each(_OURS) if "nodeName" in pod["spec"]]
+        nodes = [pod["spec"]["nodeName"] for pod in api.each(_KUBE_PROXY_PODS) if "nodeName" in pod["spec"]]
         yield _recording(api, record, begun(record, fallback, nodes))
         yield Change("ConfigMap kube-proxy", present, wanted, lambda: _patch(api, _CONFIG_MAP, {"config.conf": wanted}))
 
@@ -95,9 +100,9 @@ def restart(api: KubeApi, node: str, seconds: float) -> Iterator[Change]:
 def passed(api: KubeApi, node: str) -> Iterator[Change]:
     record = _record(api)
     if node in (names := record.get("nodes", "").split()):
-        left = [name for name in names if name != node]
-        left = left if any(api.find(f"/api/v1/nodes/{name}") for name in left) else []
-        yield _recording(api, record, {**record, "nodes": "\n".join(left), "passed": "true"})
+        remaining = [name for name in names if name != node]
+        remaining = remaining if any(api.find(f"/api/v1/nodes/{name}") for name in remaining) else []
+        yield _recording(api, record, {**record, "nodes": "\n".join(remaining), "passed": "true"})
 
 
 def _record(api: KubeApi) -> dict[str, str]:

@@ -20,7 +20,7 @@ from .client import CLUSTER_INFO, KubeApi, is_ready
 _KUBE_PROXY = f"{constants.CONFIG_MAPS}/kube-proxy"
 _DAEMON_SET = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 _PODS = "/api/v1/namespaces/kube-system/pods"
-_OF_KUBE_PROXY = f"{_PODS}?labelSelector=k8s-app%3Dkube-proxy"
+_KUBE_PROXY_PODS = f"{_PODS}?labelSelector=k8s-app%3Dkube-proxy"
 _FORMER = "kubeadm.ha/former-server"  # on the ConfigMap, until all pods have read the new one
 _READ = "kubeadm.ha/server"  # on the pods that have
 _FIELD = re.compile(r"""^controlPlaneEndpoint: *["']?([^\s"']*).*\n?""", re.MULTILINE)
@@ -28,24 +28,24 @@ _SERVER = re.compile(r"^ *server: ['\"]?([^\s'\"]+)", re.MULTILINE)
 
 
 def server(config_map: Document) -> str:
-    """The API server that the readers of this ConfigMap use; empty if it names none."""
-    found = _SERVER.search("\n".join((config_map.get("data") or {}).values()))
-    return _annotations(config_map).get(_FORMER) or (found[1] if found else "")
+    """Return the API server that the readers of this ConfigMap use; empty if it names none."""
+    match = _SERVER.search("\n".join((config_map.get("data") or {}).values()))
+    return _annotations(config_map).get(_FORMER) or (match[1] if match else "")
 
 
 def recorded(configuration: str) -> str:
-    """The endpoint in a ClusterConfiguration, in which the port is optional; empty if it has none."""
-    found = _FIELD.search(configuration)
-    endpoint = found[1] if found else ""
+    """Return the endpoint in a ClusterConfiguration, in which the port is optional; empty if it has none."""
+    match = _FIELD.search(configuration)
+    endpoint = match[1] if match else ""
     return endpoint if re.fullmatch(r"([^:]+|\[.+]):\d+|", endpoint) else f"{endpoint}:{constants.API_PORT}"
 
 
-def changes(api: KubeApi, endpoint: str, patience: float) -> Iterator[Change]:
-    """What has another endpoint, in the order of the changes."""
+def changes(api: KubeApi, endpoint: str, timeout_seconds: float) -> Iterator[Change]:
+    """Yield a change for each ConfigMap that has another endpoint, in the order in which they are made."""
     wanted = f"https://{endpoint}"
     proxy = api.find(_KUBE_PROXY) if api.find(_DAEMON_SET) else None
     if proxy and (server(proxy) not in ("", wanted) or _FORMER in _annotations(proxy)):
-        move = functools.partial(_move_kube_proxy, api, proxy, wanted, patience)
+        move = functools.partial(_move_kube_proxy, api, proxy, wanted, timeout_seconds)
         yield Change("ConfigMap kube-proxy", server(proxy), wanted, move)
     info = api.find(CLUSTER_INFO)
     if info and server(info) not in ("", wanted):
@@ -59,36 +59,41 @@ def changes(api: KubeApi, endpoint: str, patience: float) -> Iterator[Change]:
         yield Change("ConfigMap kubeadm-config", recorded(text), endpoint, record)
 
 
-def _move_kube_proxy(api: KubeApi, config_map: Document, wanted: str, patience: float) -> None:
-    """A rolling update of the DaemonSet would stop at a node that is down, such as the former endpoint."""
+def _move_kube_proxy(api: KubeApi, config_map: Document, wanted: str, timeout_seconds: float) -> None:
+    """Give kube-proxy the new server, and replace its pods one at a time.
+
+    A rolling update of the DaemonSet would stop at a node that is down, such as the former endpoint.
+    """
     data = {name: kubeconfig.with_server(text, wanted) for name, text in config_map["data"].items()}
     _patch(api, _KUBE_PROXY, data=data, metadata={"annotations": {_FORMER: server(config_map)}})
     ready = {node["metadata"]["name"] for node in api.get("/api/v1/nodes")["items"] if is_ready(node)}
-    for pod in sorted(api.get(_OF_KUBE_PROXY)["items"], key=lambda pod: pod["spec"].get("nodeName", "")):
+    for pod in sorted(api.get(_KUBE_PROXY_PODS)["items"], key=lambda pod: pod["spec"].get("nodeName", "")):
         if _annotations(pod).get(_READ) != wanted:
             api.delete(f"{_PODS}/{pod['metadata']['name']}")
             if pod["spec"].get("nodeName") in ready:
-                _patch(api, f"{_PODS}/{_successor(api, pod, patience)}", metadata={"annotations": {_READ: wanted}})
+                _patch(
+                    api, f"{_PODS}/{_successor(api, pod, timeout_seconds)}", metadata={"annotations": {_READ: wanted}}
+                )
     _patch(api, _KUBE_PROXY, metadata={"annotations": {_FORMER: None}})
 
 
-def _successor(api: KubeApi, pod: Document, patience: float) -> str:
+def _successor(api: KubeApi, pod: Document, timeout_seconds: float) -> str:
     """Wait for the next pod on the same node, and return its name."""
     node = pod["spec"]["nodeName"]
 
-    def others() -> list[Document]:
-        found = api.get(f"{_OF_KUBE_PROXY}&fieldSelector=spec.nodeName%3D{node}")["items"]
-        return [one for one in found if one["metadata"]["uid"] != pod["metadata"]["uid"]]
+    def new_pods() -> list[Document]:
+        on_node = api.get(f"{_KUBE_PROXY_PODS}&fieldSelector=spec.nodeName%3D{node}")["items"]
+        return [candidate for candidate in on_node if candidate["metadata"]["uid"] != pod["metadata"]["uid"]]
 
-    if wait.until(lambda: any(map(is_ready, others())), patience):
-        return str(others()[0]["metadata"]["name"])
-    found = f"{next(map(pods.reason, others()), 'none')} after {patience:.0f} s"
+    if wait.until(lambda: any(map(is_ready, new_pods())), timeout_seconds):
+        return str(new_pods()[0]["metadata"]["name"])
+    found = f"{next(map(pods.reason, new_pods()), 'none')} after {timeout_seconds:.0f} s"
     action = "See its events and its log, and run again. The pods on the next nodes still use the former endpoint."
     raise Refusal([Problem(node, "new pod of kube-proxy", found, "a Ready one", action, "PodNotHealthy")])
 
 
-def _annotations(found: Document) -> dict[str, str]:
-    return found.get("metadata", {}).get("annotations") or {}
+def _annotations(document: Document) -> dict[str, str]:
+    return document.get("metadata", {}).get("annotations") or {}
 
 
 def _patch(api: KubeApi, path: str, **fields: object) -> None:

@@ -22,7 +22,7 @@ def described(name: str, record: Document) -> Document:
 
 
 def read(api: KubeApi, name: str) -> Document:
-    """A damaged record counts as none, so that the run takes nothing out of the cluster."""
+    """Return a record. A damaged one counts as none, so that the run takes nothing out of the cluster."""
     data = (api.find(f"{constants.CONFIG_MAPS}/{name}") or {}).get("data") or {}
     try:
         return dict(json.loads(data.get("record", "{}")))

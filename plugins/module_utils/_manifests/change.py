@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Applies and removes the entries of ``cluster_manifests``."""
+"""Apply and remove the entries of ``cluster_manifests``."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Manifest:
 
 
 class Change:
-    """Its methods stop at the first object that fails, and raise ``Refusal``.
+    """The changes of one run. Its methods stop at the first object that fails, and raise ``Refusal``.
 
     Attributes:
         objects: kind and name of the changed objects.
@@ -63,7 +63,7 @@ class Change:
             self._record.hand_over(charts)
 
     def apply(self, manifests: Sequence[Manifest]) -> None:
-        """The namespaces and definitions of all entries come first."""
+        """Apply the entries. The namespaces and the CustomResourceDefinitions of all entries come first."""
         queue = [(manifest, wanted) for manifest in manifests for wanted in manifest.objects]
         remaining = Counter(manifest.name for manifest, _wanted in queue)
         for manifest, wanted in sorted(queue, key=lambda pair: apply.rank(pair[1])):
@@ -81,9 +81,9 @@ class Change:
         self._set_digest(manifest, "")
         for created, uid in reversed(self._record.entries[manifest.name].created.items()):
             for path in self._served_paths(created):
-                found = self._api.find(path)
-                if found and uid in ("", found["metadata"]["uid"]) and found["kind"] not in _NEVER_DELETED:
-                    self._delete(manifest, path, found)
+                present = self._api.find(path)
+                if present and uid in ("", present["metadata"]["uid"]) and present["kind"] not in _NEVER_DELETED:
+                    self._delete(manifest, path, present)
                     break
         self._record.forget(manifest.name)
         self.changes_record = True
@@ -95,7 +95,9 @@ class Change:
             raise _refusal(manifest, wanted, found, "one of this Kubernetes", "Correct its kind or its apiVersion.")
         seconds = 0 if self._check_mode else manifest.timeout_seconds
         try:
-            wait.result(lambda: self._apply(manifest, wanted), seconds, 1, done=lambda _none: True, repeats=_may_pass)
+            wait.result(
+                lambda: self._apply(manifest, wanted), seconds, 1, done=lambda _none: True, repeats=_is_transient
+            )
         except RequestFailed as error:
             # Check mode has not made the earlier changes that the object may need.
             if self._check_mode and (error.status == 404 or group in self._changed_groups):
@@ -103,7 +105,7 @@ class Change:
                 return
             found = f'the error "{redaction.without_values(error.reason, wanted, self._last_read)}"'
             action = "Correct the object, and run again. The later objects are not applied."
-            if _may_pass(error):
+            if _is_transient(error):
                 action = "Check the object's kind and namespace, and the chart or operator that it needs. Run again."
             raise _refusal(manifest, wanted, found, "that the API server accepts it", action) from None
 
@@ -161,25 +163,27 @@ class Change:
             self._record.set_digest(manifest.name, digest)
 
     def _served_paths(self, path: str) -> list[str]:
-        """An upgrade may have removed the version in which the object was created."""
+        """Return the object's path in each served version. An upgrade may have removed the one of its creation."""
         if not path.startswith("/apis/"):
             return [path]
         group = self._api.find(f"/apis/{path.split('/')[2]}") or {}
         return [with_version(path, served["version"]) for served in group.get("versions", ())]
 
-    def _delete(self, manifest: Manifest, path: str, found: Document) -> None:
+    def _delete(self, manifest: Manifest, path: str, present: Document) -> None:
         def is_gone() -> bool:
-            now = self._api.find(path)
-            return now is None or now["metadata"]["uid"] != found["metadata"]["uid"]
+            current = self._api.find(path)
+            return current is None or current["metadata"]["uid"] != present["metadata"]["uid"]
 
-        self._note(found, None)
+        self._note(present, None)
         if self._check_mode:
             return
         self._api.delete(f"{path}?propagationPolicy=Background")
         if not wait.until(is_gone, manifest.timeout_seconds):
-            finalizers = ", ".join(found["metadata"].get("finalizers") or ["none"])
+            finalizers = ", ".join(present["metadata"].get("finalizers") or ["none"])
             action = f"Check the controllers of its finalizers ({finalizers}), and run again."
-            raise _refusal(manifest, found, f"it after {manifest.timeout_seconds} s", "its deletion", action)
+            raise _refusal(
+                manifest, present, f"the object still there after {manifest.timeout_seconds} s", "its deletion", action
+            )
 
     def _note(self, before: Document | None, after: Document | None) -> None:
         title = apply.title(after or before or {})
@@ -187,8 +191,11 @@ class Change:
         self.diffs.append(redaction.difference(title, before, after))
 
 
-def _may_pass(error: RequestFailed) -> bool:
-    """An operator that has just started can still define a kind, create a namespace, or open its webhook."""
+def _is_transient(error: RequestFailed) -> bool:
+    """Return whether the error may end by itself.
+
+    An operator that has just started can still define a kind, create a namespace, or open its webhook.
+    """
     if error.status in (0, 404, 405, 429, 503, 504):
         return True
     return any(sign in error.reason for sign in ("failed calling webhook", "error looking up service account"))

@@ -24,37 +24,40 @@ _VERSION = re.compile(r"^(/apis/[^/]+)/[^/]+")
 
 @dataclass
 class Applied:
-    """``digest`` is empty until all objects are applied. ``created`` has the UIDs of the new ones, by API path."""
+    """What runs have applied of one entry.
+
+    ``digest`` is empty until all objects are applied. ``created`` has the UIDs of the new ones, by API path.
+    """
 
     digest: str = ""
     created: dict[str, str] = field(default_factory=dict)
 
 
 class Record:
-    """Each change is saved at once, so that an interrupted run loses track of no object."""
+    """The content of the ConfigMap. Each change is saved at once, so that an interrupted run loses no object."""
 
     def __init__(self, api: KubeApi, *, check_mode: bool = False) -> None:
         self._api = api
         self._check_mode = check_mode
-        found = api.find(f"{_CONFIGMAPS}/{NAME}")
-        self._exists = found is not None
-        data = dict((found or {}).get("data") or {})
+        config_map = api.find(f"{_CONFIGMAPS}/{NAME}")
+        self._exists = config_map is not None
+        data = dict((config_map or {}).get("data") or {})
         self.charts: list[str] = data.pop(_CHARTS, "").split()
         self.entries = {name: Applied(**json.loads(text)) for name, text in data.items()}
 
     def add(self, name: str, path: str, uid: str = "") -> None:
-        """Call it before the creation of an object, and again with its UID."""
+        """Record an object. Call it before the object's creation, and again with its UID."""
         self.entries.setdefault(name, Applied()).created[path] = uid
         self._save(name)
 
     def move_to(self, name: str, path: str) -> None:
         """Take over an object that another entry has created, or that had another API version."""
-        own, identity = self.entries.setdefault(name, Applied()), with_version(path, "")
-        if path in own.created:
+        entry, identity = self.entries.setdefault(name, Applied()), with_version(path, "")
+        if path in entry.created:
             return
         for owner, applied in self.entries.items():
             for former in [known for known in applied.created if with_version(known, "") == identity]:
-                own.created[path] = applied.created.pop(former)
+                entry.created[path] = applied.created.pop(former)
                 self._save(name, owner)
 
     def set_digest(self, name: str, digest: str) -> None:

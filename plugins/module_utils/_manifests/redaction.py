@@ -34,7 +34,10 @@ def difference(title: str, before: Document | None, after: Document | None) -> d
 
 
 def without_values(message: str, wanted: Document, present: Document | None) -> str:
-    """The API server and its webhooks quote the values that they refuse, and those that cannot change."""
+    """Return the message without the values of these objects.
+
+    The API server and its webhooks quote the values that they refuse, and those that cannot change.
+    """
     metadata = wanted["metadata"]
     public = {wanted["apiVersion"], wanted["kind"], metadata["name"], metadata.get("namespace")}
     parts: set[str] = set()

@@ -36,7 +36,7 @@ class Agent:
         return [pod["metadata"]["name"] for pod in self._pods() if not self._is_current(pod)]
 
     def replace(self) -> None:
-        """Raises Refusal if the node has no Ready pod with the newest template in time."""
+        """Replace the outdated pods, and raise Refusal unless the node gets a Ready one with the newest template."""
         if not self._pods() and self._has_all_pods():
             return  # the DaemonSet leaves this node out
         for name in self.outdated():
@@ -47,12 +47,12 @@ class Agent:
             raise Refusal([Problem(self._node, subject, found, "one", "See its events and its log.", "PodNotHealthy")])
 
     def _has_all_pods(self) -> bool:
-        own = filter(self._is_own, self._api.each(f"/api/v1/namespaces/{self._namespace}/pods"))
-        nodes = {pod["spec"].get("nodeName") for pod in own} - {None, self._node}
+        own_pods = filter(self._is_own, self._api.each(f"/api/v1/namespaces/{self._namespace}/pods"))
+        nodes = {pod["spec"].get("nodeName") for pod in own_pods} - {None, self._node}
         return len(nodes) >= int(self._daemon_set["status"]["desiredNumberScheduled"])
 
     def _observed(self, name: str) -> Document:
-        """A controller that has not seen the new template would create the former pod again."""
+        """Return the DaemonSet once its controller has seen the new template, and so no longer creates former pods."""
         path = f"/apis/apps/v1/namespaces/{self._namespace}/daemonsets/{name}"
         daemon_set = self._api.find(path)
         subject = f"DaemonSet {self._namespace}/{name}"

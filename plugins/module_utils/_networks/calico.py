@@ -29,15 +29,15 @@ def installation(api: KubeApi) -> Document:
         pools = [pool["spec"] for pool in api.get(_POOLS)["items"]]
     except RequestFailed:  # an API server serves custom resources only a moment after its start
         pools = []
-    found: Document = {"pool_modes": sorted({_mode(pool) for pool in pools if _is_for_pods(pool)})}
+    state: Document = {"pool_modes": sorted({_mode(pool) for pool in pools if _is_for_pods(pool)})}
     if agents:
-        found["release"] = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
-        found["paused"] = PAUSED in agents["metadata"].get("annotations", {})
-    return found
+        state["release"] = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+        state["paused"] = PAUSED in agents["metadata"].get("annotations", {})
+    return state
 
 
 def _is_for_pods(pool: Document) -> bool:
-    """A disabled pool usually only names a network that pods reach without NAT."""
+    """Return whether pods get IPv4 addresses from it. A disabled pool usually names a network that needs no NAT."""
     uses = pool.get("allowedUses") or ["Workload"]
     return ":" not in pool["cidr"] and "Workload" in uses and not pool.get("disabled")
 
@@ -50,13 +50,16 @@ def _mode(pool: Document) -> str:
 
 
 def follows_kube_proxy(release: str) -> bool | None:
-    """Whether the default of Felix's NFTablesMode is Auto. None if this tag, image or URL has no version."""
+    """Return whether the default of Felix's NFTablesMode is Auto. None if this tag, image or URL has no version."""
     version = re.search(r"(?:^|[:/])v(\d+)\.(\d+)\.", release)
     return (int(version[1]), int(version[2])) >= (3, 32) if version else None
 
 
 def wait_until_settled(api: KubeApi, node: str, seconds: float) -> bool:
-    """Whether calico-node is Ready after the time that it needs to follow. True at once if it does not follow."""
+    """Wait until calico-node has had time to follow kube-proxy, and return whether it is Ready then.
+
+    The result is true at once if this release does not follow kube-proxy.
+    """
     settled_at = time.monotonic() + _SETTLE_SECONDS
 
     def has_settled() -> bool:

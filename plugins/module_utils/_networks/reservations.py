@@ -23,7 +23,7 @@ _ANNOTATION = "cni.projectcalico.org/podIPs"
 
 
 def are_in_api(plugins: Iterable[Mapping[str, Any]]) -> bool:
-    """With host-local, as in Canal, the node keeps them."""
+    """Return whether Calico keeps its reservations in the API. With host-local, as in Canal, the node keeps them."""
     return any((plugin.get("ipam") or {}).get("type") == "calico-ipam" for plugin in plugins)
 
 
@@ -40,13 +40,13 @@ def is_stale(pod: Document, address: str) -> bool:
     return bool(reserved(pod)) and address not in reserved(pod)
 
 
-def stale_pods(listed: Iterable[Document]) -> list[str]:
-    running = (pod for pod in listed if pod["status"].get("phase") == "Running")
+def stale_pods(candidates: Iterable[Document]) -> list[str]:
+    running = (pod for pod in candidates if pod["status"].get("phase") == "Running")
     return sorted(pods.title(pod) for pod in running if is_stale(pod, pod["status"].get("podIP", "")))
 
 
 def has_restarted(before: Document, pod: Document) -> bool:
-    """Whether the pod is Ready with new containers and a reserved address."""
+    """Return whether the pod is Ready with new containers and a reserved address."""
     has_new_containers = not _container_ids(before) & _container_ids(pod)
     return has_new_containers and is_ready(pod) and pod["status"].get("podIP") in reserved(pod)
 

@@ -72,14 +72,14 @@ WantedBy=timers.target
 
 
 def held() -> dict[str, str]:
-    """By key, the digest of each image that this host keeps."""
+    """Return the digest of each image that this host keeps, by key."""
     texts = {os.path.basename(path)[: -len(".names")]: read_text(path) for path in glob.glob(f"{FOLDER}/*.names")}
-    whole = {key: text for key, text in texts.items() if text and os.path.exists(f"{FOLDER}/{key}.tar")}
-    return {key: text.strip().rpartition("@")[2] for key, text in whole.items()}
+    complete = {key: text for key, text in texts.items() if text and os.path.exists(f"{FOLDER}/{key}.tar")}
+    return {key: text.strip().rpartition("@")[2] for key, text in complete.items()}
 
 
 def is_guarded(module: AnsibleModule) -> bool:
-    """Whether the timer runs, also after a reboot, and its last import has succeeded."""
+    """Return whether the timer runs, also after a reboot, and its last import has succeeded."""
     timer = systemd.show(module.run_command, TIMER)
     has_failed = module.run_command(["systemctl", "is-failed", "--quiet", SERVICE])[0] == 0
     return timer.active and timer.enabled and os.path.exists(PROGRAM) and not has_failed
@@ -102,9 +102,9 @@ class Images:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(f"{FOLDER}/{image['key']}.names")
         if image["archive"]:
-            if (found := self._module.sha256(image["archive"])) != image["sha256"]:
+            if (checksum := self._module.sha256(image["archive"])) != image["sha256"]:
                 raise ChangeFailed(
-                    f"image {names[0]}: found SHA-256 {found} on this host, expected {image['sha256']} [Checksum]. "
+                    f"image {names[0]}: found SHA-256 {checksum} on this host, expected {image['sha256']} [Checksum]. "
                     "Check the bundle and the free space, and run again."
                 )
             self._module.atomic_move(image["archive"], archive)
@@ -131,19 +131,26 @@ class Images:
     def release(self, key: str) -> None:
         """Let the kubelet delete an image when it needs the space. It stays if another one has the same name."""
         names = (read_text(f"{FOLDER}/{key}.names") or "").split()
-        others = {name for one in held() if one != key for name in (read_text(f"{FOLDER}/{one}.names") or "").split()}
-        for name in {*names} - others:
+        shared_names = {
+            name
+            for other_key in held()
+            if other_key != key
+            for name in (read_text(f"{FOLDER}/{other_key}.names") or "").split()
+        }
+        for name in {*names} - shared_names:
             self._run(*self._ctr, "images", "label", name, f"{_PIN}=")  # it fails if the image is gone
         for suffix in ("names", "tar"):
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(f"{FOLDER}/{key}.{suffix}")
 
     def guard(self) -> Iterator[Change]:
-        """The changes that start the timer."""
+        """Yield the changes that start the timer."""
         program = _RESTORE.format(
             written=WRITTEN, ctr=shlex.join(self._ctr), folder=FOLDER, pin=_PIN, platform=self._platform
         )
-        files = [one for path, text in {PROGRAM: program, **_FILES}.items() for one in file_change(path, text, 0o644)]
+        files = [
+            change for path, text in {PROGRAM: program, **_FILES}.items() for change in file_change(path, text, 0o644)
+        ]
         yield from files
         if files or not is_guarded(self._module):
             yield Change(TIMER, "stopped", "started", self._start)
@@ -164,7 +171,7 @@ class Images:
         return lost
 
     def removal(self) -> Iterator[Change]:
-        """The changes that end all of this. The images stay in containerd."""
+        """Yield the removal of the timer and the archives. The images stay in containerd."""
         if any(map(os.path.exists, (*_FILES, FOLDER))):
             yield Change("images of the bundle", "kept", "no longer protected", self._remove)
 

@@ -15,7 +15,7 @@ from . import images
 
 
 def look(module: AnsibleModule, packages: Collection[str]) -> dict[str, Any]:
-    """The ``images`` that it keeps, whether they are ``guarded``, and which of these ``packages`` it lacks."""
+    """Return the ``images`` that it keeps, whether they are ``guarded``, and which of these ``packages`` it lacks."""
     return {
         "images": images.held(),
         "guarded": images.is_guarded(module),
@@ -28,7 +28,7 @@ def has_apt(module: AnsibleModule) -> bool:
 
 
 def lacking_packages(module: AnsibleModule, names: Collection[str]) -> list[str]:
-    """Those that are neither installed, nor provided by another package."""
+    """Return those of these packages that are neither installed, nor provided by another package."""
     fields = "${db:Status-Status},${Package},${Provides}\\n"
     _code, output, _error = module.run_command(
         ["dpkg-query", "--show", f"--showformat={fields}"], environ_update=apt.ENVIRONMENT, expand_user_and_vars=False

@@ -92,7 +92,7 @@ _OTHER = Cause("", "PackageFailed", "none", "Correct the cause. See also /var/lo
 
 
 def explain(subject: str, output: str, files: Mapping[str, str]) -> Problem:
-    """The problem behind the output of a failed command, without the name of the host.
+    """Return the problem behind the output of a failed command, without the name of the host.
 
     Args:
         subject: what has failed. The files of sources replace it, if the error is about some.

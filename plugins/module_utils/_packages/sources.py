@@ -20,13 +20,13 @@ _DNF_REPOSITORY = re.compile(r"""for repo(?:sitory)?:? ['"]?([\w.:-]*\w)""")
 
 
 def read() -> dict[str, str]:
-    """The content of each file, by its path."""
+    """Return the content of each file, by its path."""
     paths = [path for pattern in _PATTERNS for path in glob.glob(f"{ETC}/{pattern}")]
     return {path: content for path, content in read_each(paths).items() if isinstance(content, str)}
 
 
 def named_in(error: str, files: Mapping[str, str]) -> list[str]:
-    """The files that the error names, or that have a source which it names."""
+    """Return the files that the error names, or that have a source which it names."""
     return sorted(path for path, content in files.items() if _is_named(path, content, _normalized(error)))
 
 
@@ -47,7 +47,7 @@ def _deb822_entries(content: str) -> Iterator[tuple[str, str]]:
 
 
 def _mentions(uri: str, suite: str) -> list[str]:
-    """How apt names a source, its indexes, and its packages. The suite of a flat repository is a folder."""
+    """Return how apt names a source, its indexes, and its packages. The suite of a flat repository is a folder."""
     base = _normalized(uri).rstrip("/")
     if suite.endswith("/"):
         folder = suite.lstrip("/")
@@ -56,5 +56,5 @@ def _mentions(uri: str, suite: str) -> list[str]:
 
 
 def _normalized(text: str) -> str:
-    """apt prints URIs without their login, and file:///srv as file:/srv."""
+    """Return a text with URIs as apt prints them: without their login, and file:///srv as file:/srv."""
     return unquote(_LOGIN.sub("", text)).replace(":///", ":/")

@@ -60,28 +60,31 @@ class Keyring:
 
     @property
     def writer(self) -> str | None:
-        """The key with which its API server writes, if this is known."""
+        """Return the key with which its API server writes, if this is known."""
         if self.in_use:
             return self.labels[0] if self.labels else None
         return keys.IDENTITY if self.configuration == "" else None
 
 
 def look() -> Keyring:
-    flags, found, damaged = _flags(), {}, ""
+    flags, keys_by_file, damaged = _flags(), {}, ""
     for path in (constants.ENCRYPTION_FILE, keys.RETIRED):
         try:
-            found[path] = keys.read(path)
+            keys_by_file[path] = keys.read(path)
         except Refusal:
-            found[path], damaged = {}, path
-    own = found[constants.ENCRYPTION_FILE]
-    digests = {label: hashlib.sha256(secret.encode()).hexdigest()[:8] for label, secret in own.items()}
+            keys_by_file[path], damaged = {}, path
+    active_keys = keys_by_file[constants.ENCRYPTION_FILE]
+    digests = {label: hashlib.sha256(secret.encode()).hexdigest()[:8] for label, secret in active_keys.items()}
     configuration = flags.get(FLAG, "") if flags else None
     confirmed = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration) and _has_read_the_file()
-    return Keyring([*own], [*found[keys.RETIRED]], damaged, configuration, confirmed, digests)
+    return Keyring([*active_keys], [*keys_by_file[keys.RETIRED]], damaged, configuration, confirmed, digests)
 
 
 def unreadable(timeout: float) -> str:
-    """A Secret in etcd for which this API server returns an error of its own, or empty. Its cache could hide that."""
+    """Return a Secret in etcd for which this API server returns an error of its own, or empty.
+
+    The names come from etcd, because the API server's cache could hide such a Secret.
+    """
     with contextlib.suppress(RequestFailed, OSError, KeyError):  # other checks report a missing way to etcd
         for name in {label: name for name, label in next(_pages()).items() if label != keys.IDENTITY}.values():
             try:
@@ -93,8 +96,8 @@ def unreadable(timeout: float) -> str:
 
 
 def _path(name: str) -> str:
-    namespace, _slash, own = name.partition("/")
-    return f"/api/v1/namespaces/{namespace}/secrets/{quote(own, safe='')}"
+    namespace, _slash, secret = name.partition("/")
+    return f"/api/v1/namespaces/{namespace}/secrets/{quote(secret, safe='')}"
 
 
 def _flags() -> dict[str, str]:
@@ -105,18 +108,18 @@ def _flags() -> dict[str, str]:
 def _has_read_the_file() -> bool:
     if not static_pods.started_before(_API_SERVER, os.stat(constants.ENCRYPTION_FILE).st_mtime):
         return stopped_pods.runs(_API_SERVER, encryption_provider_config=constants.ENCRYPTION_FILE)
-    return _loaded() == hashlib.sha256((read_text(constants.ENCRYPTION_FILE) or "").encode()).hexdigest()
+    return _loaded_hash() == hashlib.sha256((read_text(constants.ENCRYPTION_FILE) or "").encode()).hexdigest()
 
 
-def _loaded() -> str:
-    """The hash of the file that the API server uses. Before 1.34, it does not tell."""
+def _loaded_hash() -> str:
+    """Return the hash of the file that the API server uses. Before 1.34, it does not tell."""
     with contextlib.suppress(RequestFailed):
-        if found := _LOADED.search(kube_api.local_admin().get("/metrics").get("text", "")):
-            return found[1]
+        if match := _LOADED.search(kube_api.local_admin().get("/metrics").get("text", "")):
+            return match[1]
     return ""
 
 
-def confirm(run: systemd.Runner, patience: float) -> bool:
+def confirm(run: systemd.Runner, timeout_seconds: float) -> bool:
     """Wait until the API server is ready with the present file, and return whether it had another one.
 
     Raises:
@@ -124,18 +127,18 @@ def confirm(run: systemd.Runner, patience: float) -> bool:
     """
     if _flags().get(FLAG) != constants.ENCRYPTION_FILE:
         return False
-    host, had = api_servers.own_name(), _has_read_the_file()
-    reloads = not had and kube_api.local_is_ready() and bool(_loaded())
-    if not had and not (reloads and wait.until(_has_read_the_file, _RELOAD_SECONDS, pause=2.0)):
-        pod_restart.restart(_API_SERVER, host, run, patience, also_reads=[constants.ENCRYPTION_FILE])
-    if not wait.until(lambda: kube_api.local_is_ready() and _has_read_the_file(), patience):
-        found, action = "not ready with its encryption keys", "See its log in /var/log/pods, and run again."
-        raise Refusal([Problem(host, _API_SERVER, found, "ready", action, "PodNotHealthy")])
-    return not had
+    host, had_read_it = api_servers.own_name(), _has_read_the_file()
+    reloads = not had_read_it and kube_api.local_is_ready() and bool(_loaded_hash())
+    if not had_read_it and not (reloads and wait.until(_has_read_the_file, _RELOAD_SECONDS, pause=2.0)):
+        pod_restart.restart(_API_SERVER, host, run, timeout_seconds, also_reads=[constants.ENCRYPTION_FILE])
+    if not wait.until(lambda: kube_api.local_is_ready() and _has_read_the_file(), timeout_seconds):
+        found, action = "no ready API server with these encryption keys", "See its log in /var/log/pods, and run again."
+        raise Refusal([Problem(host, _API_SERVER, found, "a ready one", action, "PodNotHealthy")])
+    return not had_read_it
 
 
 def _pages() -> Iterator[dict[str, str]]:
-    """The Secrets in etcd as ``namespace/name``, each with the label of its key. Values stay in this function."""
+    """Yield pages of the Secrets in etcd, as ``namespace/name`` with the label of the key. No value leaves here."""
     flags = _flags()
     etcd, prefix = api_servers.etcd_of(flags), f"/{flags.get('etcd-prefix', '/registry').strip('/')}/secrets/"
     start, end = prefix.encode(), base64.b64encode(f"{prefix[:-1]}0".encode()).decode()
@@ -144,8 +147,8 @@ def _pages() -> Iterator[dict[str, str]]:
         page = {}
         for entry in answer.get("kvs", ()):
             start = base64.b64decode(entry["key"])
-            found = _PREFIX.match(base64.b64decode(entry.get("value", "")[:400]))
-            label = b":".join(found.groups()).decode(errors="replace") if found else keys.IDENTITY
+            match = _PREFIX.match(base64.b64decode(entry.get("value", "")[:400]))
+            label = b":".join(match.groups()).decode(errors="replace") if match else keys.IDENTITY
             page[start.decode()[len(prefix) :]] = label
         yield page
         if not answer.get("more"):
@@ -154,7 +157,7 @@ def _pages() -> Iterator[dict[str, str]]:
 
 
 def counts() -> dict[str, int]:
-    """How many Secrets etcd has for each key.
+    """Return how many Secrets etcd has for each key.
 
     Raises:
         RequestFailed: etcd does not answer.
@@ -169,12 +172,18 @@ def rewrite(target: str | None) -> int:
         Refusal: the API server refuses some of them.
         RequestFailed: etcd does not answer.
     """
-    api, done, failed, examples = kube_api.local_admin(35.0), 0, 0, dict[str, str]()
+    api = kube_api.local_admin(35.0)
+    done, failed = 0, 0
+    examples: dict[str, str] = {}
     with ThreadPoolExecutor(_WRITERS) as pool:
         for page in _pages():
             names = [name for name, label in page.items() if label != target]
-            errors = {name: error for name, error in zip(names, pool.map(partial(_touch, api), names)) if error}
-            done, failed, examples = done + len(names) - len(errors), failed + len(errors), examples or errors
+            errors = {
+                name: error for name, error in zip(names, pool.map(partial(_rewrite_secret, api), names)) if error
+            }
+            done += len(names) - len(errors)
+            failed += len(errors)
+            examples = examples or errors
             if len(errors) == _PAGE:
                 break
     if failed:
@@ -184,8 +193,11 @@ def rewrite(target: str | None) -> int:
     return done
 
 
-def _touch(api: kube_api.KubeApi, name: str) -> str:
-    """An empty patch cannot overwrite a newer value. The API server writes an object if it has an older key."""
+def _rewrite_secret(api: kube_api.KubeApi, name: str) -> str:
+    """Let the API server store a Secret again, and return the error, or empty.
+
+    An empty patch cannot overwrite a newer value. The API server writes an object if it has an older key.
+    """
     path, error = _path(name), ""
     for _attempt in range(_ATTEMPTS):
         try:
@@ -196,7 +208,12 @@ def _touch(api: kube_api.KubeApi, name: str) -> str:
                 return ""
             # The message of a webhook can quote the Secret.
             hook = re.search(r'webhook "[\w.-]+"', str(failure))
-            error = f"status {failure.status}{f' of the {hook[0]}' if hook else ''}" if failure.status else "no answer"
+            if not failure.status:
+                error = "no answer"
+            elif hook:
+                error = f"status {failure.status} of the {hook[0]}"
+            else:
+                error = f"status {failure.status}"
     return error
 
 
@@ -208,6 +225,11 @@ def cover() -> None:
         RequestFailed: etcd does not answer.
     """
     if _flags().get(FLAG) == constants.ENCRYPTION_FILE:
-        found: dict[str, int] = {}
-        wait.until(lambda: not found.update(counts()), 60.0)  # a restored member may be starting
-        keys.add(sorted(found or counts()))
+        secrets_by_key: dict[str, int] = {}
+
+        def count() -> bool:
+            secrets_by_key.update(counts())
+            return True
+
+        wait.until(count, 60.0)  # a restored member may be starting
+        keys.add(sorted(secrets_by_key or counts()))

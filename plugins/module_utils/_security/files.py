@@ -33,10 +33,10 @@ ARGUMENT_SPEC: dict[str, Any] = {
 }
 
 _PURPOSE = {"files of": "control plane"}
-_MOST_IN_A_FOLDER = 100
+_MAX_FILES_IN_FOLDER = 100
 # Source: phases/controlplane/volumes.go of kubeadm.
 _VOLUMES_OF_KUBEADM = re.compile(r"ca-certs|k8s-certs|kubeconfig|flexvolume-dir|etcd-certs-\d+")
-_OF_EACH_HOST = (
+_HOST_SPECIFIC = (
     *("/dev", "/proc", "/run", "/sys", "/usr", "/var/log", "/var/run", "/etc/ca-certificates", "/etc/pki"),
     *("/etc/ssl/certs", "/etc/hosts", "/etc/localtime", "/etc/resolv.conf", constants.KUBELET, constants.MANIFESTS),
 )
@@ -44,12 +44,12 @@ _OF_EACH_HOST = (
 
 @functools.lru_cache(maxsize=64)
 def digest(path: str, content: bytes) -> str:
-    """It appears in logs and manifests. So it is slow to compute, because a file can have a weak password."""
+    """Return the digest of a file for logs and manifests. It is slow to compute, as a file can have a weak password."""
     return hashlib.pbkdf2_hmac("sha256", content, path.encode(), 20_000).hex()[:12]
 
 
 def is_below(path: str, folders: Iterable[str]) -> bool:
-    """Whether the path is one of these, or in one of them."""
+    """Return whether the path is one of these, or in one of them."""
     return any(f"{path}/".startswith(f"{folder.rstrip('/')}/") for folder in folders)
 
 
@@ -58,42 +58,42 @@ def manifests() -> dict[str, str]:
 
 
 def listed() -> list[dict[str, Any]]:
-    """The files of this control plane that a joining one needs.
+    """Return the files of this control plane that a joining one needs.
 
     Returns:
         Each with its ``path``, ``mode`` and ``digest``. ``keep`` is true for those that a person has put here, because
         the other host may have its own version.
     """
-    found = dict.fromkeys(_in(constants.OWN_FILES), False)
+    keep_by_path = dict.fromkeys(_small_files_in(constants.OWN_FILES), False)
     for manifest in manifests().values():
-        own = static_pods.own_volumes_of(manifest).values()
-        found |= dict.fromkeys(filter(os.path.isfile, own), False)
-        found |= {path: True for path in _by_hand(manifest) if path not in found}
+        own_volumes = static_pods.own_volumes_of(manifest).values()
+        keep_by_path |= dict.fromkeys(filter(os.path.isfile, own_volumes), False)
+        keep_by_path |= {path: True for path in _files_added_by_hand(manifest) if path not in keep_by_path}
     return [
         {"path": path, "mode": stat.S_IMODE(os.stat(path).st_mode), "digest": digest(path, _read(path)), "keep": keep}
-        for path, keep in sorted(found.items())
+        for path, keep in sorted(keep_by_path.items())
     ]
 
 
-def _by_hand(manifest: str) -> Iterator[str]:
+def _files_added_by_hand(manifest: str) -> Iterator[str]:
     flags = static_pods.flags_of(manifest)
-    of_etcd = [static_pods.host_path_of(manifest, path) for flag, path in flags.items() if flag.startswith("etcd-")]
+    etcd_files = [static_pods.host_path_of(manifest, path) for flag, path in flags.items() if flag.startswith("etcd-")]
     logs = [path for flag, path in flags.items() if re.search(r"log-(path|file|dir)$", flag)]
     paths = static_pods.named_files(manifest)
     for name, mount in static_pods.volumes_of(manifest).items():
         path = static_pods.host_path_of(manifest, mount)
-        has_others = is_below(constants.CLUSTER_CA, [path]) or any(is_below(log, [mount]) for log in logs)
-        if not _VOLUMES_OF_KUBEADM.fullmatch(name) and not has_others and not is_below(path, _OF_EACH_HOST):
-            paths += _in(path)
-    others = {*map(os.path.realpath, (*own_node.kubeadm_files(), *of_etcd))}  # kubespray's pki is a link
-    return (path for path in paths if os.path.realpath(path) not in others and _is_small_file(path))
+        has_host_files = is_below(constants.CLUSTER_CA, [path]) or any(is_below(log, [mount]) for log in logs)
+        if not _VOLUMES_OF_KUBEADM.fullmatch(name) and not has_host_files and not is_below(path, _HOST_SPECIFIC):
+            paths += _small_files_in(path)
+    excluded = {*map(os.path.realpath, (*own_node.kubeadm_files(), *etcd_files))}  # kubespray's pki is a link
+    return (path for path in paths if os.path.realpath(path) not in excluded and _is_small_file(path))
 
 
-def _in(path: str) -> list[str]:
+def _small_files_in(path: str) -> list[str]:
     if not os.path.isdir(path):
         return [path] if _is_small_file(path) else []
-    found = [*filter(_is_small_file, glob.iglob(f"{glob.escape(path)}/**", recursive=True))]
-    return found if len(found) <= _MOST_IN_A_FOLDER else []
+    paths = [*filter(_is_small_file, glob.iglob(f"{glob.escape(path)}/**", recursive=True))]
+    return paths if len(paths) <= _MAX_FILES_IN_FOLDER else []
 
 
 def _is_small_file(path: str) -> bool:
@@ -106,24 +106,26 @@ def _read(path: str) -> bytes:
 
 
 def kinds(paths: Iterable[str]) -> dict[str, str]:
-    """Whether each of these paths is a ``file`` or a ``folder``, on the host or as its pods see it."""
-    texts, found = manifests().values(), {}
+    """Return for each existing path whether it is a ``file`` or a ``folder``, on the host or as its pods see it."""
+    texts, kind_by_path = manifests().values(), {}
     for path in paths:
         for place in filter(os.path.exists, (*(static_pods.host_path_of(text, path) for text in texts), path)):
-            found[path] = "folder" if os.path.isdir(place) else "file"
-    return found
+            kind_by_path[path] = "folder" if os.path.isdir(place) else "file"
+    return kind_by_path
 
 
 def seal(contents: Mapping[str, bytes], public_key: str) -> str:
     """Encrypt files for the host that has requested them."""
-    return sealing.seal({path: base64.b64encode(one).decode() for path, one in contents.items()}, public_key, _PURPOSE)
+    return sealing.seal(
+        {path: base64.b64encode(content).decode() for path, content in contents.items()}, public_key, _PURPOSE
+    )
 
 
 def export(receivers: Mapping[str, str]) -> dict[str, Any]:
-    """``listed``, and these files for each public key."""
-    found = listed()
-    contents = {one["path"]: _read(one["path"]) for one in found}
-    return {"files": found, "envelopes": {host: seal(contents, key) for host, key in receivers.items() if key}}
+    """Return the ``files`` of ``listed``, and ``envelopes`` with their content, sealed for each receiver."""
+    entries = listed()
+    contents = {entry["path"]: _read(entry["path"]) for entry in entries}
+    return {"files": entries, "envelopes": {host: seal(contents, key) for host, key in receivers.items() if key}}
 
 
 class Replacement:
@@ -134,26 +136,28 @@ class Replacement:
     """
 
     def __init__(self, wanted: Sequence[Mapping[str, Any]]) -> None:
-        """From entries like those of ``listed``. Those that are not secret can also have their ``content``."""
-        self._before = {one["path"]: _state(one["path"]) for one in wanted}
-        self._wanted = [one for one in wanted if self._differs(one)]
-        self.paths = [str(one["path"]) for one in self._wanted]
-        self.diffs = [self._diff(one) for one in self._wanted]
+        """Compare entries like those of ``listed`` with this host. Public ones can also have their ``content``."""
+        self._before = {entry["path"]: _state(entry["path"]) for entry in wanted}
+        self._wanted = [entry for entry in wanted if self._differs(entry)]
+        self.paths = [str(entry["path"]) for entry in self._wanted]
+        self.diffs = [self._diff(entry) for entry in self._wanted]
 
-    def _differs(self, one: Mapping[str, Any]) -> bool:
-        before = self._before[one["path"]]
-        if before is None or one.get("keep"):
-            return before is None
-        return bool((digest(one["path"], before[0]), before[1]) != (one["digest"], one["mode"]))
+    def _differs(self, entry: Mapping[str, Any]) -> bool:
+        before = self._before[entry["path"]]
+        if before is None:
+            return True
+        if entry.get("keep"):
+            return False
+        return bool((digest(entry["path"], before[0]), before[1]) != (entry["digest"], entry["mode"]))
 
-    def _diff(self, one: Mapping[str, Any]) -> dict[str, str]:
-        content, mode = self._before[one["path"]] or (b"", PUBLIC_MODE)
-        is_public = "content" in one and mode & stat.S_IROTH
+    def _diff(self, entry: Mapping[str, Any]) -> dict[str, str]:
+        content, mode = self._before[entry["path"]] or (b"", PUBLIC_MODE)
+        is_public = "content" in entry and mode & stat.S_IROTH
         before = content.decode(errors="replace") if is_public or not content else "(a secret)"
-        return difference(one["path"], before, one.get("content", "(a new secret)"))
+        return difference(entry["path"], before, entry.get("content", "(a new secret)"))
 
     def apply(self, envelope: str | None) -> None:
-        """Write them.
+        """Write the files.
 
         Raises:
             AgeError: the envelope is not for this host.
@@ -161,13 +165,15 @@ class Replacement:
         """
         sealed = sealing.unseal(envelope, sealing.take(KEY), _PURPOSE) if envelope else {}
         contents = {path: base64.b64decode(text) for path, text in sealed.items()}
-        contents |= {one["path"]: one["content"].encode() for one in self._wanted if "content" in one}
+        contents |= {entry["path"]: entry["content"].encode() for entry in self._wanted if "content" in entry}
         for path in {*self.paths} - contents.keys():
-            raise Refusal([Problem("", path, "no content", "it in the envelope", "Run again.", "CertificateTransfer")])
-        for one in self._wanted:
-            if is_below(one["path"], [constants.OWN_FILES]):
+            raise Refusal(
+                [Problem("", path, "no content", "its content in the envelope", "Run again.", "CertificateTransfer")]
+            )
+        for entry in self._wanted:
+            if is_below(entry["path"], [constants.OWN_FILES]):
                 os.makedirs(constants.OWN_FILES, mode=0o700, exist_ok=True)
-            write_atomic(one["path"], contents[one["path"]], one["mode"])
+            write_atomic(entry["path"], contents[entry["path"]], entry["mode"])
 
     def undo(self) -> None:
         """Restore the old contents. New files stay, because another pod may already read them."""

@@ -49,23 +49,23 @@ def render(keys: Mapping[str, str]) -> str:
 
 
 def parse(text: str) -> Keys | None:
-    """The keys in a text of ``render``; None for another text. It could encrypt objects that no run rewrites."""
-    found = {f"{provider}:{name}".rstrip(":"): secret for provider, name, secret in _ENTRY.findall(text)}
-    return found if found and render(found) == text and all(map(LABEL.fullmatch, found)) else None
+    """Return the keys in a text of ``render``; None for another text. It could encrypt objects that no run rewrites."""
+    keys = {f"{provider}:{name}".rstrip(":"): secret for provider, name, secret in _ENTRY.findall(text)}
+    return keys if keys and render(keys) == text and all(map(LABEL.fullmatch, keys)) else None
 
 
 def read(path: str = "") -> Keys:
-    """The keys in a file, by default those of the API server.
+    """Return the keys in a file, by default those of the API server.
 
     Raises:
         Refusal: the file is damaged, or was changed by hand.
     """
     path = path or constants.ENCRYPTION_FILE
     text = read_text(path)
-    found = {} if text is None else parse(text)
-    if found is None:
+    keys = {} if text is None else parse(text)
+    if keys is None:
         raise Refusal([changed_by_hand("", path)])
-    return found
+    return keys
 
 
 def changed_by_hand(host: str, path: str) -> Problem:
@@ -75,17 +75,19 @@ def changed_by_hand(host: str, path: str) -> Problem:
 
 def write(keys: Keys, retired: Mapping[str, str] | None = None) -> None:
     """Give the API server these keys, and retire all others."""
-    before, kept = read(), read(RETIRED)
-    everything = {label: one for label, one in sorted({**(retired or {}), **before, **kept}.items()) if one}
-    others = {label: one for label, one in everything.items() if label not in keys}
+    before, already_retired = read(), read(RETIRED)
+    everything = {
+        label: secret for label, secret in sorted({**(retired or {}), **before, **already_retired}.items()) if secret
+    }
+    unused = {label: secret for label, secret in everything.items() if label not in keys}
     os.makedirs(constants.OWN_FILES, mode=0o700, exist_ok=True)
-    if others.keys() - kept.keys():  # first, so that each key is in one of the files at any time
-        write_atomic(RETIRED, render(kept | others).encode(), 0o600)
+    if unused.keys() - already_retired.keys():  # first, so that each key is in one of the files at any time
+        write_atomic(RETIRED, render(already_retired | unused).encode(), 0o600)
     if [*keys.items()] != [*before.items()]:
         write_atomic(constants.ENCRYPTION_FILE, render(keys).encode(), 0o600)
-    if others and kept.keys() & keys.keys():
-        write_atomic(RETIRED, render(others).encode(), 0o600)
-    elif kept and not others:
+    if unused and already_retired.keys() & keys.keys():
+        write_atomic(RETIRED, render(unused).encode(), 0o600)
+    elif already_retired and not unused:
         os.unlink(RETIRED)
 
 
@@ -99,9 +101,9 @@ def add(labels: Iterable[str], offered: Mapping[str, str] | None = None) -> None
     Raises:
         Refusal: a key is neither here nor offered.
     """
-    own = read()
-    known = {IDENTITY: "", **(offered or {}), **read(RETIRED), **own}
-    wanted = [*own, *labels]
+    active = read()
+    known = {IDENTITY: "", **(offered or {}), **read(RETIRED), **active}
+    wanted = [*active, *labels]
     if missing := sorted({*wanted} - known.keys()):
         raise Refusal([lost("", missing)])
     write({label: known[label] for label in wanted}, offered)
@@ -120,6 +122,6 @@ def new_secret() -> str:
 
 
 def serial(label: str) -> int:
-    """Newer keys have higher numbers."""
-    found = LABEL.fullmatch(label)
-    return int(found[2] or 0) if found else 0
+    """Return the number in a key's label. Newer keys have higher numbers."""
+    match = LABEL.fullmatch(label)
+    return int(match[2] or 0) if match else 0

@@ -46,7 +46,7 @@ WantedBy=multi-user.target
 """
 
 _ETCD = "etcd"
-_OF_KUBEADM = (f"{constants.MANIFESTS}/*.yaml", f"{constants.KUBERNETES}/*.conf")
+_KUBEADM_FILES = (f"{constants.MANIFESTS}/*.yaml", f"{constants.KUBERNETES}/*.conf")
 
 
 def recorded() -> list[str]:
@@ -61,29 +61,29 @@ def record(parts: Collection[str]) -> Iterator[Change]:
 
 
 def permissions(parts: Collection[str], run: systemd.Runner, etcd_folder: str = "") -> Iterator[Change]:
-    """The modes and owners that differ.
+    """Yield a change for each mode or owner that differs from the profile.
 
     Args:
         parts: those of the profile.
         run: runs a command.
         etcd_folder: the data folder of a member that does not exist yet.
     """
-    strict, undone = BENCHMARK in parts, BENCHMARK in recorded()
+    strict, was_strict = BENCHMARK in parts, BENCHMARK in recorded()
     units = (f"{folder}kubelet.service{rest}" for folder in systemd.UNIT_FOLDERS for rest in ("", ".d/10-kubeadm.conf"))
     modes = dict.fromkeys((constants.KUBELET_CONFIGURATION, *units), 0o600 if strict else 0o644)
-    modes |= {path: 0o600 for pattern in _OF_KUBEADM if strict for path in glob.glob(pattern)}
-    modes = {os.path.realpath(path): mode for path, mode in modes.items() if strict or undone}
+    modes |= {path: 0o600 for pattern in _KUBEADM_FILES if strict for path in glob.glob(pattern)}
+    modes = {os.path.realpath(path): mode for path, mode in modes.items() if strict or was_strict}
     modes |= {constants.ENCRYPTION_FILE: 0o600, keys.RETIRED: 0o600}
     manifest = read_text(constants.ETCD_MANIFEST) or ""
     folder = static_pods.etcd_folder_of(manifest) if static_pods.flags_of(manifest) else etcd_folder
     for path, mode in {**modes, folder: 0o700}.items():
-        if os.path.exists(path) and (found := stat.S_IMODE(os.stat(path).st_mode)) != mode:
-            yield Change(f"mode of {path}", f"{found:04o}", f"{mode:04o}", partial(os.chmod, path, mode))
+        if os.path.exists(path) and (present_mode := stat.S_IMODE(os.stat(path).st_mode)) != mode:
+            yield Change(f"mode of {path}", f"{present_mode:04o}", f"{mode:04o}", partial(os.chmod, path, mode))
     if os.path.isdir(folder):
         owner = _owner(folder)
-        if (strict and owner != _ETCD) or (undone and not strict and owner == _ETCD):
+        if (strict and owner != _ETCD) or (was_strict and not strict and owner == _ETCD):
             wanted = _ETCD if strict else "root"
-            yield Change(f"owner of {folder}", owner, wanted, partial(_give, folder, wanted, run))
+            yield Change(f"owner of {folder}", owner, wanted, partial(_change_owner, folder, wanted, run))
 
 
 def _owner(path: str) -> str:
@@ -93,9 +93,9 @@ def _owner(path: str) -> str:
         return str(os.stat(path).st_uid)
 
 
-def _give(folder: str, user: str, run: systemd.Runner) -> None:
-    """etcd itself runs as root, as kubeadm starts it."""
-    if user not in {one.pw_name for one in pwd.getpwall()}:
+def _change_owner(folder: str, user: str, run: systemd.Runner) -> None:
+    """Give etcd's data folder to this user, who is created if necessary. etcd itself keeps running as root."""
+    if user not in {account.pw_name for account in pwd.getpwall()}:
         options = ["--system", "--user-group", "--no-create-home", "--home-dir=/nonexistent", "--shell=/sbin/nologin"]
         code, _output, error = run([find_program("useradd") or "useradd", *options, user])
         if code not in (0, 9) or not run(["id", user])[1]:  # 9: a directory service has it
@@ -109,7 +109,7 @@ def _give(folder: str, user: str, run: systemd.Runner) -> None:
 
 
 def approver_error(run: systemd.Runner) -> str:
-    """Why the approver does not run, or would not start again; or empty."""
+    """Return why the approver does not run, or would not start again; or empty."""
     unit = systemd.show(run, APPROVER)
     if not unit.active or not unit.enabled:
         return "disabled" if unit.active else "stopped"
@@ -117,7 +117,7 @@ def approver_error(run: systemd.Runner) -> str:
 
 
 def unused_certificate(parts: Collection[str]) -> Iterator[Change]:
-    """A serving certificate that the kubelet no longer uses. It would be reported when it expires."""
+    """Yield the removal of a serving certificate that the kubelet no longer uses. Its expiry would be reported."""
     path, configuration = KUBELET_REQUESTED_SERVING, read_text(constants.KUBELET_CONFIGURATION) or ""
     is_unused = KUBELET_CERTIFICATES in {*recorded()} - {*parts} and "serverTLSBootstrap: true" not in configuration
     if is_unused and os.path.lexists(path):
@@ -125,7 +125,7 @@ def unused_certificate(parts: Collection[str]) -> Iterator[Change]:
 
 
 def serving_error(ca: str = "") -> str:
-    """Why an API server that trusts this CA, by default the cluster's, would refuse this kubelet; or empty."""
+    """Return why an API server that trusts this CA, by default the cluster's, would refuse this kubelet; or empty."""
     addresses = next((flags.get("node-ip", "") for _pid, flags in static_pods.processes("kubelet")), "")
     address = addresses.partition(",")[0]
     try:

@@ -16,7 +16,7 @@ from .._kubernetes.client import KubeApi
 FILE = f"{constants.OWN_FILES}/admission.yaml"
 EXEMPT = ("kube-system",)
 VERSION = "v1.30"
-"""Of the enforced standard. With ``latest``, an upgrade could refuse pods that run today."""
+"""The version of the enforced standard. With ``latest``, an upgrade could refuse pods that run today."""
 
 _LABEL = "pod-security.kubernetes.io/enforce"
 
@@ -26,20 +26,20 @@ def is_enforced(level: str) -> bool:
 
 
 def refused(api: KubeApi, level: str) -> dict[str, list[str]]:
-    """By namespace without a level of its own, the pods and their reasons. It changes nothing.
+    """Return the refused pods and the reasons, for each namespace without a level of its own. It changes nothing.
 
     Raises:
         RequestFailed: the API server does not answer.
     """
-    listed = api.get(f"/api/v1/namespaces?labelSelector=!{_LABEL}&fieldSelector=status.phase=Active")["items"]
-    names = [one["metadata"]["name"] for one in listed if one["metadata"]["name"] not in EXEMPT]
+    namespaces = api.get(f"/api/v1/namespaces?labelSelector=!{_LABEL}&fieldSelector=status.phase=Active")["items"]
+    names = [namespace["metadata"]["name"] for namespace in namespaces if namespace["metadata"]["name"] not in EXEMPT]
     with ThreadPoolExecutor(8) as pool:
-        return {name: pods for name, pods in zip(names, pool.map(partial(_in, api, level), names)) if pods}
+        return {name: pods for name, pods in zip(names, pool.map(partial(_violations, api, level), names)) if pods}
 
 
-def _in(api: KubeApi, level: str, namespace: str) -> list[str]:
+def _violations(api: KubeApi, level: str, namespace: str) -> list[str]:
     labels, warnings = {_LABEL: level, f"{_LABEL}-version": VERSION}, list[str]()
     path, body = f"/api/v1/namespaces/{namespace}?dryRun=All", {"metadata": {"labels": labels}}
     api.request("PATCH", path, body, "application/merge-patch+json", warnings=warnings)
-    texts = (re.sub(r'^299 - "|"$|\\', "", one) for one in warnings)
+    texts = (re.sub(r'^299 - "|"$|\\', "", warning) for warning in warnings)
     return [text for text in texts if not text.startswith("existing pods in namespace")]

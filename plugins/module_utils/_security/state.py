@@ -27,7 +27,7 @@ class Security:
         files: digests by path; see ``files.listed``.
         kinds: see ``files.kinds``.
         volumes: by pod and name, the paths of the volumes that the collection has added.
-        keyring: see there.
+        keyring: see ``Keyring``.
         kubelets: by node, the names and addresses that its kubelet's certificate may have; None if unknown.
         refused_pods: see ``pod_security.refused``.
         unreadable: see ``encryption.unreadable``.
@@ -45,22 +45,22 @@ class Security:
 
     @classmethod
     def from_dict(cls, values: Mapping[str, Any]) -> Security:
-        """From ``look``."""
+        """Build it from the result of ``look``."""
         return cls(**{**values, "keyring": Keyring(**values["keyring"])})
 
 
-def look(run: systemd.Runner, asked: Mapping[str, Any], timeout: float, *, api_answers: bool) -> dict[str, Any]:
-    """A ``Security`` as a dictionary. ``asked`` is the option ``security`` of ``node_info``."""
+def look(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, api_answers: bool) -> dict[str, Any]:
+    """Return a ``Security`` as a dictionary. ``options`` is the option ``security`` of ``node_info``."""
     parts, manifests = node.recorded(), {pod: text for pod, text in files.manifests().items() if text}
-    faults = {one.subject: [one.before, one.after] for one in node.permissions(parts, run)}
+    faults = {change.subject: [change.before, change.after] for change in node.permissions(parts, run)}
     if node.KUBELET_CERTIFICATES in parts and own_node.has_run():
         if error := node.serving_error():
             faults["kubelet's port 10250"] = [error, "a certificate from the cluster's CA"]
         if manifests and (error := node.approver_error(run)):
             faults[node.APPROVER] = [error, "running, also after a reboot"]
-    kubelets, refused, level = None, {}, asked.get("pod_security")
+    kubelets, refused, level = None, {}, options.get("pod_security")
     try:
-        if api_answers and (node.KUBELET_CERTIFICATES in parts or asked.get("kubelets")):
+        if api_answers and (node.KUBELET_CERTIFICATES in parts or options.get("kubelets")):
             kubelets = (kube_api.local_admin(timeout).find(constants.KUBELET_NAMES) or {}).get("data", {})
         if api_answers and level and not pod_security.is_enforced(level):
             refused = pod_security.refused(kube_api.local_admin(timeout), level)
@@ -71,8 +71,8 @@ def look(run: systemd.Runner, asked: Mapping[str, Any], timeout: float, *, api_a
         Security(
             parts=parts,
             faults=faults,
-            files={one["path"]: one["digest"] for one in files.listed()} if manifests else {},
-            kinds=files.kinds(asked.get("paths", ())),
+            files={entry["path"]: entry["digest"] for entry in files.listed()} if manifests else {},
+            kinds=files.kinds(options.get("paths", ())),
             volumes={pod: static_pods.own_volumes_of(text) for pod, text in manifests.items()},
             keyring=keyring,
             unreadable=encryption.unreadable(timeout) if api_answers and keyring.configuration else "",

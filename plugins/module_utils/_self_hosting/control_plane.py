@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Look at this control plane, and do the steps of its plan.
+"""Observe this control plane, and do the steps of its plan.
 
 A static pod and a self-hosted pod need the same port. The one that comes second crashes until the other has ended.
 """
@@ -37,13 +37,13 @@ _BACK_OFF_SECONDS = 30.0
 
 
 def look() -> Look:
-    """The state of this host.
+    """Return the state of this host.
 
     Raises:
         RequestFailed: its API server is ready, but does not answer.
     """
     ca = read_text(constants.CLUSTER_CA)
-    found = Look(
+    local = Look(
         node=api_servers.own_name(),
         cluster_id=pki.cluster_id(x509.parse(ca).public_key_hash) if ca else "",
         minor=self_hosted.minor(),
@@ -52,12 +52,12 @@ def look() -> Look:
         hosted=[pod for pod in COMPONENTS if self_hosted.uids(PREFIX + pod)],
         ready=kube_api.local_is_ready(),
     )
-    if not found.ready:
-        return found
+    if not local.ready:
+        return local
     api = kube_api.local_admin()
     nodes = {node["metadata"]["name"]: node for node in api.get(api_servers.NODES)["items"]}
     described = {name: kube_api.describe_node(node) for name, node in nodes.items()}
-    control_planes = {name: node for name, node in described.items() if node["control_plane"] or name == found.node}
+    control_planes = {name: node for name, node in described.items() if node["control_plane"] or name == local.node}
     mirrors: dict[str, dict[str, Document]] = {}
     for pod in api.get(components.PODS)["items"]:
         metadata = pod["metadata"]
@@ -66,12 +66,12 @@ def look() -> Look:
     pods: dict[str, list[str]] = {}
     for pod in api.get(PODS + SELECTOR)["items"]:
         pods.setdefault(_node(pod), []).append(_component(pod))
-    labels = nodes[found.node]["metadata"].get("labels", {}) if found.node in nodes else {}
+    labels = nodes[local.node]["metadata"].get("labels", {}) if local.node in nodes else {}
     return replace(
-        found,
+        local,
         nodes=control_planes,
         mirrors=mirrors,
-        daemon_sets={_component(one): one for one in api.get(DAEMON_SETS + SELECTOR)["items"]},
+        daemon_sets={_component(daemon_set): daemon_set for daemon_set in api.get(DAEMON_SETS + SELECTOR)["items"]},
         pods=pods,
         labelled=[pod for pod in COMPONENTS if daemon_sets.label(pod) in labels],
     )
@@ -86,19 +86,19 @@ def _node(pod: Document) -> str:
 
 
 def _pids(name: str) -> list[int]:
-    """The processes of a static pod or a self-hosted one. Pods of users can run the same programs."""
+    """Return the processes of a static pod or a self-hosted one. Pods of users can run the same programs."""
     uids = self_hosted.uids(name)
     groups = {pid: read_text(f"/proc/{pid}/cgroup") or "" for pid in stopped_pods.pids(name.removeprefix(PREFIX))}
     return [pid for pid, text in groups.items() if any(f"pod{uid}" in text.replace("_", "-") for uid in uids)]
 
 
-def _end(pids: Iterable[int]) -> None:
-    left = list(pids)
-    for number in (signal.SIGTERM, signal.SIGKILL):
-        for pid in left:
+def _kill(pids: Iterable[int]) -> None:
+    remaining = list(pids)
+    for signal_number in (signal.SIGTERM, signal.SIGKILL):
+        for pid in remaining:
             with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
-        if wait.until(lambda: not any(os.path.exists(f"/proc/{pid}") for pid in left), _REQUEST_SECONDS):
+                os.kill(pid, signal_number)
+        if wait.until(lambda: not any(os.path.exists(f"/proc/{pid}") for pid in remaining), _REQUEST_SECONDS):
             return
 
 
@@ -118,67 +118,77 @@ def put_back(pods: Iterable[str]) -> None:
 class Change:
     """The changes of this host. Methods raise Refusal if a pod does not work in time, and RequestFailed."""
 
-    def __init__(self, node: str, run: systemd.Runner, patience: float) -> None:
-        self._node, self._run, self._patience = node, run, patience
+    def __init__(self, node: str, run: systemd.Runner, timeout_seconds: float) -> None:
+        self._node, self._run, self._timeout_seconds = node, run, timeout_seconds
 
     def start_api_server(self) -> None:
         """Wait for the static pod, on a host that had no ready API server."""
         if hosted := [pid for pod in COMPONENTS for pid in _pids(PREFIX + pod)]:
             # Without an API server, a new kubelet knows only static pods. So it does not start these again.
             stopped_pods.restart_kubelet(self._node, self._run)
-            _end(hosted)
-        if not wait.until(kube_api.local_is_ready, self._patience, pause=1.0):
+            _kill(hosted)
+        if not wait.until(kube_api.local_is_ready, self._timeout_seconds, pause=1.0):
             action = f"The host has its manifests again. Run recover.yml, and then {self_hosted.WAY_BACK}."
             raise Refusal([decisions.no_api_server(self._node, action)])
 
     def enter(self, plan: Plan) -> None:
         """Replace the static pods. If a new pod does not work, the host gets all of them back."""
         api = kube_api.local_admin()
-        turn = guarded.turn(self._patience, others_seconds=60)
+        turn = guarded.turn(self._timeout_seconds, others_seconds=60)
         with turn if COMPONENTS[0] in plan.switch else contextlib.nullcontext():
             for daemon_set in plan.create:
                 api.create(DAEMON_SETS, daemon_set)
             for pod in plan.switch:
-                if found := self._switch(pod):
-                    put_back([one for one in COMPONENTS if os.path.exists(self_hosted.kept(one))])
+                if failure := self._switch(pod):
+                    put_back([component for component in COMPONENTS if os.path.exists(self_hosted.kept(component))])
                     if not kube_api.local_is_ready():
                         self.start_api_server()
                     self._leave()
                     action = f"This host has its static pods again. For the other hosts, run {self_hosted.WAY_BACK}."
-                    raise Refusal([Problem(self._node, PREFIX + pod, found, "a healthy pod", action, "PodNotHealthy")])
+                    raise Refusal(
+                        [Problem(self._node, PREFIX + pod, failure, "a healthy pod", action, "PodNotHealthy")]
+                    )
         for pod in COMPONENTS:  # one may have ended while the API server was away
             self._expect(PREFIX + pod, "a healthy pod", partial(_serves, PREFIX + pod))
 
     def _switch(self, pod: str) -> str:
         """Replace one static pod, and return what has failed; empty if nothing has."""
         # The pod of an interrupted run has crashed often, so the kubelet would wait for minutes.
-        former = self._retry(lambda: self._delete_pods([pod]))
+        former_uids = self._retry(lambda: self._delete_pods([pod]))
         self._retry(lambda: self._label([pod], ""))
 
         def has_started() -> bool:
-            new = (one for one in self._pods([pod]) if one["metadata"]["uid"] not in former)
-            return any(state.get("containerID") for one in new for state in one["status"].get("containerStatuses", ()))
+            new_pods = (new_pod for new_pod in self._pods([pod]) if new_pod["metadata"]["uid"] not in former_uids)
+            return any(
+                state.get("containerID")
+                for new_pod in new_pods
+                for state in new_pod["status"].get("containerStatuses", ())
+            )
 
-        if not wait.until(has_started, self._patience):
-            return f"no container after {self._patience:.0f} s (see `kubectl --namespace kube-system get events`)"
-        old = _pids(pod)
+        if not wait.until(has_started, self._timeout_seconds):
+            return (
+                f"no container after {self._timeout_seconds:.0f} s (see `kubectl --namespace kube-system get events`)"
+            )
+        old_pids = _pids(pod)
         os.makedirs(self_hosted.FOLDER, mode=0o700, exist_ok=True)
         os.replace(stopped_pods.manifest(pod), self_hosted.kept(pod))
-        _end(old)
-        if not wait.until(lambda: not _pids(pod) and _serves(PREFIX + pod), self._patience):
-            return f"no answer after {self._patience:.0f} s ({pod_logs.last_message(PREFIX + pod, container=pod)})"
+        _kill(old_pids)
+        if not wait.until(lambda: not _pids(pod) and _serves(PREFIX + pod), self._timeout_seconds):
+            return (
+                f"no answer after {self._timeout_seconds:.0f} s ({pod_logs.last_message(PREFIX + pod, container=pod)})"
+            )
         return ""
 
     def leave(self) -> None:
         """Delete the DaemonSets and this node's pods, and wait for the static pods. Their manifests are in place."""
-        with guarded.turn(self._patience, api_server=False):  # this also repairs the last control plane
+        with guarded.turn(self._timeout_seconds, api_server=False):  # this also repairs the last control plane
             self._leave()
 
     def _leave(self) -> None:
         api = kube_api.local_admin()
-        for one in self._retry(lambda: api.get(DAEMON_SETS + SELECTOR)["items"]):
+        for daemon_set in self._retry(lambda: api.get(DAEMON_SETS + SELECTOR)["items"]):
             # The pods of the other nodes continue until it is their turn.
-            path = f"{DAEMON_SETS}/{one['metadata']['name']}?propagationPolicy=Orphan"
+            path = f"{DAEMON_SETS}/{daemon_set['metadata']['name']}?propagationPolicy=Orphan"
             self._retry(partial(api.delete, path))
         self._retry(lambda: self._label(COMPONENTS, None))
         self._retry(lambda: self._delete_pods(COMPONENTS))
@@ -187,22 +197,22 @@ class Change:
             return [pid for pod in COMPONENTS for pid in _pids(PREFIX + pod)]
 
         if not wait.until(lambda: not hosted(), _REQUEST_SECONDS):
-            _end(hosted())
+            _kill(hosted())
         if not wait.until(lambda: all(map(_pids, COMPONENTS)), _BACK_OFF_SECONDS):
             stopped_pods.restart_kubelet(self._node, self._run)  # it forgets the crashes
 
         def is_gone() -> bool:
             self._delete_pods(COMPONENTS)
-            now = look()
-            mirrored = all(self._node in now.mirrors.get(pod, {}) for pod in COMPONENTS)
-            return mirrored and not decisions.to_static_pods(now, "").leaves and all(map(_serves, COMPONENTS))
+            observed = look()
+            mirrored = all(self._node in observed.mirrors.get(pod, {}) for pod in COMPONENTS)
+            return mirrored and not decisions.to_static_pods(observed, "").leaves and all(map(_serves, COMPONENTS))
 
         self._expect("control plane", "healthy static pods, and no self-hosted ones", is_gone)
 
     def _pods(self, names: Iterable[str]) -> list[Document]:
-        """Those of this node, and those that wait for the scheduler."""
-        found = (pod for pod in kube_api.local_admin().get(PODS + SELECTOR)["items"] if _node(pod) in (self._node, ""))
-        return sorted((pod for pod in found if _component(pod) in names), key=_component, reverse=True)
+        """Return the self-hosted pods of this node and those that wait for the scheduler, the API server last."""
+        pods = (pod for pod in kube_api.local_admin().get(PODS + SELECTOR)["items"] if _node(pod) in (self._node, ""))
+        return sorted((pod for pod in pods if _component(pod) in names), key=_component, reverse=True)
 
     def _delete_pods(self, names: Iterable[str]) -> list[str]:
         """Delete this node's self-hosted pods, the API server last. Returns their UIDs."""
@@ -218,14 +228,14 @@ class Change:
         kube_api.local_admin().request("PATCH", path, patch, "application/merge-patch+json")
 
     def _retry(self, request: Callable[[], T]) -> T:
-        """The API server of this host may be starting."""
+        """Send a request, and once more after a wait, because the API server of this host may be starting."""
         try:
             return request()
         except RequestFailed:
-            wait.until(kube_api.local_is_ready, self._patience, pause=1.0)
+            wait.until(kube_api.local_is_ready, self._timeout_seconds, pause=1.0)
             return request()
 
     def _expect(self, subject: str, expected: str, condition: Callable[[], bool]) -> None:
-        if not wait.until(condition, self._patience, pause=1.0):
-            found, action = f"none after {self._patience:.0f} s", "See /var/log/pods and the kubelet's journal."
+        if not wait.until(condition, self._timeout_seconds, pause=1.0):
+            found, action = f"none after {self._timeout_seconds:.0f} s", "See /var/log/pods and the kubelet's journal."
             raise Refusal([Problem(self._node, subject, found, expected, action, "PodNotHealthy")])

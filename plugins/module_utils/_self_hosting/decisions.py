@@ -76,63 +76,77 @@ class Plan:
             *(f"move the present manifest of {pod} to {BY_HAND.format(pod)}" for pod in self.aside),
             *(f"put back the manifest of {pod}" for pod in self.put_back),
             *(f"let kubeadm write the manifest of {pod}" for pod in self.write),
-            *(f"create the DaemonSet {one['metadata']['name']}" for one in self.create),
+            *(f"create the DaemonSet {daemon_set['metadata']['name']}" for daemon_set in self.create),
             *(f"replace the static pod {pod}" for pod in self.switch),
             *(["delete the DaemonSets, and their pods on this node"] if self.leaves else []),
         ]
 
 
-def to_static_pods(look: Look, confirm: str) -> Plan:
-    """The way back is also the repair after a reboot, so it needs no confirmation and no API server.
+def to_static_pods(observed: Look, confirm: str) -> Plan:
+    """Plan the way back. It is also the repair after a reboot, so it needs no confirmation and no API server.
 
     Raises:
         Refusal: the confirmation is that of another cluster.
     """
-    refuse([_unconfirmed(look, confirm) if confirm else None])
-    own = {*look.hosted, *look.daemon_sets, *look.pods.get(look.node, ()), *look.labelled}
-    write = [pod for pod in COMPONENTS if pod in own and pod not in (*look.manifests, *look.kept)]
-    return Plan(aside=_twice(look), put_back=look.kept, write=write, leaves=bool(own or look.kept))
+    refuse([_unconfirmed(observed, confirm) if confirm else None])
+    self_hosted_components = {
+        *observed.hosted,
+        *observed.daemon_sets,
+        *observed.pods.get(observed.node, ()),
+        *observed.labelled,
+    }
+    write = [
+        pod for pod in COMPONENTS if pod in self_hosted_components and pod not in (*observed.manifests, *observed.kept)
+    ]
+    return Plan(
+        aside=_with_two_manifests(observed),
+        put_back=observed.kept,
+        write=write,
+        leaves=bool(self_hosted_components or observed.kept),
+    )
 
 
-def to_daemon_sets(look: Look, confirm: str) -> Plan:
-    """The steps that are left.
+def to_daemon_sets(observed: Look, confirm: str) -> Plan:
+    """Plan the steps that are left until this control plane is self-hosted.
 
     Raises:
         Refusal: with the reasons.
     """
-    if lost := [pod for pod in COMPONENTS if pod not in (*look.manifests, *look.kept)]:
-        raise Refusal([_foreign()] if look.hosted else [_not_running(look.node, pod) for pod in lost])
-    refuse([_other_version(look)])
-    refuse([_unconfirmed(look, confirm)])
-    if not look.ready and look.kept:  # after a reboot, static pods have to start the DaemonSets again
-        return Plan(aside=_twice(look), put_back=look.kept, switch=COMPONENTS)
-    if not look.ready:
-        raise Refusal([no_api_server(look.node, "Repair the cluster with recover.yml first.")])
-    missing = [pod for pod in COMPONENTS if pod not in look.daemon_sets]
-    if (missing and (look.kept or look.pods)) or not all(map(daemon_sets.made_from, look.daemon_sets.values())):
+    if lost := [pod for pod in COMPONENTS if pod not in (*observed.manifests, *observed.kept)]:
+        raise Refusal([_foreign()] if observed.hosted else [_not_running(observed.node, pod) for pod in lost])
+    refuse([_other_version(observed)])
+    refuse([_unconfirmed(observed, confirm)])
+    if not observed.ready and observed.kept:  # after a reboot, static pods have to start the DaemonSets again
+        return Plan(aside=_with_two_manifests(observed), put_back=observed.kept, switch=COMPONENTS)
+    if not observed.ready:
+        raise Refusal([no_api_server(observed.node, "Repair the cluster with recover.yml first.")])
+    missing = [pod for pod in COMPONENTS if pod not in observed.daemon_sets]
+    if (missing and (observed.kept or observed.pods)) or not all(
+        map(daemon_sets.made_from, observed.daemon_sets.values())
+    ):
         raise Refusal([_foreign()])
-    static = [pod for pod in COMPONENTS if pod in look.manifests]
-    refuse(_outdated(look, pod) for pod in static)
+    static = [pod for pod in COMPONENTS if pod in observed.manifests]
+    refuse(_outdated(observed, pod) for pod in static)
     if missing:
-        refuse(_not_ready(node) for node, found in look.nodes.items() if not found["ready"])
-    lacking = ((node, pod) for node in {*look.nodes, look.node} for pod in missing)
-    refuse(_not_running(node, pod) for node, pod in lacking if node not in look.mirrors.get(pod, {}))
-    addresses = {node: found["address"] for node, found in look.nodes.items()}
-    return Plan(create=[daemon_sets.build(pod, look.mirrors[pod], addresses) for pod in missing], switch=static)
+        refuse(_not_ready(node) for node, state in observed.nodes.items() if not state["ready"])
+    lacking = ((node, pod) for node in {*observed.nodes, observed.node} for pod in missing)
+    refuse(_not_running(node, pod) for node, pod in lacking if node not in observed.mirrors.get(pod, {}))
+    addresses = {node: state["address"] for node, state in observed.nodes.items()}
+    return Plan(create=[daemon_sets.build(pod, observed.mirrors[pod], addresses) for pod in missing], switch=static)
 
 
-def _twice(look: Look) -> Sequence[str]:
-    return tuple(pod for pod in look.kept if pod in look.manifests)
+def _with_two_manifests(observed: Look) -> Sequence[str]:
+    return tuple(pod for pod in observed.kept if pod in observed.manifests)
 
 
 def no_api_server(node: str, action: str) -> Problem:
     return Problem(node, "API server", "none that is ready", "a ready one", action, "NoAPIServer")
 
 
-def _other_version(look: Look) -> Problem | None:
-    if look.minor == self_hosted.MINOR:
+def _other_version(observed: Look) -> Problem | None:
+    if observed.minor == self_hosted.MINOR:
         return None
-    found = f"1.{look.minor}" if look.minor else "an image without a version"
+    found = f"1.{observed.minor}" if observed.minor else "an image without a version"
     action = (
         "kubeadm 1.21 removed self-hosting. kubeadm cannot upgrade such a control plane, and a reboot can stop it. "
         "Keep the static pods."
@@ -140,11 +154,11 @@ def _other_version(look: Look) -> Problem | None:
     return Problem(CLUSTER, "Kubernetes", found, "1.20 for a self-hosted control plane", action, "SelfHostingVersion")
 
 
-def _unconfirmed(look: Look, confirm: str) -> Problem | None:
-    if confirm and confirm == look.cluster_id:
+def _unconfirmed(observed: Look, confirm: str) -> Problem | None:
+    if confirm and confirm == observed.cluster_id:
         return None
-    found, expected = repr(confirm) if confirm else "nothing", look.cluster_id or "nothing, for a host without a CA"
-    action = f"If this is the right cluster, add -e self_hosting_confirm={look.cluster_id}."
+    found, expected = repr(confirm) if confirm else "nothing", observed.cluster_id or "nothing, for a host without a CA"
+    action = f"If this is the right cluster, add -e self_hosting_confirm={observed.cluster_id}."
     return Problem(CLUSTER, "self_hosting_confirm", found, expected, action, "Confirmation")
 
 
@@ -153,26 +167,30 @@ def _foreign() -> Problem:
     return replace(self_hosted.problem(), found=found)
 
 
-def _outdated(look: Look, pod: str) -> Problem | None:
-    """The template comes from the mirror pods, because hosts have no reader of YAML. So they have to be current."""
-    mirror = look.mirrors.get(pod, {}).get(look.node)
+def _outdated(observed: Look, pod: str) -> Problem | None:
+    """Check that the mirror pod is current. The template comes from it, because hosts have no reader of YAML."""
+    mirror = observed.mirrors.get(pod, {}).get(observed.node)
     if mirror is None:
         return None
-    if pod in look.daemon_sets:
-        if daemon_sets.made_from(look.daemon_sets[pod]).get(look.node) == daemon_sets.digest(mirror):
+    if pod in observed.daemon_sets:
+        if daemon_sets.made_from(observed.daemon_sets[pod]).get(observed.node) == daemon_sets.digest(mirror):
             return None
         found, action = "another pod than the DaemonSet was made from", f"Run {self_hosted.WAY_BACK}, and begin again."
     else:
         container = mirror["spec"]["containers"][0]
-        flags = [word[2:] for word in (*container.get("command", ()), *container.get("args", ())) if word[:2] == "--"]
-        manifest = look.manifests[pod]
+        flags = [
+            argument[2:]
+            for argument in (*container.get("command", ()), *container.get("args", ()))
+            if argument[:2] == "--"
+        ]
+        manifest = observed.manifests[pod]
         if (sorted(flags), container["image"]) == (
             sorted(static_pods.arguments_of(manifest)),
             static_pods.image_of(manifest),
         ):
             return None
         found, action = "another pod in the API than in the manifest", "See the kubelet's journal, and run again."
-    return Problem(look.node, pod, found, "the same", action, "ManifestsDiffer")
+    return Problem(observed.node, pod, found, "the same", action, "ManifestsDiffer")
 
 
 def _not_running(node: str, pod: str) -> Problem:
@@ -180,4 +198,11 @@ def _not_running(node: str, pod: str) -> Problem:
 
 
 def _not_ready(node: str) -> Problem:
-    return Problem(node, "node", "not Ready", "Ready", "Repair it, or remove it with remove_node.yml.", "NodeNotReady")
+    return Problem(
+        node,
+        "node",
+        "a node that is not Ready",
+        "a Ready one",
+        "Repair it, or remove it with remove_node.yml.",
+        "NodeNotReady",
+    )

@@ -34,7 +34,7 @@ def write(kubeadm: Kubeadm, node: str, pods: Iterable[str]) -> None:
 
 
 def cluster_configuration(node: str) -> str:
-    """From an API server, or after a reboot from this host's etcd member.
+    """Read the ClusterConfiguration from an API server or, after a reboot, from this host's etcd member.
 
     Raises:
         Refusal: neither has it.
