@@ -11,7 +11,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Do the stages that are left
+    - name: Run the remaining stages of the change of encryption
       ansible.builtin.import_role:
         name: kubeadm.ha.encryption
         tasks_from: _apply

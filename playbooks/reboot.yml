@@ -22,7 +22,7 @@
 - name: Finish what an earlier run has begun
   ansible.builtin.import_playbook: phases/resume.yml
   vars:
-    __made: "{{ reboot_made }}"
+    __resume_plan: "{{ reboot_made }}"
 
 # The pods of the next drained node may need these nodes.
 - name: Uncordon nodes that an interrupted run left cordoned
@@ -57,9 +57,8 @@
   max_fail_percentage: 0
   tasks: &host
     - name: Drain and reboot the hosts
-      ansible.builtin.import_tasks: tasks/drain.yml
+      ansible.builtin.import_tasks: tasks/drain_and_reboot.yml
       vars:
-        __drain_work: reboot
         __drain: >-
           {{ dict(reboot_made, owner='reboot', healthy=reboot_made.nodes, seconds=reboot_drain_timeout_seconds | default(300)) }}
 

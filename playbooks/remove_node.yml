@@ -47,7 +47,7 @@
     - name: Drain the node, or restore the load balancers
       block:
         - name: Evict its pods
-          ansible.builtin.import_tasks: tasks/drain.yml
+          ansible.builtin.import_tasks: tasks/drain_for_removal.yml
           vars:
             __drain:
               owner: remove_node

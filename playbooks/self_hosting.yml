@@ -10,7 +10,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Start the static pods, and change the host
+    - name: Start the static pods, and bring the control plane to self_hosting_state
       kubeadm.ha.self_hosting: &options
         state: "{{ self_hosting_state | default('daemon_sets') }}"
         confirm: "{{ self_hosting_confirm | default('') }}"
@@ -24,7 +24,7 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
-    - name: Change the host
+    - name: Bring the control plane to self_hosting_state
       kubeadm.ha.self_hosting: *options
       when: __self_hosting_look.was_ready
 

@@ -13,12 +13,12 @@
       cluster_id: "{{ take_over_confirm | default('') | string }}"
       settings: "{{ cluster_configuration.etcd.local | default({}, true) }}"
   tasks:
-    - name: Create its certificates, and pull its image
+    - name: Create the certificates of the etcd member, and pull the image of etcd
       kubeadm.ha.kubespray_etcd:
         step: prepare
         recorded: "{{ __take_over_etcd.recorded | default('{}') | from_yaml }}"
 
-- name: Move the members, one at a time
+- name: Move the etcd members to static pods, one at a time
   hosts: control_plane
   gather_facts: false
   order: sorted # after an interruption, the next run continues with the same host
@@ -26,7 +26,7 @@
   max_fail_percentage: 0
   module_defaults: *options
   tasks:
-    - name: Replace the service with a static pod
+    - name: Replace the etcd service with a static pod
       kubeadm.ha.kubespray_etcd:
         step: move
 

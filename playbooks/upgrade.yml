@@ -7,7 +7,7 @@
 - name: Finish what an earlier run has begun
   ansible.builtin.import_playbook: phases/resume.yml
   vars:
-    __made: "{{ upgrade_made }}"
+    __resume_plan: "{{ upgrade_made }}"
 
 - name: Check the new container runtime on all hosts before the first change
   hosts: upgrade_runtime
@@ -246,7 +246,7 @@
   hosts: upgrade_end
   gather_facts: false
   tasks:
-    - name: Apply them a last time
+    - name: Apply the manual changes of CoreDNS and kube-proxy again
       kubeadm.ha.upgrade_settings:
         step: end
       delegate_to: "{{ upgrade_made.api_host }}"
@@ -261,9 +261,8 @@
     - name: Upgrade the nodes, or say how to roll back
       block:
         - name: Drain and upgrade the hosts
-          ansible.builtin.import_tasks: tasks/drain.yml
+          ansible.builtin.import_tasks: tasks/drain_and_upgrade.yml
           vars:
-            __drain_work: upgrade
             __drain: >-
               {{ dict(upgrade_made, owner='upgrade', healthy=upgrade_made.control_planes, seconds=upgrade_drain_timeout_seconds | default(300)) }}
       rescue: *advice

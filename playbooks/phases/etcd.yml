@@ -16,7 +16,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Request the certificate
+    - name: Request the etcd client certificate
       ansible.builtin.import_role:
         name: kubeadm.ha.etcd
         tasks_from: certificates

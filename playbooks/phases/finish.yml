@@ -4,7 +4,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Apply the objects of the early entries
+    - name: Apply the objects of the manifests that are marked as early
       kubeadm.ha.cluster_manifests:
         planned: "{{ cluster_plan_made.manifests }}"
         early: true
@@ -18,7 +18,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Change one release after the other
+    - name: Install, upgrade or remove the Helm releases, one at a time
       kubeadm.ha.helm_release:
         planned: "{{ item }}"
       loop: "{{ cluster_plan_made.charts }}"
@@ -33,13 +33,13 @@
       # With a pod network, the run goes on and fails at its end.
       ignore_errors: true # noqa: ignore-errors
 
-    - name: Fail without a pod network
+    - name: Fail if the chart of the pod network has failed
       ansible.builtin.fail: &chart_failure
         msg: "{{ (__site_charts.results | last).msg }}"
       run_once: true
       when: __site_charts is failed and cluster_plan_made.charts[__site_charts.results | length - 1 :] | selectattr('is_network') is truthy
 
-    - name: Fail without a chart that the nodes may need
+    - name: Fail if a chart that the nodes may need has failed
       ansible.builtin.fail: *chart_failure
       run_once: true
       when: __site_charts is failed and (__site_charts.results | last).item.early is defined
@@ -65,7 +65,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Try the settings of cluster_coredns in a pod, and apply them
+    - name: Test and apply the settings of cluster_coredns
       kubeadm.ha.coredns_settings:
         settings: "{{ cluster_coredns | default({}, true) }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
@@ -77,7 +77,7 @@
   hosts: plan_dns
   gather_facts: false
   tasks:
-    - name: Move pods that share a node
+    - name: Move DNS pods that share a node
       kubeadm.ha.cluster_dns:
         nodes: "{{ cluster_plan_made.nodes }}"
         after_drains: true # like a cordon, the taint of a node without a network leaves no trace
@@ -90,19 +90,19 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Write them again with one key
+    - name: Rewrite all Secrets with one encryption key
       ansible.builtin.import_role:
         name: kubeadm.ha.encryption
       vars:
         __encryption_action: rewrite
       when: not ansible_check_mode # the API servers do not have the flag yet
 
-- name: Finish the security of hosts
+- name: Finish applying the security profile to the hosts
   hosts: plan_security_end
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Protect new files, turn off former parts, and check the kubelet's certificate
+    - name: Protect new files, turn off unused parts of the profile, and check the kubelet's certificate
       kubeadm.ha.node_security:
         approver: "{{ lookup('ansible.builtin.file', '../files/kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
         etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
@@ -113,7 +113,7 @@
   hosts: plan_old_images:!cluster_dead
   gather_facts: false
   tasks:
-    - name: Let the kubelet delete them when it needs the space
+    - name: Unpin unused images, so that the kubelet can delete them
       kubeadm.ha.bundle_images:
         files: "{{ cluster_plan_made.hosts[inventory_hostname].images }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
@@ -148,7 +148,7 @@
   vars:
     local_proxy_state: absent
   tasks:
-    - name: Withdraw their permissions from a control plane
+    - name: Withdraw the API permissions of the local proxies
       ansible.builtin.import_role:
         name: kubeadm.ha.local_proxy
         tasks_from: cluster
@@ -156,7 +156,7 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
 
-    - name: Remove the proxy
+    - name: Remove the local proxy
       ansible.builtin.import_role:
         name: kubeadm.ha.local_proxy
 
@@ -165,7 +165,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Put the static pod aside, unless something uses it
+    - name: Move the static pod of kubespray's proxy aside, unless the proxy is in use
       kubeadm.ha.kubespray_node:
         step: proxy
 
@@ -185,11 +185,11 @@
       run_once: true
 
 # Before the record, so that the next run tries a node again that fails here.
-- name: Try the nodes that this run has joined, restored or prepared
+- name: Test the nodes that this run has joined, restored or prepared
   hosts: plan_initialise:plan_join:plan_prepare:plan_node_endpoint:plan_node_address:restore_hosts:!cluster_dead:!cluster_kept
   gather_facts: false
   tasks:
-    - name: Run a pod on each of them
+    - name: Run a probe pod on each node
       ansible.builtin.include_tasks: ../tasks/probe.yml
       vars:
         __probe_node: "{{ cluster_plan_made.node_labels[inventory_hostname].name }}"
@@ -224,7 +224,7 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   tasks:
-    - name: Install or remove the timer
+    - name: Install or remove the timer for backups
       ansible.builtin.import_role:
         name: kubeadm.ha.snapshot
         tasks_from: timer
@@ -241,7 +241,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Fail with its error
+    - name: Fail with the error of the chart
       ansible.builtin.fail: *chart_failure
       run_once: true
       when: __site_charts is failed

@@ -13,7 +13,7 @@
         virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
         virtual_ip_kubeconfig: "{{ cluster_plan_made.virtual_ip.first_kubeconfig }}"
 
-- name: Give the first control plane its files
+- name: Copy the files of the inventory to the first control plane
   hosts: plan_initialise:&plan_files
   gather_facts: false
   any_errors_fatal: true
@@ -23,7 +23,7 @@
         state: sealed
       register: __site_files
 
-    - name: Write the files
+    - name: Write the files of the control plane
       kubeadm.ha.control_plane_files:
         files: "{{ __site_files.files }}"
         envelope: "{{ __site_files.envelope | default(omit) }}"
@@ -46,7 +46,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Keep only those of the inventory in the record
+    - name: Keep only the settings of the inventory in the record
       kubeadm.ha.kubernetes_objects:
         objects: ["{{ cluster_plan_made.settings.records.after }}"]
       delegate_to: "{{ cluster_plan_made.api_host }}"
@@ -54,22 +54,22 @@
       changed_when: false # the record is for the next run
       when: not ansible_check_mode
 
-- name: Name the kubelets of a new cluster
+- name: Record the kubelets of a new cluster for the certificate approver
   hosts: plan_initialise:&plan_kubelet_names
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Record the names and addresses that their certificates may have
+    - name: Record the names and addresses that kubelet certificates may have
       kubeadm.ha.kubernetes_objects:
         objects: "{{ cluster_plan_made.security.objects }}"
       when: not ansible_check_mode
 
-- name: Let the proxies follow the cluster
+- name: Let the local proxies discover the control planes
   hosts: plan_local_proxy_permissions
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Give them permissions from a control plane
+    - name: Grant the API permissions of the local proxies
       ansible.builtin.import_role:
         name: kubeadm.ha.local_proxy
         tasks_from: cluster
@@ -100,7 +100,7 @@
   hosts: plan_network
   gather_facts: false
   tasks:
-    - name: Apply them from a control plane
+    - name: Apply the objects of the pod network from a control plane
       ansible.builtin.include_role:
         name: kubeadm.ha.cni
         tasks_from: cluster

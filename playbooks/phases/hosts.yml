@@ -34,7 +34,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Open what the host needs, and close what it no longer needs
+    - name: Open the ports that the host needs, and close unused ones
       kubeadm.ha.host_firewall:
         ports: "{{ __firewall.ports }}"
         protocols: "{{ __firewall.protocols }}"

@@ -4,7 +4,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Link its folder of certificates with that of kubeadm
+    - name: Link the certificate folders of kubespray and kubeadm
       kubeadm.ha.kubespray_node:
         step: link
 
@@ -30,7 +30,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Copy the files
+    - name: Copy the files of the control plane
       ansible.builtin.import_role:
         name: kubeadm.ha.control_plane_join
         tasks_from: files
@@ -57,7 +57,7 @@
   gather_facts: false
   strategy: ansible.builtin.free
   tasks:
-    - name: Join, and keep an error until the credentials are deleted
+    - name: Join the node, and keep an error until the credentials are deleted
       ignore_unreachable: true # otherwise, the run could end before it deletes the credentials
       block:
         - name: Renew credentials that expire soon
@@ -70,7 +70,7 @@
             ansible_pipelining: true # otherwise Ansible writes them to a temporary file on the host
           when: now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ') > cluster_join_credentials.renew_after | default('none')
 
-        - name: Join with the planned role
+        - name: Join the node as a control plane or a worker
           ansible.builtin.include_role:
             name: "kubeadm.ha.{{ cluster_plan_made.hosts[inventory_hostname].join_role }}"
           vars:
@@ -92,7 +92,7 @@
               Start the host, and run the same command again. It continues the join.
           when: (control_plane_join_result | default(worker_join_result)).unreachable | default(false)
       rescue:
-        - name: Keep the reason
+        - name: Keep the error of the join
           ansible.builtin.set_fact:
             cluster_join_failure: "{{ ansible_failed_result.msg }}"
 
@@ -129,7 +129,7 @@
   hosts: plan_initialise:plan_join:plan_labels
   gather_facts: false
   tasks:
-    - name: Set them from a control plane
+    - name: Set the labels and taints from a control plane
       ansible.builtin.include_role:
         name: kubeadm.ha.node_labels
         apply:

@@ -39,7 +39,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Copy those that the host lacks, and pin them
+    - name: Copy and pin the images that the host lacks
       kubeadm.ha.bundle_images:
         files: "{{ cluster_plan_made.hosts[inventory_hostname].images }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"

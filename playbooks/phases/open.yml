@@ -6,11 +6,11 @@
   gather_facts: false
   tags: always
   tasks:
-    - name: Check them
+    - name: Check the groups and the command line, and return a refusal
       delegate_to: localhost # a host's own connection variables can have undefined names
       run_once: true
       block:
-        - name: Refuse a run that would leave out its work
+        - name: Refuse groups and options with which the run would skip work
           kubeadm.ha.operation:
             step: open
             name: "{{ __operation }}"
@@ -31,7 +31,7 @@
     cluster_plan_load_balancers: "{{ groups.load_balancers | default([]) | difference(groups.cluster_dead | default([])) }}"
     cluster_plan_etcd: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) }}"
   tasks:
-    - name: Plan, and return the result in any case
+    - name: Plan the operation, and return the result in any case
       block:
         - name: Make the plan of this operation
           ansible.builtin.import_tasks: "../plans/{{ __operation | default('site') | replace('plan', 'site') | replace('artifacts', 'bundle') }}.yml"

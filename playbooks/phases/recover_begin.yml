@@ -6,12 +6,12 @@
 #   restore_stops, restore_saves      if etcd has a quorum: the control planes, and the host that saves the present state
 #   restore_cleared                   hosts that are built again; restore_other_version has the workers with other binaries
 #   restore_staying                   workers that only connect again
-- name: Take the plan of the restore
+- name: Use the plan of the restore
   hosts: restore_hosts:recover_returned
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Give it to the plays of site.yml
+    - name: Pass the plan of the restore to the plays of site.yml
       ansible.builtin.set_fact:
         cluster_plan_made: "{{ recover_made.restore.build if groups.restore_hosts is defined else cluster_plan_made }}"
         __kubernetes_packages_restores: true

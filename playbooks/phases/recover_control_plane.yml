@@ -8,7 +8,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   vars:
-    __recover_own: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
+    __recover_host_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
   tasks:
     - name: Add the kube-vip pod
       ansible.builtin.include_role:
@@ -18,27 +18,27 @@
         virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
         virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
         virtual_ip_kubeconfig: "{{ cluster_plan_made.virtual_ip.first_kubeconfig }}"
-      when: "'plan_kube_vip' in __recover_own.groups"
+      when: "'plan_kube_vip' in __recover_host_plan.groups"
 
     - name: Encrypt the secret files of the inventory for this host
       kubeadm.ha.control_plane_files:
         state: sealed
       register: __site_files
-      when: "'plan_files' in __recover_own.groups"
+      when: "'plan_files' in __recover_host_plan.groups"
 
-    - name: Write the files
+    - name: Write the files of the control plane
       kubeadm.ha.control_plane_files:
         files: "{{ __site_files.files }}"
         envelope: "{{ __site_files.envelope | default(omit) }}"
-      when: "'plan_files' in __recover_own.groups"
+      when: "'plan_files' in __recover_host_plan.groups"
 
     - name: Let kubeadm write certificates, manifests and its configuration
       ansible.builtin.import_role:
         name: kubeadm.ha.control_plane_init
       vars:
-        control_plane_init_node_name: "{{ __recover_own.node_name }}"
-        control_plane_init_address: "{{ __recover_own.address }}"
-        control_plane_init_node_ip: "{{ __recover_own.node_ip }}"
+        control_plane_init_node_name: "{{ __recover_host_plan.node_name }}"
+        control_plane_init_address: "{{ __recover_host_plan.address }}"
+        control_plane_init_node_ip: "{{ __recover_host_plan.node_ip }}"
         control_plane_init_external_etcd: "{{ cluster_plan_made.etcd.external }}"
         control_plane_init_skip_phases: "{{ recover_made.restore.init.skip_phases }}"
         control_plane_init_kube_proxy: "{{ recover_made.restore.init.kube_proxy }}"
@@ -63,7 +63,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: End the operations that the snapshot has caught, and write the record
+    - name: End the operations that were running during the snapshot, and record the restore
       kubeadm.ha.cluster_restore:
         step: finish
         plan: "{{ recover_made.restore.plan }}"

@@ -11,7 +11,7 @@
         use: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
       when: recover_private_key | default('') is truthy or 'plan_cryptography' in cluster_plan_made.hosts[inventory_hostname].groups
 
-    - name: Restore it beside the present data, and leave no decrypted snapshot
+    - name: Restore the etcd data beside the present data, and leave no decrypted snapshot
       vars:
         decrypts: "{{ 'restore_data' in group_names and recover_made.restore.source is truthy and recover_private_key | default('') is truthy }}"
       block:
@@ -23,7 +23,7 @@
             dest: "{{ recover_made.restore.plan.snapshot }}"
           when: decrypts
 
-        - name: Pull the images, and try etcd with the restored data
+        - name: Pull the images, and test etcd with the restored data
           kubeadm.ha.cluster_restore:
             step: prepare
             plan: "{{ recover_made.restore.plan }}"
@@ -45,7 +45,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Let no client write any more
+    - name: Shut down the API server, so that no client writes to etcd
       kubeadm.ha.cluster_restore:
         step: stop
         plan: "{{ recover_made.restore.plan }}"

@@ -7,7 +7,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: End the run
+    - name: End the run if a host has not finished a step of the restore
       ansible.builtin.fail:
         msg: >-
           cluster: restore: found an unfinished step on {{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort | join(', ') }},

@@ -34,7 +34,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Check, and leave no decrypted snapshot after an error
+    - name: Check the restore, and leave no decrypted snapshot after an error
       block:
         - name: Check the host and the data
           ansible.builtin.import_role:
@@ -111,7 +111,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Restore, and leave no decrypted snapshot
+    - name: Restore etcd, and leave no decrypted snapshot
       block:
         - name: Restore etcd with a single member
           ansible.builtin.import_role:
@@ -151,7 +151,7 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Delete their Node objects
+    - name: Delete the Node objects of the lost nodes
       ansible.builtin.import_role:
         name: kubeadm.ha.recover
         tasks_from: nodes
@@ -161,7 +161,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Renew them through the API server
+    - name: Renew the kubelet's certificates through the API server
       ansible.builtin.import_tasks: ../tasks/renew_kubelet_certificate.yml
       vars:
         __kubelet_api_host: "{{ recover_made.api_host }}"

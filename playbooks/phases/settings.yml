@@ -1,10 +1,10 @@
 ---
-- name: Record the settings that this run makes
+- name: Record the settings that this run applies
   hosts: plan_settings_record
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Add them to the record, before a host has them
+    - name: Add the new settings to the record before any host is changed
       kubeadm.ha.kubernetes_objects:
         objects: ["{{ cluster_plan_made.settings.records.during }}"]
       delegate_to: "{{ cluster_plan_made.api_host }}"
@@ -20,7 +20,7 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
-    - name: Use the current endpoints
+    - name: Give the API server the current etcd endpoints
       kubeadm.ha.api_server_etcd:
         endpoints: "{{ cluster_plan_made.etcd.external.endpoints }}"
 
@@ -45,12 +45,12 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Install it
+    - name: Install python3-cryptography
       kubeadm.ha.host_packages:
         name: python3-cryptography
         use: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
 
-- name: Prepare the security of hosts
+- name: Begin to apply the security profile to the hosts
   hosts: plan_security
   gather_facts: false
   any_errors_fatal: true
@@ -62,12 +62,12 @@
           approver: "{{ lookup('ansible.builtin.file', '../files/kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
           etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
 
-- name: Name the kubelets of a running cluster
+- name: Record the kubelets of a running cluster for the certificate approver
   hosts: plan_kubelet_names
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Record the names and addresses that their certificates may have
+    - name: Record the names and addresses that kubelet certificates may have
       kubeadm.ha.kubernetes_objects:
         objects: "{{ cluster_plan_made.security.objects }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
@@ -89,7 +89,7 @@
         patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 
-    - name: Run a pod with it
+    - name: Test the restarted kubelet with a probe pod
       ansible.builtin.include_tasks: ../tasks/probe.yml
       vars:
         __probe_node: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
@@ -104,7 +104,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Wait until the kubelet presents one from the cluster's CA
+    - name: Wait until the kubelet presents a certificate from the cluster's CA
       kubeadm.ha.node_security:
         <<: *security
         parts: *during
@@ -211,7 +211,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Change its ConfigMap, and record the nodes that wait
+    - name: Change the ConfigMap of kube-proxy, and record the nodes that wait
       kubeadm.ha.kube_proxy_mode:
         step: begin
         configuration: "{{ cluster_plan_made.settings.kube_proxy }}"
@@ -225,6 +225,6 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
-    - name: Change the mode of this node
+    - name: Change the mode of kube-proxy on this node
       ansible.builtin.include_tasks: ../tasks/proxy_mode.yml
       when: not ansible_check_mode

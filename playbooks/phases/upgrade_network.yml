@@ -54,7 +54,7 @@
 
     - name: Upgrade the pod network of this node, or say how to go on
       block:
-        - name: Replace the pod, and wait until the new one is Ready
+        - name: Replace the pod of the network agent, and wait until the new pod is Ready
           kubeadm.ha.network_agent:
             namespace: "{{ upgrade_made.network.namespace }}"
             daemon_set: "{{ upgrade_made.network.daemon_set }}"

@@ -1,5 +1,5 @@
 ---
-- name: List or download what the inventory needs
+- name: List or download the artifacts that the inventory needs
   ansible.builtin.import_role:
     name: kubeadm.ha.bundle
     rolespec_validate: false # it would run on each host; the module checks the same values once

@@ -1,6 +1,6 @@
 ---
-- name: Look at the cluster
-  ansible.builtin.import_tasks: ../tasks/look_at_members.yml
+- name: Read the state of the control planes and etcd hosts
+  ansible.builtin.import_tasks: ../tasks/observe_members.yml
 
 - name: List the certificates, and plan their renewal
   ansible.builtin.import_role:
@@ -17,7 +17,7 @@
   any_errors_fatal: true
   when: "'certificates_look_first' in group_names"
 
-- name: Refuse what would stop the run
+- name: Refuse a renewal that could not finish
   kubeadm.ha.certificates_plan:
     hosts: "{{ groups.certificates_look_first }}"
     look: __certificates_found

@@ -6,10 +6,10 @@
   vars:
     __etcd_maintenance_specs: "{{ playbook_dir }}/../../roles/etcd_maintenance/meta/argument_specs.yml"
 
-- name: Look at the cluster
-  ansible.builtin.import_tasks: ../tasks/look_at_members.yml
+- name: Read the state of the control planes and etcd hosts
+  ansible.builtin.import_tasks: ../tasks/observe_members.yml
 
-- name: Choose the members
+- name: Choose the etcd members to defragment
   ansible.builtin.import_role:
     name: kubeadm.ha.etcd_maintenance
     tasks_from: _plan

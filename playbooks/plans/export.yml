@@ -1,11 +1,11 @@
 ---
-- name: Check the folder
+- name: Check the folder for the exported inventory
   kubeadm.ha.export_inventory:
     path: "{{ export_path | default('', true) }}"
     scope: "{{ groups.all }}"
   run_once: true
 
-- name: Read every host
+- name: Read the configuration of every host
   kubeadm.ha.export_info:
   register: __export_observation
   no_log: true # flags can have secrets, which the next task leaves out

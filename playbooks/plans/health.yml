@@ -1,11 +1,11 @@
 ---
-- name: Look at every host
+- name: Read the state of every host
   ansible.builtin.import_role:
     name: kubeadm.ha.cluster_plan
     tasks_from: look
     rolespec_validate: false # it would run on each host before the variables are checked
 
-- name: Report
+- name: Report the health of the cluster
   ansible.builtin.import_role:
     name: kubeadm.ha.health
     rolespec_validate: false # it would run on each host; the module checks the same values once

@@ -1,11 +1,11 @@
 ---
-- name: Check all hosts
+- name: Read the state of every host
   ansible.builtin.import_role:
     name: kubeadm.ha.cluster_plan
     tasks_from: look
     rolespec_validate: false # it would run on each host before the variables are checked
 
-# After the look, because a repair without a quorum does not wait. With a quorum, another run is a reason to refuse.
+# After reading the hosts, because a repair without a quorum does not wait. With a quorum, another run is a reason to refuse.
 - name: Check that no other run changes the cluster
   ansible.builtin.import_tasks: ../tasks/lease.yml
   vars:
@@ -34,7 +34,7 @@
     step: look
     snapshot: "{{ omit if key else named or omit }}"
     data_dir: "{{ omit if named or not is_down else stacked_folder or cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
-  register: __recover_look
+  register: __recover_data_observation
   ignore_unreachable: true
   vars:
     named: "{{ recover_snapshot | default('', true) }}"
@@ -48,7 +48,7 @@
     - inventory_hostname in cluster_plan_control_plane + cluster_plan_etcd and seen.kubeadm_files is defined
     - (seen.security.keyring.configuration is truthy or not key) if named else is_down
 
-- name: Find the problems
+- name: Find the problems of the cluster, and plan the repair
   ansible.builtin.import_role:
     name: kubeadm.ha.recover
   vars:
@@ -60,6 +60,6 @@
     recover_looked_since: "{{ cluster_plan_check.checked_at }}"
     recover_network_objects: "{{ cluster_plan_check.network_objects }}"
     __recover_sources:
-      observation: __recover_look
+      observation: __recover_data_observation
       snapshot: "{{ __snapshot_latest | default(recover_snapshot | default('', true)) }}"
       private_key: "{{ recover_private_key | default('', true) }}"

@@ -11,7 +11,7 @@
   vars:
     __operation_lease_hosts: "{{ remove_node_candidates.look_at | map(attribute='host') }}"
 
-- name: Check control planes until one answers that stays
+- name: Find a control plane that answers and stays in the cluster
   kubeadm.ha.node_info: &look
     endpoint: "{{ item.endpoint }}"
     local_proxy: "{{ item.local_proxy }}"
@@ -36,7 +36,7 @@
   # The same is true if a check fails.
   ignore_errors: true # noqa: ignore-errors
 
-- name: Find the host or node with this name
+- name: Find the host or node that remove_node_name names
   kubeadm.ha.remove_node_plan:
     name: "{{ remove_node_name }}"
     least_voters: "{{ remove_node_least_voters | default(omit) }}"
@@ -62,7 +62,7 @@
   # It also reports failed checks.
   ignore_errors: true # noqa: ignore-errors
 
-- name: Plan the steps
+- name: Plan the steps of the removal
   kubeadm.ha.remove_node_plan:
     name: "{{ remove_node_name }}"
     least_voters: "{{ remove_node_least_voters | default(omit) }}"

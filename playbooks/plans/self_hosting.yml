@@ -15,10 +15,10 @@
   when: self_hosting_timeout_seconds is defined and self_hosting_timeout_seconds | string is not match('[0-9]+$')
   run_once: true
 
-- name: Look at the cluster
-  ansible.builtin.import_tasks: ../tasks/look_at_members.yml
+- name: Read the state of the control planes and etcd hosts
+  ansible.builtin.import_tasks: ../tasks/observe_members.yml
 
-- name: Look at each control plane
+- name: Read how each control plane runs its components
   kubeadm.ha.self_hosting:
     state: "{{ self_hosting_state | default('daemon_sets') }}"
     confirm: "{{ self_hosting_confirm | default('') }}"
@@ -29,7 +29,7 @@
   failed_when: false # the next task reports the errors of all hosts
   register: __self_hosting_look
 
-- name: Refuse with all reasons
+- name: Refuse the change, and list all reasons
   ansible.builtin.fail:
     msg: "{{ (['Nothing was changed.'] + __self_hosting_errors) | join('\n  Error: ') }}"
   when: __self_hosting_errors is truthy

@@ -1,6 +1,6 @@
 ---
-- name: Look at every host
-  ansible.builtin.import_tasks: ../tasks/look.yml
+- name: Read the state of every host
+  ansible.builtin.import_tasks: ../tasks/observe.yml
   vars:
     __cluster_plan_rolling: false
 

@@ -1,5 +1,5 @@
 ---
-- name: Choose one that can take a snapshot
+- name: Choose a host that can take a snapshot
   ansible.builtin.import_role:
     name: kubeadm.ha.snapshot
     tasks_from: look

@@ -1,8 +1,8 @@
 ---
-- name: Look at the cluster
-  ansible.builtin.import_tasks: ../tasks/look_at_members.yml
+- name: Read the state of the control planes and etcd hosts
+  ansible.builtin.import_tasks: ../tasks/observe_members.yml
 
-- name: Check that the member can move
+- name: Check that the etcd member can move to a static pod
   kubeadm.ha.kubespray_etcd:
     step: check
     control_planes: "{{ ansible_play_hosts_all | length }}"

@@ -1,6 +1,6 @@
 ---
 # The snapshot that recover.yml decrypts has all Secrets. The second file is that of an interrupted decryption.
-- name: Look for a decrypted snapshot, and for the one that the user has named
+- name: Find a decrypted snapshot, and the snapshot that the user has named
   ansible.builtin.stat:
     path: "{{ item }}"
     follow: true # recover_snapshot can be another path to the same file

@@ -24,6 +24,6 @@
       loop: "{{ __holders[:1] }}"
       delegate_to: "{{ item }}"
 
-    - name: Keep the path of the copy
+    - name: Keep the path of the fetched snapshot
       ansible.builtin.set_fact:
         __snapshot_latest: "{{ __copy }}"

@@ -1,6 +1,6 @@
 ---
 # The hook __hook of this host, from the paths in __hook_files. The node records which one has to succeed next.
-- name: Record the open hook
+- name: Record on the node that the hook has begun
   kubeadm.ha.node_drain:
     name: "{{ hook_node }}"
     state: noted
@@ -14,7 +14,7 @@
     - name: Run the hook {{ __hook }}
       ansible.builtin.include_tasks: "{{ __hook_files[__hook] }}"
   rescue:
-    - name: Stop at the hook
+    - name: End the run because the hook has failed
       ansible.builtin.fail:
         msg: >-
           {{ inventory_hostname }}: hook {{ __hook }}: found a failed task in {{ __hook_files[__hook] }}, expected success

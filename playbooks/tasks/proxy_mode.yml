@@ -1,5 +1,5 @@
 ---
-- name: Give the node the new mode, or else the former one
+- name: Change the mode of kube-proxy on the node, or restore the former mode
   vars:
     __probe_node: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
     __probe:
@@ -13,13 +13,13 @@
       delegate_to: "{{ cluster_plan_made.api_host }}"
       register: __site_proxy_pod
 
-    - name: Remove the rules of other modes, and try a Service # noqa: no-handler
+    - name: Remove the rules of other modes, and test a Service # noqa: no-handler
       kubeadm.ha.kube_proxy_mode: &clean
         step: clean
         node: "{{ __probe_node }}"
       when: __site_proxy_pod is changed # the DaemonSet can leave a node out
 
-    - name: Try Services from a pod # noqa: no-handler
+    - name: Test Services from a probe pod # noqa: no-handler
       ansible.builtin.import_tasks: probe.yml
       when: __site_proxy_pod is changed
 
@@ -29,11 +29,11 @@
         step: undo
       delegate_to: "{{ cluster_plan_made.api_host }}"
 
-    - name: Replace the pod that has failed
+    - name: Replace the failed pod of kube-proxy
       kubeadm.ha.kube_proxy_mode: *restart
       delegate_to: "{{ cluster_plan_made.api_host }}"
 
-    - name: Remove its rules, and try a Service
+    - name: Remove the rules of the failed mode, and test a Service
       kubeadm.ha.kube_proxy_mode: *clean
 
     - name: Stop before the next node
@@ -44,7 +44,7 @@
           Correct the cause, or set the former mode in the inventory. In both cases, run site.yml again, which gives all
           nodes the same mode. The cause: {{ ansible_failed_result.msg | default('see above') }}
 
-- name: Record that the node has passed
+- name: Record that the node works with the new mode
   kubeadm.ha.kube_proxy_mode:
     step: done
     node: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"

@@ -6,9 +6,9 @@
   no_log: true # it returns the token
   register: certificates_credentials
 
-- name: Renew them, and delete the token in any case
+- name: Renew the kubelet's certificates, and delete the token in any case
   block:
-    - name: Renew them and restart the kubelet
+    - name: Renew the kubelet's certificates, and restart the kubelet
       kubeadm.ha.kubelet_certificate:
         days: "{{ __kubelet_days }}"
         replace_client: "{{ __kubelet_other_ca }}"

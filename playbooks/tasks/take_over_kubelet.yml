@@ -1,5 +1,5 @@
 ---
-- name: Undo the change of an interrupted run
+- name: Undo an interrupted takeover of the kubelet
   kubeadm.ha.kubespray_node:
     step: restore
 
@@ -10,7 +10,7 @@
   delegate_to: "{{ cluster_plan_made.api_host }}"
   register: __site_kubelet
 
-- name: Change the kubelet, or else restore it
+- name: Switch the kubelet to kubeadm's files, or restore the files of kubespray
   block:
     - name: Restart the kubelet with kubeadm's files
       kubeadm.ha.kubespray_node:
@@ -24,7 +24,7 @@
         __names:
           kubernetes_packages_bin_dir: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
 
-    - name: Compare its settings and its containers
+    - name: Compare the settings and the containers of the kubelet with the record
       kubeadm.ha.kubespray_node:
         step: compare
         name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
@@ -35,7 +35,7 @@
       kubeadm.ha.kubespray_node:
         step: restore
 
-    - name: Fail with the reason
+    - name: Fail with the error of the takeover
       ansible.builtin.fail:
         msg: "{{ ansible_failed_result.msg }} The kubelet runs with the files of kubespray again, and so do the next ones."
 

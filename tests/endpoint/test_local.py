@@ -139,7 +139,7 @@ def test_build_and_second_run(cluster):
 
 
 def test_run_restores_the_permissions_of_the_proxies_and_otherwise_leaves_the_step_out(cluster):
-    step, binding = "Let the proxies follow the cluster", "clusterrolebinding kubeadm-ha:local-proxy"
+    step, binding = "Let the local proxies discover the control planes", "clusterrolebinding kubeadm-ha:local-proxy"
     assert step not in succeed(cluster.play("site")).output
     host("cp1").check_output(f"kubectl --kubeconfig /etc/kubernetes/admin.conf delete {binding}")
     assert step in succeed(cluster.play("site")).output

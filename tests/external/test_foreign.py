@@ -143,7 +143,7 @@ def test_cluster_uses_the_external_etcd(built: Run) -> None:
 def test_api_server_uses_an_added_member_and_nothing_else_changes(built: Run, folder: Path) -> None:
     before = manifest()
     updated = succeed(run(folder, "--diff", cluster_etcd_endpoints=[SECOND, FIRST]))
-    assert updated.changes == {(CONTROL_PLANE, "Use the current endpoints")}
+    assert updated.changes == {(CONTROL_PLANE, "Give the API server the current etcd endpoints")}
     assert manifest() == before.replace(f"--etcd-servers={FIRST}", f"--etcd-servers={SECOND},{FIRST}")
     running = host(CONTROL_PLANE).check_output("pgrep -a kube-apiserver").splitlines()
     assert len(running) == 1

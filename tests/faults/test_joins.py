@@ -36,7 +36,7 @@ pytestmark = pytest.mark.state(TWO_CONTROL_PLANES)
 
 KUBECTL = f"{STATE}/kubectl --kubeconfig {KUBECONFIG} --namespace kube-system"
 ENDPOINT = f"{HOSTS['lb1'].address}:6443"
-JOIN = "Join with the planned role"
+JOIN = "Join the node as a control plane or a worker"
 
 
 @pytest.fixture(scope="module")

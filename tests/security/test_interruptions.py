@@ -16,8 +16,8 @@ STAGES = (
     "Add the keys for reading",
     "Wait until the API server can read with all keys",
     "Let the API server write with the new key",
-    "Write the Secrets again",
-    "Drop the other keys, if etcd has no value for them",
+    "Rewrite all Secrets",
+    "Drop the former keys, if no value in etcd needs them",
 )
 
 

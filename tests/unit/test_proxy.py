@@ -54,10 +54,6 @@ def downloads(task: Task, folder: Path, callers: tuple[Task, ...] = ()) -> Itera
     emptied = {name for one in chain for name, value in {**one, **one.get("vars", {})}.items() if value == []}
     if task.get("when") in [f"{name} | length > 0" for name in emptied]:
         return
-    if task.get("when") == "__drain_work is defined" and not any(
-        "__drain_work" in one.get("vars", {}) for one in chain
-    ):
-        return
     installs = any(
         task[name].get("state") != "absent" and "failure" not in task[name] for name in DOWNLOADERS & task.keys()
     )

@@ -165,7 +165,7 @@ def test_rules_survive_a_reload(servers: dict[str, tuple[str, str]]) -> None:
 
 def test_second_run_has_no_task_for_firewalls(built: Run, play: Play) -> None:
     def tasks(run: Run) -> set[str]:
-        return {line["on"] for line in run.tasks if "Open what the host needs" in line["task"]}
+        return {line["on"] for line in run.tasks if "Open the ports that the host needs" in line["task"]}
 
     again = succeed(play(*OPEN))
     assert not again.changes

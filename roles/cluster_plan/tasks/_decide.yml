@@ -20,7 +20,7 @@
   register: cluster_plan_made
 
 # group_by would start a process for each host, also for those without a group.
-- name: Put each host into the groups that its step belongs to
+- name: Add each host to the groups of its planned steps
   ansible.builtin.add_host:
     name: "{{ item.0 }}"
     groups: "{{ item.1 }}"
@@ -29,7 +29,7 @@
     | selectattr(1) | rejectattr(0, 'contains', ':') | map('list') }}
   changed_when: false # changes only the in-memory inventory, not the host
 
-- name: Do the same for names in which add_host could see a port
+- name: Add hosts whose names have a colon to the groups of their planned steps
   ansible.builtin.group_by:
     key: "{{ item }}"
   loop: "{{ cluster_plan_made.hosts[inventory_hostname].groups if ':' in inventory_hostname else [] }}"

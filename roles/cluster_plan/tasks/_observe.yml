@@ -1,6 +1,6 @@
 ---
 # Each template here costs milliseconds for each host. The action plugin adds the options, and the proxy.
-- name: Look at every host # noqa: args[module] # the action plugin adds them
+- name: Read the state of every host # noqa: args[module] # the action plugin adds them
   kubeadm.ha.node_info:
   vars:
     __cluster_plan_check_in: cluster_plan_check

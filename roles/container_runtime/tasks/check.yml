@@ -9,7 +9,7 @@
     __container_runtime_only_checks: true
   when: container_runtime_name == 'containerd'
 
-- name: check | Ask the repository for CRI-O
+- name: check | Verify that the repository has CRI-O
   ansible.builtin.import_tasks: repository_deb.yml
   check_mode: true
   vars:

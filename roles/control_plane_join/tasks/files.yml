@@ -6,13 +6,13 @@
   run_once: true
   register: __control_plane_join_listed
 
-- name: files | Compare them with those of this host
+- name: files | Compare the listed files with the files of this host
   kubeadm.ha.control_plane_files:
     files: "{{ __control_plane_join_listed.files }}"
   check_mode: true
   register: __control_plane_join_lacks
 
-- name: files | Copy them
+- name: files | Copy the files of the control plane
   when:
     - not ansible_check_mode
     - ansible_play_hosts | map('extract', hostvars, '__control_plane_join_lacks') | select('changed') | list | length > 0

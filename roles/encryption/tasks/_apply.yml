@@ -9,11 +9,11 @@
 - name: Copy the keys to all control planes
   when: "'share' in __encryption_made.stages"
   block:
-    - name: Install the library for the copy
+    - name: Install python3-cryptography for copying the keys
       kubeadm.ha.host_packages:
         name: python3-cryptography
 
-    - name: Create a key pair for the copy
+    - name: Create a key pair for copying the keys
       kubeadm.ha.encryption_keys:
         stage: request
       register: __encryption_request
@@ -44,14 +44,14 @@
       nodes: "{{ __encryption_made.options.nodes }}"
   when: "'write' in __encryption_made.stages"
 
-- name: Write the Secrets again
+- name: Rewrite all Secrets
   kubeadm.ha.encryption_keys:
     stage: rewrite
     target: "{{ __encryption_made.options.target }}"
   run_once: true
   when: "'rewrite' in __encryption_made.stages"
 
-- name: Drop the other keys, if etcd has no value for them
+- name: Drop the former keys, if no value in etcd needs them
   kubeadm.ha.encryption_keys:
     stage: drop
     <<: *planned

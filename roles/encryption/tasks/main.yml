@@ -1,6 +1,6 @@
 ---
-- name: Plan
+- name: Plan the change of encryption
   ansible.builtin.import_tasks: _plan.yml
 
-- name: Do the stages
+- name: Run the stages of the change of encryption
   ansible.builtin.import_tasks: _apply.yml

@@ -1,5 +1,5 @@
 ---
-- name: Look at etcd from the first control plane that reaches it
+- name: Read the state of etcd from the first control plane that reaches it
   kubeadm.ha.etcd_maintenance:
     force: "{{ etcd_maintenance_force }}"
   check_mode: true
@@ -19,7 +19,7 @@
   when: __etcd_maintenance_found is truthy
   run_once: true
 
-- name: Refuse with all reasons
+- name: Refuse the maintenance, and list all reasons
   ansible.builtin.fail:
     msg: "{{ (['Nothing was changed.'] + __etcd_maintenance_failures) | join('\n  Error: ') }}"
   when: __etcd_maintenance_found is falsy or __etcd_maintenance_found is failed

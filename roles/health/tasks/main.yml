@@ -1,9 +1,9 @@
 ---
-- name: Run a pod on each node
+- name: Run a probe pod on each node
   ansible.builtin.include_tasks: probe.yml
   when: health_probe_pods | bool and not ansible_check_mode
 
-- name: Judge the cluster, and write the report
+- name: Evaluate the health of the cluster, and write the report
   kubeadm.ha.health_report:
     control_plane: "{{ health_control_plane }}"
     workers: "{{ health_workers }}"

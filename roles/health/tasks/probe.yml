@@ -1,5 +1,5 @@
 ---
-- name: probe | Run the pods, and leave each error to the report
+- name: probe | Run the probe pods, and leave each error to the report
   ignore_errors: true # noqa: ignore-errors
   ignore_unreachable: true
   vars:
@@ -28,7 +28,7 @@
       register: __health_tried
       when: __health_node in __health_started.pods | default({})
 
-    - name: probe | Delete the pods
+    - name: probe | Delete the probe pods
       kubeadm.ha.pod_probe:
         step: end
         name: "{{ __health_started.name }}"

@@ -6,7 +6,7 @@
   register: __load_balancer_file
   failed_when: false # site.yml has not prepared a new load balancer yet
 
-- name: Keep its settings, so that the run can restore them
+- name: Keep the settings of HAProxy, so that the run can restore them
   ansible.builtin.set_fact:
     __load_balancer_present: "{{ __load_balancer_file.content | default('') | b64decode | regex_replace(__load_balancer_end, '') }}"
   when: __load_balancer_without is truthy or __load_balancer_present is not defined

@@ -6,7 +6,7 @@
     started: true
     listens_on: "{{ load_balancer_probe }}"
 
-- name: Wait for the parts of the virtual IP
+- name: Wait until the host can hold the virtual IP
   when: load_balancer_monitor_port | int > 0
   block:
     - name: Wait until HAProxy has an API server

@@ -15,7 +15,7 @@
   run_once: true
   register: __snapshot_chosen
 
-- name: latest | Fetch it from the host that has it
+- name: latest | Fetch the newest snapshot from its host
   kubeadm.ha.latest_snapshot:
     step: fetch
     src: "{{ __snapshot_chosen.src }}"
@@ -24,7 +24,7 @@
   run_once: true
   when: __snapshot_chosen.host is truthy
 
-- name: latest | Keep its path
+- name: latest | Keep the path of the newest snapshot
   ansible.builtin.set_fact:
     __snapshot_latest: "{{ __snapshot_chosen.path }}"
   run_once: true

@@ -1,5 +1,5 @@
 ---
-- name: timer | Install what the backups need
+- name: timer | Install the packages for backups
   kubeadm.ha.host_packages:
     name: "{{ __snapshot_packages }}"
     use: "{{ snapshot_package_manager }}"
@@ -11,7 +11,7 @@
     __snapshot_given: "{{ [__snapshot_backup.public_keys] | flatten | join('\n') }}"
   when: __snapshot_backup is truthy and snapshot_etcd_hosts is truthy
 
-- name: timer | Apply cluster_backup, and prove new settings with a snapshot
+- name: timer | Apply cluster_backup, and test new settings with a snapshot
   kubeadm.ha.cluster_backup:
     addresses: "{{ __snapshot_addresses | default([]) }}"
     etcd_ca_keys: "{{ __snapshot_etcd_keys if snapshot_etcd_hosts else omit }}"

@@ -4,10 +4,10 @@
     name: kubeadm.ha.cluster_plan
     tasks_from: _check
 
-- name: Wait for other runs, so that the plan begins with what they leave
+- name: Wait for other runs, so that the plan sees their changes
   ansible.builtin.import_tasks: lease.yml
 
-- name: Look at every host
+- name: Read the state of every host
   ansible.builtin.import_role:
     name: kubeadm.ha.cluster_plan
     tasks_from: _observe
