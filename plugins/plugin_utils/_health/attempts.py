@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The warning about probes that have succeeded only after a failure. Pure.
 
-It is not in ``checks.ALL``: it describes one look at the cluster, so no plan and no diagnosis may depend on it.
+It is not in ``checks.ALL``: it describes a single observation, so no plan and no diagnosis may depend on it.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ _ACTION = (
 
 
 def findings(state: State, pod_probes: Iterable[Mapping[str, Any]] = ()) -> Iterator[Finding]:
-    """At most one warning for each host, from its observation and from the results of ``pod_probe``."""
-    by_host = {host: [*look.repeated] for host, look in state.looks.items()}
+    """Yield at most one warning for each host, from its observation and from the results of ``pod_probe``."""
+    by_host = {host: [*observation.repeated] for host, observation in state.looks.items()}
     for result in pod_probes:
         if repeated := result.get("repeated"):
             by_host.setdefault(state.host_of(repeated["node"] or CLUSTER), []).extend(repeated["probes"])
@@ -34,7 +34,7 @@ def findings(state: State, pod_probes: Iterable[Mapping[str, Any]] = ()) -> Iter
         if not failures:
             continue
         target, error = failures[0]
-        others = len(dict(failures)) - 1
-        subject = f"{target} (and {others} more)" if others else target
+        more_targets = len(dict(failures)) - 1
+        subject = f"{target} (and {more_targets} more)" if more_targets else target
         found = f"a failed attempt ({error})"
-        yield Finding(WARN, Problem(host, subject, found, "success at once", _ACTION, "ProbeRepeated"))
+        yield Finding(WARN, Problem(host, subject, found, "success without a retry", _ACTION, "ProbeRepeated"))

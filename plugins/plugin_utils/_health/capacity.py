@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks of what is left: etcd's members and space, load balancers, days, disks and versions. Pure."""
+"""Checks of capacity: etcd's quorum and space, load balancers, certificates, disks and version skew. Pure."""
 
 from __future__ import annotations
 
@@ -26,19 +26,17 @@ _DEFAULT_QUOTA = 2 << 30
 @check("EtcdQuorum", "etcd", "a quorum")
 def etcd(state: State) -> Iterator[Finding]:
     if state.wanted.foreign_etcd:
-        views = {host: look.external_etcd for host, look in state.looks.items() if look.external_etcd}
-        if not views:
-            raise NotObserved("no control plane that could ask")
-        errors, warnings = external.judge(views, state.wanted.version)
-        yield from (Finding(FAIL if one.code == "EtcdQuorum" else WARN, one) for one in warnings)
-        yield from each(FAIL, errors)
+        yield from _foreign_etcd(state)
         return
     members = maintenance.despite_alarm(state.members)
     yield from each(FAIL, conflicts.split_etcd(state.looks, state.wanted.control_plane))
-    learners = {one.name for one in members if one.healthy and one.learner}
-    for one in verdicts.of_members(members, (member.name for member in members), state.repair_of):
-        problem = replace(one, host=state.host_of(one.host))
-        yield Finding(WARN, replace(problem, code="EtcdLearner")) if one.host in learners else Finding(FAIL, problem)
+    learners = {member.name for member in members if member.healthy and member.learner}
+    for problem in verdicts.of_members(members, (member.name for member in members), state.repair_of):
+        on_host = replace(problem, host=state.host_of(problem.host))
+        if problem.host in learners:
+            yield Finding(WARN, replace(on_host, code="EtcdLearner"))
+        else:
+            yield Finding(FAIL, on_host)
     voters, spare = membership.voters(members), verdicts.spare_voters(members)
     healthy = len(verdicts.healthy_voters(members))
     found = f"{healthy} of {len(voters)} voters healthy" if voters else "no member that lists the others"
@@ -51,12 +49,21 @@ def etcd(state: State) -> Iterator[Finding]:
         yield Finding(PASS, Problem(CLUSTER, "etcd", f"{found}, {spare} may fail", "", "", "EtcdQuorum"))
 
 
+def _foreign_etcd(state: State) -> Iterator[Finding]:
+    """Check an etcd outside of the inventory, by the answers that the control planes have got from it."""
+    views = {host: observation.external_etcd for host, observation in state.looks.items() if observation.external_etcd}
+    if not views:
+        raise NotObserved("no control plane that could ask")
+    errors, warnings = external.judge(views, state.wanted.version)
+    yield from (Finding(FAIL if problem.code == "EtcdQuorum" else WARN, problem) for problem in warnings)
+    yield from each(FAIL, errors)
+
+
 @check("ZoneQuorum", "zones of etcd's members", "none whose loss costs the quorum")
 def zones(state: State) -> Iterator[Finding]:
     voters = membership.voters(state.members)
-    for zone, names in by_value(
-        {one.name: "".join(state.zones_of(state.host_of(one.name))[:1]) for one in voters}
-    ).items():
+    zone_by_voter = {voter.name: next(iter(state.zones_of(state.host_of(voter.name))), "") for voter in voters}
+    for zone, names in by_value(zone_by_voter).items():
         if zone and len(voters) > 1 and 2 * len(names) >= len(voters):
             found = f"{len(names)} of {len(voters)} etcd voters ({some(names)})"
             action = "If this zone fails, the API stops. Spread the members over three zones."
@@ -68,12 +75,14 @@ def etcd_space(state: State) -> Iterator[Finding]:
     members = maintenance.despite_alarm(state.members)
     if not any(member.healthy for member in members):
         raise NotObserved("no healthy member")
-    yield from each(FAIL, {one for look in state.looks.values() for one in conflicts.etcd_alarms(look.members)})
+    yield from each(
+        FAIL, {alarm for observation in state.looks.values() for alarm in conflicts.etcd_alarms(observation.members)}
+    )
     for member in members:
         host = state.host_of(member.name)
         if member.healthy and host in state.looks:
-            given = state.looks[host].etcd.flags.get("quota-backend-bytes", "")
-            quota = (int(given) if given.isdigit() else 0) or _DEFAULT_QUOTA
+            quota_flag = state.looks[host].etcd.flags.get("quota-backend-bytes", "")
+            quota = (int(quota_flag) if quota_flag.isdigit() else 0) or _DEFAULT_QUOTA
             found = f"{member.file_bytes >> 20} of {quota >> 20} MiB"
             action = "Run etcd_maintenance.yml, which frees unused space."
             problem = Problem(
@@ -85,42 +94,64 @@ def etcd_space(state: State) -> Iterator[Finding]:
 
 @check("LoadBalancer", "load balancers and virtual IP", "as in the inventory")
 def load_balancers(state: State) -> Iterator[Finding]:
-    wanted = state.wanted
-    planes = {look.address for host, look in state.looks.items() if host in wanted.control_plane and look.has_run}
-    for host in sorted(wanted.load_balancers & state.looks.keys()):
-        listed = {*state.looks[host].back_ends}
-        others = listed - planes if wanted.control_plane <= state.looks.keys() else set()
-        if planes - listed or others:
-            found, expected, action = some(sorted(listed)) or "none", some(sorted(planes)), "Run site.yml."
-            status = WARN if planes & listed else FAIL
+    api_servers = {
+        observation.address
+        for host, observation in state.looks.items()
+        if host in state.wanted.control_plane and observation.has_run
+    }
+    yield from _haproxy_servers(state, api_servers)
+    if state.wanted.local_proxy:
+        yield from _local_proxy_servers(state, api_servers)
+    yield from _virtual_ip_holders(state)
+
+
+def _haproxy_servers(state: State, api_servers: set[str]) -> Iterator[Finding]:
+    # An unknown server may be a control plane that has not answered.
+    all_have_answered = state.wanted.control_plane <= state.looks.keys()
+    for host in sorted(state.wanted.load_balancers & state.looks.keys()):
+        configured = set(state.looks[host].back_ends)
+        if api_servers - configured or (all_have_answered and configured - api_servers):
+            found, expected, action = some(sorted(configured)) or "none", some(sorted(api_servers)), "Run site.yml."
+            status = WARN if api_servers & configured else FAIL
             yield Finding(status, Problem(host, "servers of HAProxy", found, expected, action, "LoadBalancer"))
-    for host in sorted((wanted.control_plane | wanted.workers) & state.looks.keys()) if wanted.local_proxy else ():
-        listed = {*state.looks[host].proxy_servers}
-        if planes - listed and state.looks[host].has_run:
-            found, expected = some(sorted(listed)) or "none", some(sorted(planes))
+
+
+def _local_proxy_servers(state: State, api_servers: set[str]) -> Iterator[Finding]:
+    for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
+        configured = set(state.looks[host].proxy_servers)
+        if api_servers - configured and state.looks[host].has_run:
+            found, expected = some(sorted(configured)) or "none", some(sorted(api_servers))
             action = "Run site.yml. See the journal of local-proxy-servers.service on this host."
-            status = WARN if planes & listed else FAIL
+            status = WARN if api_servers & configured else FAIL
             yield Finding(status, Problem(host, "servers of the proxy", found, expected, action, "LoadBalancer"))
-    if wanted.virtual_ip:
-        able = wanted.virtual_ip_hosts & state.looks.keys()
-        holders = sorted(host for host in able if state.looks[host].virtual_ip["has_address"])
-        if stale := _stale_holders(state, holders):
-            address = wanted.virtual_ip.address
-            action = f"If a second report shows the same, run `ip address flush to {address}` on this host."
-            for host, found in stale.items():
-                problem = Problem(host, f"virtual IP {address}", found, "only one holder", action, "VirtualIPHolders")
-                yield Finding(FAIL, problem)
-        elif len(holders) != 1:
-            subject, found = f"virtual IP {wanted.virtual_ip.address}", f"on {some(holders) or 'no host that answers'}"
-            action = "See the log of keepalived or kube-vip, and check that these hosts reach each other."
-            status = FAIL if holders or able == wanted.virtual_ip_hosts else UNKNOWN
-            yield Finding(status, Problem(CLUSTER, subject, found, "on one host", action, "VirtualIPHolders"))
+
+
+def _virtual_ip_holders(state: State) -> Iterator[Finding]:
+    """Check that exactly one host has the virtual IP."""
+    wanted = state.wanted
+    if not wanted.virtual_ip:
+        return
+    subject = f"virtual IP {wanted.virtual_ip.address}"
+    reachable = wanted.virtual_ip_hosts & state.looks.keys()
+    holders = sorted(host for host in reachable if state.looks[host].virtual_ip["has_address"])
+    if stale := _stale_holders(state, holders):
+        command = f"ip address flush to {wanted.virtual_ip.address}"
+        action = f"If a second report shows the same, run `{command}` on this host."
+        for host, found in stale.items():
+            yield Finding(FAIL, Problem(host, subject, found, "only one holder", action, "VirtualIPHolders"))
+    elif len(holders) != 1:
+        found = f"the address on {some(holders) or 'no host that answers'}"
+        action = "See the log of keepalived or kube-vip, and check that these hosts reach each other."
+        status = FAIL if holders or reachable == wanted.virtual_ip_hosts else UNKNOWN
+        yield Finding(status, Problem(CLUSTER, subject, found, "exactly one holder", action, "VirtualIPHolders"))
 
 
 def _stale_holders(state: State, holders: Sequence[str]) -> dict[str, str]:
-    """Return those that have kept the address after another host has taken it, each with the evidence."""
+    """Return the hosts that have kept the address after another host has taken it, each with the evidence."""
     if state.wanted.virtual_ip and state.wanted.virtual_ip.in_pods:
-        views = [look.cluster_health for look in state.control_planes.values() if look.cluster_health]
+        views = [
+            observation.cluster_health for observation in state.control_planes.values() if observation.cluster_health
+        ]
         leader = state.host_of(views[0].kube_vip_leader) if views else ""
         stale, evidence = [host for host in holders if host != leader], f"{leader} has the Lease of kube-vip"
     else:
@@ -135,21 +166,21 @@ def _stale_holders(state: State, holders: Sequence[str]) -> dict[str, str]:
 @check("CertificateExpires", "certificates in files and on ports", "none that expires within 30 days")
 def certificates(state: State) -> Iterator[Finding]:
     now = datetime.datetime.now(datetime.timezone.utc)
-    files = {host: [*map(Expiry.from_dict, look.certificates)] for host, look in state.looks.items()}
+    files = {host: [*map(Expiry.from_dict, observation.certificates)] for host, observation in state.looks.items()}
     expired, expiring = renewal.check(files, now)
     yield from each(FAIL, expired)
     yield from each(WARN, expiring)
-    for host, found in state.hosts.items():
-        for one in map(Expiry.from_dict, found.served):
-            if one.is_due(now) and one.ends not in {file.ends for file in files[host]}:
-                subject, ends = f"certificate on {one.path}", f"one that ends on {one.ends.date()}"
+    for host, health in state.hosts.items():
+        for served in map(Expiry.from_dict, health.served):
+            if served.is_due(now) and served.ends not in {file.ends for file in files[host]}:
+                subject, ends = f"certificate on {served.path}", f"one that ends on {served.ends.date()}"
                 action = "Restart this server, which has not read its new certificate."
-                status = FAIL if one.is_due(now, 0) else WARN
+                status = FAIL if served.is_due(now, 0) else WARN
                 yield Finding(status, Problem(host, subject, ends, "the new one", action, "CertificateNotRenewed"))
 
 
 @check("CertificateRequests", "certificate requests", "none that waits")
-def requests(state: State) -> Iterator[Finding]:
+def certificate_requests(state: State) -> Iterator[Finding]:
     if state.cluster.requests:
         found, action = some(state.cluster.requests), "See `kubectl get csr`, and approve or deny them."
         yield Finding(WARN, Problem(CLUSTER, "waiting requests", found, "none", action, "CertificateRequests"))
@@ -157,25 +188,26 @@ def requests(state: State) -> Iterator[Finding]:
 
 @check("DiskSpace", "disks, clocks and reboots", "enough space, the same time, and no reboot due")
 def machines(state: State) -> Iterator[Finding]:
-    known = {host: look.machine for host, look in state.looks.items() if look.machine}
-    yield from (one for host, machine in known.items() for one in machine_checks.check_disks(host, machine))
-    yield from machine_checks.check_clocks(known, state.seconds)
-    for host, found in state.hosts.items():
-        if found.reboot:
-            option = " -e reboot_include_load_balancers=true" * (host in state.wanted.load_balancers)
+    machine_by_host = {host: observation.machine for host, observation in state.looks.items() if observation.machine}
+    for host, machine in machine_by_host.items():
+        yield from machine_checks.check_disks(host, machine)
+    yield from machine_checks.check_clocks(machine_by_host, state.seconds)
+    for host, health in state.hosts.items():
+        if health.reboot:
+            option = " -e reboot_include_load_balancers=true" if host in state.wanted.load_balancers else ""
             yield Finding(
-                WARN, Problem(host, "reboot", some(found.reboot), "none due", f"Run reboot.yml{option}.", "RebootDue")
+                WARN, Problem(host, "reboot", some(health.reboot), "none due", f"Run reboot.yml{option}.", "RebootDue")
             )
 
 
 @check("VersionSkew", "versions", "kubelets that the control planes support")
 def skew(state: State) -> Iterator[Finding]:
-    planes = state.api.versions["control_planes"]
-    known = sorted({version for text in planes.values() if (version := versions.find(text))})
-    if not known:
+    version_by_host = state.api.versions["control_planes"]
+    server_versions = sorted({version for text in version_by_host.values() if (version := versions.find(text))})
+    if not server_versions:
         raise NotObserved("no pod of the control plane with a version")
     action = "Run upgrade.yml."
     for name, node in state.api.nodes.items():
         kubelet = versions.find(node["kubelet"])
-        if rule := kubelet and versions.kubelet_rule(kubelet, known[0]):
+        if kubelet and (rule := versions.kubelet_rule(kubelet, server_versions[0])):
             yield Finding(FAIL, Problem(state.host_of(name), "kubelet", str(kubelet), rule, action, "VersionSkew"))

@@ -26,7 +26,7 @@ _EFFECTS = {
 _TARGET_NODE = re.compile(r"pod \S+ on ([^\s,]+)")
 
 
-def of(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
+def find(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
     """Return the cause of each finding that has one among these findings."""
     causes: dict[tuple[str, str], Finding] = {}
     agents = _subjects_of_agents(state)
@@ -37,13 +37,13 @@ def of(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
         if finding.status == FAIL:
             for code in effects:
                 causes.setdefault((problem.host, code), finding)
-    found = {}
+    cause_by_effect = {}
     for finding in findings:
         for host in _involved_hosts(state, finding):
             if cause := causes.get((host, finding.problem.code)):
-                found[finding] = cause
+                cause_by_effect[finding] = cause
                 break
-    return found
+    return cause_by_effect
 
 
 def with_inherited(waivers: Mapping[str, str]) -> dict[str, str]:
@@ -68,6 +68,6 @@ def _involved_hosts(state: State, finding: Finding) -> list[str]:
     if target := _TARGET_NODE.match(problem.subject):
         return [problem.host, state.host_of(target[1])]
     if problem.code == "ClusterDNS" and problem.found.startswith("no answer") and problem.host in state.hosts:
-        asked = state.hosts[problem.host].probes.get(probes.POD, {})
-        return [problem.host, *(state.host_of(pod.split()[-1]) for pod, error in asked.items() if error)]
+        errors = state.hosts[problem.host].probes.get(probes.POD, {})
+        return [problem.host, *(state.host_of(pod.split()[-1]) for pod, error in errors.items() if error)]
     return []

@@ -35,6 +35,7 @@ def timers(state: State) -> Iterator[Finding]:
 
 
 def _last_result(timer: Mapping[str, Any]) -> tuple[str, str]:
+    """Return the status and the description of the timer's last run."""
     last = timer["status"]
     if last.get("error"):
         return WARN, f"a failed run at {last['at']} ({last['error']})"

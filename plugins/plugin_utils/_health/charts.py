@@ -22,17 +22,21 @@ _CODE = "ReleaseFailed"
 def releases(state: State) -> Iterator[Finding]:
     if error := state.api.releases.get("error"):
         raise NotObserved(error)
-    found = steps.installed(state.api)
+    installed = steps.installed(state.api)
     present = (release for release in state.wanted.charts if release.state != ABSENT)
-    ours = {release.key: release for release in present if not is_chart_handed_over(release, state.api)}
-    for key in sorted(ours.keys() - found.keys()):
+    managed = {release.key: release for release in present if not is_chart_handed_over(release, state.api)}
+    for key in sorted(managed.keys() - installed.keys()):
         yield Finding(WARN, Problem(CLUSTER, f"release {key}", "none", "that of the inventory", "Run site.yml.", _CODE))
-    for key, last in found.items():
-        if last.status == DEPLOYED:
+    for key, revision in installed.items():
+        if revision.status == DEPLOYED:
             continue
         namespace, _slash, name = key.partition("/")
-        action = f"`helm history {name} --namespace {namespace}` shows why." + " site.yml repairs it." * (key in ours)
-        shown = f"revision {last.number} with the status {last.status}, {last.seconds // 60} min old"
-        may_end = last.status in UNFINISHED and key in ours and last.seconds < ours[key].timeout_seconds
-        status = FAIL if key in ours and not may_end else WARN
-        yield Finding(status, Problem(CLUSTER, f"release {key}", shown, "a deployed one", action, _CODE))
+        action = f"`helm history {name} --namespace {namespace}` shows why."
+        if key in managed:
+            action += " site.yml repairs it."
+        description = f"revision {revision.number} with the status {revision.status}, {revision.seconds // 60} min old"
+        may_finish = (
+            revision.status in UNFINISHED and key in managed and revision.seconds < managed[key].timeout_seconds
+        )
+        status = FAIL if key in managed and not may_finish else WARN
+        yield Finding(status, Problem(CLUSTER, f"release {key}", description, "a deployed one", action, _CODE))

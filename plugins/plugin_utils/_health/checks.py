@@ -1,7 +1,29 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The list of all checks, and those that an operation needs before its first change. Pure."""
+"""The list of all health checks, and the selections that operations run before their first change. Pure.
+
+To add a check:
+
+1. If it needs a new fact, collect that in ``module_utils/_inspection``: in ``host.py`` for a fact of a host, and in
+   ``cluster.py`` for one from the API. A check contacts nothing. It only reads a ``finding.State``.
+2. Write a function with the decorator ``finding.check``, whose docstring has an example. Put it into the module for
+   its subject:
+
+   - ``liveness``: hosts, programs, nodes and critical pods run.
+   - ``connectivity``: pods can be created and evicted, and requests pass through the networks.
+   - ``pod_checks``, ``pod_networks``: why pods do not start or do not reach each other.
+   - ``capacity``: what is left of etcd's quorum, of space, and of the lifetime of certificates.
+   - ``drift``: what differs from the manifests and from kubeadm's configuration.
+   - ``restarts``, ``next_upgrade``: what works now, but would fail after a restart or an upgrade.
+   - ``security``: the security profile, the files of the control planes, and encryption at rest.
+   - ``charts``, ``preset_checks``, ``manifests``, ``coredns``, ``certificate_timer``: add-ons and timers.
+3. Add it to ``ALL``. If only some clusters need it, add it to ``_checks_for`` instead.
+4. Explain a new code in docs/messages.md, and add a case to tests/unit/plugins/plugin_utils/_health/test_checks.py.
+
+``report`` turns the findings into health.json, and ``formats`` prints that. The action plugin ``health_report`` adds
+the findings that need more than a ``State``, such as those of ``backups``.
+"""
 
 from __future__ import annotations
 
@@ -53,20 +75,20 @@ ALL: Sequence[Check] = (
     connectivity.services,
     connectivity.routes,
     connectivity.pod_network,
-    connectivity.names,
-    connectivity.plugins,
+    connectivity.dns_lookups,
+    connectivity.cni_plugins,
     connectivity.kubelets,
     pod_checks.pods,
-    pod_checks.reserves,
-    pod_checks.places,
-    pod_checks.packet_sizes,
-    pod_checks.keys,
+    pod_checks.node_resources,
+    pod_checks.pod_limits,
+    pod_checks.mtu,
+    pod_checks.token_keys,
     capacity.zones,
     capacity.etcd,
     capacity.etcd_space,
     capacity.load_balancers,
     capacity.certificates,
-    capacity.requests,
+    capacity.certificate_requests,
     capacity.machines,
     capacity.skew,
     drift.stray_manifests,
@@ -93,53 +115,73 @@ ALL: Sequence[Check] = (
 
 
 def run(state: State, checks: Iterable[Check] | None = None) -> list[Finding]:
-    """The findings of these checks, or of all that concern the inventory. The worst come first."""
+    """Return the findings of these checks, or of all that concern the inventory. The worst come first."""
     if checks is None:
-        checks = [*ALL, *(one for one, name in preset_checks.PRESETS.items() if state.wanted.preset(name))]
-        checks += [coredns.settings] if state.wanted.coredns else []
-        checks += [certificate_timer.timers] if certificate_timer.is_used(state) else []
-        checks += pod_networks.ALL if pod_networks.networks(state) else ()
-    # The members of an etcd outside of the inventory are not asked for their sizes.
-    apply = [one for one in checks if one is not capacity.etcd_space or not state.wanted.foreign_etcd]
-    found = without_harm({finding for one in apply for finding in one(state)})
-    return sorted(found, key=lambda finding: finding.order)
+        checks = _checks_for(state)
+    if state.wanted.foreign_etcd:
+        # The members of an etcd outside of the inventory are not asked for their sizes.
+        checks = [check for check in checks if check is not capacity.etcd_space]
+    findings = without_harm({finding for check in checks for finding in check(state)})
+    return sorted(findings, key=lambda finding: finding.order)
+
+
+def _checks_for(state: State) -> list[Check]:
+    """Return ``ALL``, and the checks of the optional parts that this cluster has."""
+    checks = list(ALL)
+    checks += [check for check, preset in preset_checks.PRESETS.items() if state.wanted.preset(preset)]
+    if state.wanted.coredns:
+        checks.append(coredns.settings)
+    if certificate_timer.is_used(state):
+        checks.append(certificate_timer.timers)
+    if pod_networks.networks(state):
+        checks += pod_networks.ALL
+    return checks
 
 
 def problems(state: State, checks: Iterable[Check], hosts: Collection[str]) -> list[Problem]:
-    """What these checks find on these hosts and in the whole cluster."""
-    found = (one.problem for one in run(state, checks) if one.status in (FAIL, WARN))
-    return [problem for problem in found if problem.host == CLUSTER or problem.host in hosts]
+    """Return the errors and warnings of these checks that concern these hosts or the whole cluster."""
+    all_problems = (finding.problem for finding in run(state, checks) if finding.status in (FAIL, WARN))
+    return [problem for problem in all_problems if problem.host == CLUSTER or problem.host in hosts]
 
 
 def before_drains(state: State, nodes: Collection[str]) -> list[Finding]:
-    """Why pods cannot leave these nodes, or cannot start again."""
-    try:
-        found = [*connectivity.new_pods.function(state), *connectivity.waiting_budgets(state, nodes)] if nodes else []
-        found += [*drift.mounted_config_maps.function(state), *restarts.permissions.function(state)] if nodes else []
-    except NotObserved:  # the run finds out itself, when it waits for the evicted pods
-        return []
-    # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
-    resumes = unfinished.cordoned(state.api)
-    return [Finding(WARN, one.problem) for one in found] if resumes else found
+    """Return the reasons why pods cannot leave these nodes, or cannot start again."""
+    findings: list[Finding] = []
+    if nodes:
+        try:
+            findings += connectivity.new_pods.function(state)
+            findings += connectivity.waiting_budgets(state, nodes)
+            findings += drift.mounted_config_maps.function(state)
+            findings += restarts.permissions.function(state)
+        except NotObserved:  # the run finds out itself, when it waits for the evicted pods
+            return []
+    if unfinished.cordoned(state.api):
+        # The missing pods may need the node that an interrupted run has left cordoned. This run uncordons it.
+        return [Finding(WARN, finding.problem) for finding in findings]
+    return findings
 
 
 def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) -> list[Finding]:
-    """Why the static pods of these hosts cannot restart one after the other.
+    """Return the reasons why the static pods of these hosts cannot restart one after the other.
 
     Args:
         system_pods: the run also replaces the pods of kube-system.
     """
-    found = run(
+    findings = run(
         state, [liveness.programs, drift.stray_manifests, drift.processes, capacity.etcd, restarts.missing_files]
     )
-    ours = [one for one in found if one.problem.host in hosts and one.status in (FAIL, WARN)]
+    obstacles = [finding for finding in findings if finding.problem.host in hosts and finding.status in (FAIL, WARN)]
     # A member on a host that does not answer also keeps the others from restarting.
-    ours += [one for one in found if one.problem.code == "EtcdMemberUnhealthy" and one.problem.host not in state.looks]
+    obstacles += [
+        finding
+        for finding in findings
+        if finding.problem.code == "EtcdMemberUnhealthy" and finding.problem.host not in state.looks
+    ]
     # A renewal is also the repair of a kube-vip whose certificate has expired.
-    ours += [Finding(WARN, finding.problem) for finding in standby.before_api_server_restarts(state, hosts)]
+    obstacles += [Finding(WARN, finding.problem) for finding in standby.before_api_server_restarts(state, hosts)]
     # The kubelet is restarted, too, if it is slow to start a pod.
-    ours += [finding for finding in restarts.unsupported_kubelets(state) if finding.problem.host in hosts]
+    obstacles += [finding for finding in restarts.unsupported_kubelets(state) if finding.problem.host in hosts]
     if system_pods:
-        needed = [connectivity.new_pods, drift.mounted_config_maps, restarts.permissions]
-        ours += [one for one in run(state, needed) if one.status == FAIL]
-    return ours
+        pod_start_checks = [connectivity.new_pods, drift.mounted_config_maps, restarts.permissions]
+        obstacles += [finding for finding in run(state, pod_start_checks) if finding.status == FAIL]
+    return obstacles

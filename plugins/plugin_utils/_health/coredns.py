@@ -19,5 +19,7 @@ _CODE = "CoreDNSSettings"
 def settings(state: State) -> Iterator[Finding]:
     if "present" not in state.api.coredns:
         raise NotObserved(state.api.coredns.get("error", "no CoreDNS"))
-    for found in coredns.differences(state.wanted, state.api):
-        yield Finding(WARN, Problem(CLUSTER, found.setting, found.found, found.wanted, "Run site.yml.", _CODE))
+    for difference in coredns.differences(state.wanted, state.api):
+        yield Finding(
+            WARN, Problem(CLUSTER, difference.setting, difference.found, difference.wanted, "Run site.yml.", _CODE)
+        )

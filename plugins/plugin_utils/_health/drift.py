@@ -20,22 +20,22 @@ from .._subjects.control_plane import settings
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
 _ADDONS = ("coredns", "kube-proxy")
-_OF_A_NODE = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
+_NODE_FIELDS = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
 """kubeadm sets these fields of the kubelet on each node."""
 
 
 @check("StrayManifest", "files among the manifests", "one for each pod")
 def stray_manifests(state: State) -> Iterator[Finding]:
-    for host, look in state.looks.items():
-        for path, pod in look.stray_manifests.items():
+    for host, observation in state.looks.items():
+        for path, pod in observation.stray_manifests.items():
             action = f"The kubelet reads both files, and may run this one. Move it out of {constants.MANIFESTS}."
             yield Finding(FAIL, Problem(host, path, f"a second manifest of {pod}", "only one", action, "StrayManifest"))
 
 
 @check("ProcessDiffers", "flags of running processes", "those of their manifests")
 def processes(state: State) -> Iterator[Finding]:
-    for host, found in state.hosts.items():
-        for name, program in found.programs.items():
+    for host, health in state.hosts.items():
+        for name, program in health.programs.items():
             if program.differences:
                 flags = f"other values of {some([f'--{flag}' for flag in program.differences])}"
                 action = "See the kubelet's journal: it has not applied the manifest."
@@ -44,38 +44,47 @@ def processes(state: State) -> Iterator[Finding]:
 
 @check("ChangedByHand", "manifests", "nothing that kubeadm-config lacks")
 def changed_by_hand(state: State) -> Iterator[Finding]:
-    """What kubeadm undoes when it writes the manifests again."""
+    """Find the changes that kubeadm undoes when it writes the manifests again."""
     recorded = settings.load(state.api.settings.get("cluster", ""))
     if not recorded:
         raise NotObserved("no kubeadm-config")
-    for host, look in state.looks.items():
-        if not look.control_plane:
+    for host, observation in state.looks.items():
+        if not observation.control_plane:
             continue
-        programs = look.health.programs if look.health else {}
-        found = control_plane.added_by_hand(recorded, look.control_plane)
+        programs = observation.health.programs if observation.health else {}
+        differences = control_plane.added_by_hand(recorded, observation.control_plane)
         if not find(recorded, "etcd.external"):
-            found += control_plane.etcd_by_hand(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched)
-        for one in found:
-            problem = settings.by_hand(host, one, "An upgrade would undo it.")
-            program = programs.get(one.setting.split()[0])
+            differences += control_plane.etcd_by_hand(
+                recorded, observation.etcd.flags, observation.etcd.folder, observation.etcd.patched
+            )
+        for difference in differences:
+            problem = settings.by_hand(host, difference, "An upgrade would undo it.")
+            program = programs.get(difference.setting.split()[0])
             if program and program.error:
                 action = f"The pod does not work ({program.log or program.error}). Remove the flag from its manifest."
                 problem = replace(problem, action=action)
             yield Finding(WARN, problem)
-        for one in control_plane.mounts_by_hand(recorded, look.control_plane):
-            yield Finding(WARN, settings.by_hand(host, one, "An upgrade would undo it."))
+        for mount in control_plane.mounts_by_hand(recorded, observation.control_plane):
+            yield Finding(WARN, settings.by_hand(host, mount, "An upgrade would undo it."))
 
 
-def _kubelet(state: State, look: Observation) -> tuple[list[control_plane.Difference], list[control_plane.Difference]]:
-    """The fields that a kubelet has with other values than the cluster's, and those that it lacks."""
+def _kubelet_drift(
+    state: State, observation: Observation
+) -> tuple[list[control_plane.Difference], list[control_plane.Difference]]:
+    """Return the fields that a kubelet has with other values than the cluster's, and the fields that it lacks."""
     shared = settings.load(state.api.settings.get("kubelet", ""))
-    own = settings.load(look.kubelet.get("configuration", "")) if look.has_run else {}
-    if not shared or not own:
+    local = settings.load(observation.kubelet.get("configuration", "")) if observation.has_run else {}
+    if not shared or not local:
         return [], []
-    names = sorted({*shared, *own} - {*_OF_A_NODE, *look.kubelet.get("patched", ())})
-    other = settings.kubelet_changes(shared, own, names)
-    lacking = [one for one in settings.kubelet_changes(own, shared, names) if one.found == control_plane.NONE]
-    return [control_plane.Difference(one.setting, one.wanted, one.found) for one in other], lacking
+    names = sorted({*shared, *local} - {*_NODE_FIELDS, *observation.kubelet.get("patched", ())})
+    changed = [
+        control_plane.Difference(change.setting, change.wanted, change.found)
+        for change in settings.kubelet_changes(shared, local, names)
+    ]
+    missing = [
+        change for change in settings.kubelet_changes(local, shared, names) if change.found == control_plane.NONE
+    ]
+    return changed, missing
 
 
 @check("ChangedByHand", "configurations of kubelets", "nothing that an upgrade would undo")
@@ -84,41 +93,48 @@ def kubelets_by_hand(state: State) -> Iterator[Finding]:
         "An upgrade would undo it. To keep it, set it in cluster_node_kubelet_configuration of this host, and run "
         "site.yml. To replace it now, set it in cluster_kubelet_configuration."
     )
-    for host, look in state.looks.items():
-        for one in _kubelet(state, look)[0]:
-            expected = f"{one.wanted}, as in {settings.KUBELET_CONFIG}"
-            yield Finding(WARN, Problem(host, f"kubelet {one.setting}", one.found, expected, action, "ChangedByHand"))
+    for host, observation in state.looks.items():
+        changed, _missing = _kubelet_drift(state, observation)
+        for difference in changed:
+            expected = f"{difference.wanted}, as in {settings.KUBELET_CONFIG}"
+            yield Finding(
+                WARN,
+                Problem(host, f"kubelet {difference.setting}", difference.found, expected, action, "ChangedByHand"),
+            )
 
 
 @check("SettingDiffers", "control planes and kubelets", "the settings of the cluster")
 def missing_settings(state: State) -> Iterator[Finding]:
     recorded = settings.load(state.api.settings.get("cluster", ""))
-    for host, look in state.looks.items():
-        found = control_plane.differences(recorded, look.control_plane) if look.control_plane else []
-        of_etcd = control_plane.etcd_differences(recorded, look.etcd.flags, look.etcd.folder, look.etcd.patched)
-        found += [one for one in of_etcd if one.found == control_plane.NONE]
-        by_hand = control_plane.added_by_hand(recorded, look.control_plane) if look.control_plane else []
-        found = [one for one in found if one not in by_hand]
-        found += [one._replace(setting=f"kubelet {one.setting}") for one in _kubelet(state, look)[1]]
-        for one in found:
+    for host, observation in state.looks.items():
+        differences = (
+            control_plane.differences(recorded, observation.control_plane) if observation.control_plane else []
+        )
+        etcd_differences = control_plane.etcd_differences(
+            recorded, observation.etcd.flags, observation.etcd.folder, observation.etcd.patched
+        )
+        differences += [difference for difference in etcd_differences if difference.found == control_plane.NONE]
+        by_hand = control_plane.added_by_hand(recorded, observation.control_plane) if observation.control_plane else []
+        differences = [difference for difference in differences if difference not in by_hand]
+        _changed, missing = _kubelet_drift(state, observation)
+        differences += [difference._replace(setting=f"kubelet {difference.setting}") for difference in missing]
+        for difference in differences:
             action = "Set the right value in the inventory, and run site.yml."
-            expected = f"{one.wanted}, as in the cluster's configuration"
-            yield Finding(WARN, Problem(host, one.setting, one.found, expected, action, "SettingDiffers"))
+            expected = f"{difference.wanted}, as in the cluster's configuration"
+            yield Finding(WARN, Problem(host, difference.setting, difference.found, expected, action, "SettingDiffers"))
 
 
 def missing_config_maps(state: State) -> dict[str, str]:
-    """By the phase of kubeadm init that creates it, each missing ConfigMap that joins and upgrades need."""
+    """Return the missing ConfigMaps that joins and upgrades need, by the phase of kubeadm init that creates each."""
     present = state.api.init_phases
     running = min(filter(None, map(versions.find, state.api.versions.get("control_planes", {}).values())), default=None)
     needed = {"upload-config/kubeadm": "kube-system/kubeadm-config", "bootstrap-token": "kube-public/cluster-info"}
     # Before 1.24, the name has the version, and the observation is of the inventory's version.
     if running and versions.kubelet_config_map(running) == versions.kubelet_config_map(state.wanted.version):
         needed["upload-config/kubelet"] = f"kube-system/{versions.kubelet_config_map(running)}"
-    return {
-        phase: name
-        for phase, name in (needed.items() if present else ())  # a cluster without any has lost its data
-        if phase not in present and not state.wanted.skips(phase)
-    }
+    if not present:  # a cluster without any has lost its data
+        return {}
+    return {phase: name for phase, name in needed.items() if phase not in present and not state.wanted.skips(phase)}
 
 
 @check("MissingConfigMap", "ConfigMaps of kubeadm", "all present")
@@ -156,38 +172,45 @@ def endpoints(state: State) -> Iterator[Finding]:
     wanted = f"https://{state.wanted.endpoint}"
     action = f"If the inventory is right, run site.yml with -e cluster_endpoint_confirm={state.wanted.endpoint}."
     recorded = published_endpoint.recorded(state.api.settings.get("cluster", ""))
-    servers = {**state.api.servers, **({"kube-system/kubeadm-config": f"https://{recorded}"} if recorded else {})}
+    servers = dict(state.api.servers)
+    if recorded:
+        servers["kube-system/kubeadm-config"] = f"https://{recorded}"
     for name, server in servers.items():
         if server != wanted:
             yield Finding(
                 WARN, Problem(CLUSTER, f"server in the ConfigMap {name}", server, wanted, action, "StaleEndpoint")
             )
-    for host, look in state.looks.items():
-        found = {**(look.health.servers if look.health else {}), **look.endpoint_use.get("servers", {})}
+    for host, observation in state.looks.items():
+        server_by_path = {
+            **(observation.health.servers if observation.health else {}),
+            **observation.endpoint_use.get("servers", {}),
+        }
         # kubeadm gives the kubelet of a control plane the address of its own API server.
-        own = look.control_plane.get("server", "")
-        lacks_manifest = host in state.wanted.control_plane and not own  # for example during a repair
-        for path in (
-            () if look.self_hosted or lacks_manifest else endpoint_use.targets(found, state.wanted.endpoint, own)
-        ):
-            if found[path] != own:
-                yield Finding(WARN, Problem(host, f"server in {path}", found[path], wanted, action, "StaleEndpoint"))
+        local_server = observation.control_plane.get("server", "")
+        lacks_manifest = host in state.wanted.control_plane and not local_server  # for example during a repair
+        if observation.self_hosted or lacks_manifest:
+            continue
+        for path in endpoint_use.targets(server_by_path, state.wanted.endpoint, local_server):
+            if server_by_path[path] != local_server:
+                yield Finding(
+                    WARN, Problem(host, f"server in {path}", server_by_path[path], wanted, action, "StaleEndpoint")
+                )
 
 
 @check("StaleKubeconfig", "kubeconfigs of users on control planes", "valid for this cluster")
 def kubeconfigs(state: State) -> Iterator[Finding]:
-    for host, found in state.hosts.items():
-        for path, wrong in found.kubeconfigs.items():
+    for host, health in state.hosts.items():
+        for path, fault in health.kubeconfigs.items():
             action = f"kubectl fails with it. Replace it with a copy of {constants.ADMIN_CONF}."
-            yield Finding(WARN, Problem(host, path, wrong, "a valid kubeconfig", action, "StaleKubeconfig"))
+            yield Finding(WARN, Problem(host, path, fault, "a valid kubeconfig", action, "StaleKubeconfig"))
 
 
 @check("CgroupDriver", "drivers of control groups", "the same in each kubelet and its containerd")
 def cgroup_drivers(state: State) -> Iterator[Finding]:
-    for host, found in state.hosts.items():
-        own = settings.load(state.looks[host].kubelet.get("configuration", "")).get("cgroupDriver")
-        if own and found.cgroup_drivers and own not in found.cgroup_drivers:
+    for host, health in state.hosts.items():
+        kubelet_driver = settings.load(state.looks[host].kubelet.get("configuration", "")).get("cgroupDriver")
+        if kubelet_driver and health.cgroup_drivers and kubelet_driver not in health.cgroup_drivers:
             action = "Pods stop or restart without a reason. Set cluster_cgroup_driver, and run site.yml."
-            expected = f"{own}, as in the kubelet"
-            problem = Problem(host, "containerd's driver", found.cgroup_drivers[0], expected, action, "CgroupDriver")
+            expected = f"{kubelet_driver}, as in the kubelet"
+            problem = Problem(host, "containerd's driver", health.cgroup_drivers[0], expected, action, "CgroupDriver")
             yield Finding(FAIL, problem)

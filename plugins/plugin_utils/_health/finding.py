@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A check, and its input."""
+"""What a health check is (``check``), and what it reads (``State``). ``checks`` says how to add one."""
 
 from __future__ import annotations
 
@@ -42,12 +42,12 @@ __all__ = [
 
 
 def documentation(code: str) -> str:
-    """The place on the documentation site that explains a code. ``Port-6443`` has the anchor ``Port``."""
+    """Return the place in the documentation that explains a code. ``Port-6443`` has the anchor ``Port``."""
     return f"docs/messages.html#{code.partition('-')[0]}"
 
 
 def as_record(finding: Finding, waived: str = "") -> dict[str, str]:
-    """A finding in the form of health.json, with the user's reason if it is waived."""
+    """Return a finding in the form of health.json, with the user's reason if it is waived."""
     return {"status": finding.status, **asdict(finding.problem), "waived": waived}
 
 
@@ -57,12 +57,12 @@ class NotObserved(Exception):
 
 @dataclass(frozen=True)
 class State:
-    """What checks read.
+    """The input of every check: the inventory, and what the run has observed.
 
     Attributes:
         wanted: the cluster that the inventory describes.
-        seen: by host; None if it did not answer.
-        seconds: how long it took to look at the hosts.
+        seen: the observation of each host, or None if the host did not answer.
+        seconds: how long it took to observe the hosts.
     """
 
     wanted: Wanted
@@ -71,87 +71,109 @@ class State:
 
     @cached_property
     def looks(self) -> dict[str, Observation]:
-        """The hosts that have answered."""
-        return {host: look for host, look in sorted(self.seen.items()) if look}
+        """Return the observations of the hosts that have answered, sorted by host."""
+        return {host: observation for host, observation in sorted(self.seen.items()) if observation}
 
     @cached_property
     def hosts(self) -> dict[str, Host]:
-        """What runs on them, if the run has asked for it."""
-        return {host: look.health for host, look in self.looks.items() if look.health}
+        """Return what runs on each of these hosts, if the run has inspected that."""
+        return {host: observation.health for host, observation in self.looks.items() if observation.health}
 
     @cached_property
     def control_planes(self) -> dict[str, Observation]:
-        """Those whose API server shows the cluster. One with an etcd of its own would show an empty one."""
-        able = conflicts.showing_cluster(self.looks)
-        return {host: look for host, look in able.items() if host in self.wanted.control_plane}
+        """Return the control planes whose API server shows the cluster.
+
+        A control plane with a separate etcd would show an empty cluster.
+        """
+        showing = conflicts.showing_cluster(self.looks)
+        return {host: observation for host, observation in showing.items() if host in self.wanted.control_plane}
 
     @cached_property
     def members(self) -> tuple[Member, ...]:
-        """The longest list of etcd's members. A member that has lost its data may list only itself."""
-        views = (look.members for look in self.looks.values())
-        return max(views, key=lambda view: (len(view), sum(one.healthy for one in despite_alarm(view))), default=())
+        """Return the longest list of etcd's members. A member that has lost its data may list only itself."""
+
+        def length_and_health(members: tuple[Member, ...]) -> tuple[int, int]:
+            return len(members), sum(member.healthy for member in despite_alarm(members))
+
+        return max((observation.members for observation in self.looks.values()), key=length_and_health, default=())
 
     @cached_property
     def unfinished(self) -> dict[str, Unfinished]:
+        """Return the operations that were interrupted, by name."""
         return {work.name: work for work in unfinished(self.looks, self.wanted.endpoint)}
 
     @property
     def api(self) -> Observation:
-        """One of these control planes."""
+        """Return the observation of the first control plane that shows the cluster, or raise ``NotObserved``."""
         if not self.control_planes:
             raise NotObserved("no API server that shows the cluster")
         return next(iter(self.control_planes.values()))
 
     @property
     def cluster(self) -> Cluster:
-        """What one of them shows of the cluster's health."""
-        found = [look.cluster_health for look in self.control_planes.values() if look.cluster_health]
-        if not found:
+        """Return the health of nodes, pods and other objects as an API server shows it, or raise ``NotObserved``."""
+        views = [
+            observation.cluster_health for observation in self.control_planes.values() if observation.cluster_health
+        ]
+        if not views:
             raise NotObserved(self.api.cluster_health_error or "no answer")
-        return found[0]
+        return views[0]
 
     @cached_property
     def _hosts_by_node(self) -> dict[str, str]:
         names = {self.wanted.node_name(host): host for host in self.seen}
-        return names | {look.node_name: host for host, look in self.looks.items()}
+        return names | {observation.node_name: host for host, observation in self.looks.items()}
 
     @property
     def version_option(self) -> str:
-        """What lets hosts join while an upgrade waits in the inventory, or is unfinished."""
-        recorded = self.control_planes and self.api.versions.get("recorded")
-        return f" -e cluster_kubernetes_version={recorded}" if recorded and recorded != str(self.wanted.version) else ""
+        """Return the option that lets hosts join while an upgrade waits in the inventory, or is unfinished."""
+        if not self.control_planes:
+            return ""
+        recorded = self.api.versions.get("recorded")
+        if not recorded or recorded == str(self.wanted.version):
+            return ""
+        return f" -e cluster_kubernetes_version={recorded}"
 
     def repair_of(self, name: str) -> str:
-        """The advice for a node or a member that does not work. recover.yml removes unlisted ones only by name."""
+        """Return the command that repairs a node or a member. recover.yml removes unlisted ones only by name."""
         hosts = self.wanted.control_plane | self.wanted.workers | self.wanted.etcd
         is_listed = name in (CLUSTER, *self._hosts_by_node, *map(self.wanted.node_name, hosts - self.seen.keys()))
         return f"recover.yml{self.version_option}{'' if is_listed else f' -e recover_forget={name}'}"
 
     def join_of(self, host: str) -> str:
-        """The advice for a host that has to become a node. site.yml refuses two versions, and former nodes."""
-        look = self.looks[host]
-        is_new = UPGRADE not in self.unfinished and not look.etcd.data and look.node_name not in self.api.nodes
+        """Return the command that makes a host a node. site.yml refuses two versions, and former nodes."""
+        observation = self.looks[host]
+        is_new = (
+            UPGRADE not in self.unfinished and not observation.etcd.data and observation.node_name not in self.api.nodes
+        )
         return f"{'site.yml' if is_new else 'recover.yml -e recover_apply=true'}{self.version_option}"
 
     def is_empty(self, host: str) -> bool:
-        """Whether it lacks the cluster's files, as after a reset or a new installation."""
+        """Return whether the host lacks the cluster's files, as after a reset or a new installation."""
         return bool(self.api.ca) and not self.looks[host].ca
 
     def zones_of(self, host: str) -> tuple[str, ...]:
-        """That of its node, and that of the inventory if it differs. An etcd host has only the second."""
+        """Return the zone of the host's node, then the inventory's if it differs. Etcd hosts have only the latter."""
         name = self.looks[host].node_name if host in self.looks else self.wanted.node_name(host)
         node = self.api.nodes.get(name, {}) if self.control_planes else {}
-        named = self.wanted.details.nodes.get(host, {}).get("labels", {}).get(constants.ZONE)
-        return tuple(dict.fromkeys(str(zone) for zone in (node.get("zone"), named) if zone))
+        inventory_zone = self.wanted.details.nodes.get(host, {}).get("labels", {}).get(constants.ZONE)
+        return tuple(dict.fromkeys(str(zone) for zone in (node.get("zone"), inventory_zone) if zone))
 
     def host_of(self, node: str) -> str:
-        """The inventory name for the name of a node or an etcd member."""
+        """Return the inventory name for the name of a node or an etcd member."""
         return self._hosts_by_node.get(node, node)
 
 
 @dataclass(frozen=True)
 class Check:
-    """A function that yields what is wrong, and the finding for the case that nothing is."""
+    """One health check. Calling it returns at least one finding.
+
+    Attributes:
+        code: the code of the finding that is reported if ``function`` yields nothing, or cannot judge.
+        subject: the subject of that finding.
+        good: the healthy state in words. A pass has it as ``found``, and an unknown result as ``expected``.
+        function: yields a finding for each fault. It raises ``NotObserved`` if it lacks its input.
+    """
 
     code: str
     subject: str
@@ -160,17 +182,28 @@ class Check:
 
     def __call__(self, state: State) -> list[Finding]:
         try:
-            found = [*self.function(state)]
-            if not found and not state.looks:
+            findings = [*self.function(state)]
+            if not findings and not state.looks:
                 raise NotObserved("no host that answers")
         except (NotObserved, yaml.YAMLError) as error:
-            why = str(error) if isinstance(error, NotObserved) else "a damaged configuration"
+            reason = str(error) if isinstance(error, NotObserved) else "a damaged configuration"
             action = "Correct the errors, and run again."
-            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, why, self.good, action, self.code))]
+            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, reason, self.good, action, self.code))]
         good = self.good if len(state.looks) == len(state.seen) else f"{self.good}, as far as hosts answer"
-        return found or [Finding(PASS, Problem(CLUSTER, self.subject, good, "", "", self.code))]
+        return findings or [Finding(PASS, Problem(CLUSTER, self.subject, good, "", "", self.code))]
 
 
 def check(code: str, subject: str, good: str) -> Callable[[Callable[[State], Iterable[Finding]]], Check]:
-    """Make a function a check."""
+    """Return a decorator that turns a function into a ``Check``. It runs once ``checks.py`` lists it.
+
+    Example::
+
+        @check("CordonedNode", "nodes", "none that is cordoned")
+        def cordons(state: State) -> Iterator[Finding]:
+            for name in state.cluster.cordoned:
+                found, expected, action = "a cordoned node", "a schedulable one", f"Run `kubectl uncordon {name}`."
+                yield Finding(WARN, Problem(state.host_of(name), "node", found, expected, action, "CordonedNode"))
+
+    A problem is printed as "HOST: SUBJECT: found FOUND, expected EXPECTED [CODE]. ACTION".
+    """
     return lambda function: Check(code, subject, good, function)

@@ -31,17 +31,17 @@ _PAGE = Path(__file__).with_name("health.html.j2")
 
 
 def text(report: Record) -> str:
-    """A heading, a line for each problem, and the anchors of their codes. ``report`` is the content of health.json."""
+    """Return the content of health.json as text: a heading, a line for each problem, and the anchors of the codes."""
     report = _printable(report)
     findings = _findings(report)
     heading = f"Health of cluster {report['cluster']['name']}: {report['status']}. Checks: {_counts(findings)}."
-    places = dict.fromkeys(documentation(one["code"]) for one in findings if one["status"] != "pass")
-    ending = [f"Documentation: {' '.join(places)}"] if places else []
+    anchors = dict.fromkeys(documentation(finding["code"]) for finding in findings if finding["status"] != "pass")
+    ending = [f"Documentation: {' '.join(anchors)}"] if anchors else []
     return "\n".join([heading, *lines(report["findings"]), *ending])
 
 
 def lines(records: Iterable[Record]) -> list[str]:
-    """A line for each finding that has not passed. Those that differ only in their host share one."""
+    """Return a line for each finding that has not passed. Findings that differ only in their host share a line."""
     findings = [finding for finding in _findings(_printable({"findings": [*records]})) if finding["status"] != "pass"]
     printed = []
     for finding in _folded(findings):
@@ -55,20 +55,20 @@ def _folded(findings: Iterable[Record]) -> list[Record]:
     findings = list(findings)
     present = {(finding["code"], finding["host"]) for finding in findings}
     effects: dict[tuple[str, str], list[Record]] = {}
-    others = []
+    independent = []
     for finding in findings:
         cause = (finding.get("cause_code", ""), finding.get("cause_host", ""))
         if cause in present:
             effects.setdefault(cause, []).append(finding)
         else:
-            others.append(finding)
-    return [
-        {
-            **merged,
-            "effects": [effect for host in merged["hosts"] for effect in effects.pop((merged["code"], host), ())],
-        }
-        for merged in _merged(others)
-    ]
+            independent.append(finding)
+    folded: list[Record] = []
+    for merged in _merged(independent):
+        its_effects: list[Record] = []
+        for host in merged["hosts"]:
+            its_effects += effects.pop((merged["code"], host), ())
+        folded.append({**merged, "effects": its_effects})
+    return folded
 
 
 def _effect_lines(effects: Sequence[Record]) -> Iterator[str]:
@@ -82,22 +82,26 @@ def _effect_lines(effects: Sequence[Record]) -> Iterator[str]:
 
 
 def files(report: Record, *, warnings_fail: bool = False) -> dict[str, str]:
-    """The content of each file, by its name. Write them as UTF-8."""
+    """Return the content of each file, by its name. Write them as UTF-8."""
     # People pass these files on, and a quoted log can have a URL with a login.
-    report = {**report, "findings": [{k: without_secrets(v) for k, v in f.items()} for f in report["findings"]]}
-    shown = _printable(report)
-    findings = _findings(shown)
-    tests = [{**one, "status": "fail"} if warnings_fail and one["status"] == "warn" else one for one in findings]
+    redacted = [{key: without_secrets(value) for key, value in finding.items()} for finding in report["findings"]]
+    report = {**report, "findings": redacted}
+    printable = _printable(report)
+    findings = _findings(printable)
+    tests = [
+        {**finding, "status": "fail"} if warnings_fail and finding["status"] == "warn" else finding
+        for finding in findings
+    ]
     return {
         "health.json": json.dumps(report, indent=2) + "\n",
-        "health.html": _page(shown, findings),
-        "health.xml": _junit(shown, tests),
-        "health.prom": _metrics(shown, findings),
+        "health.html": _page(printable, findings),
+        "health.xml": _junit(printable, tests),
+        "health.prom": _metrics(printable, findings),
     }
 
 
 def _printable(value: Any) -> Any:
-    """A copy with each text on one line, and without what controls a terminal or what XML and UTF-8 forbid."""
+    """Return a copy with each text on one line, and without what controls a terminal or XML and UTF-8 forbid."""
     if isinstance(value, Mapping):
         return {key: _printable(item) for key, item in value.items()}
     if isinstance(value, list):
@@ -108,7 +112,7 @@ def _printable(value: Any) -> Any:
 
 
 def _findings(report: Record) -> list[Record]:
-    """The findings, with "waived" as a status of its own. A pass has nothing to waive."""
+    """Return the findings, with "waived" as a status of its own. A pass has nothing to waive."""
     return _worst_first(
         {**finding, "status": "waived"} if finding["waived"] and finding["status"] != "pass" else finding
         for finding in report["findings"]
@@ -120,7 +124,7 @@ def _worst_first(records: Iterable[Record]) -> list[Record]:
 
 
 def _merged(findings: Iterable[Record]) -> list[Record]:
-    """One finding, with ``hosts``, for all that differ only in their host."""
+    """Return one finding, with ``hosts``, for all that differ only in their host."""
     hosts: dict[frozenset[tuple[str, str]], list[str]] = {}
     for finding in findings:
         hosts.setdefault(frozenset({**finding, "host": ""}.items()), []).append(finding["host"])
@@ -166,12 +170,13 @@ def _junit(report: Record, findings: list[Record]) -> str:
     }
     root = ElementTree.Element("testsuites", totals)
     suite = ElementTree.SubElement(root, "testsuite", totals, name=report["cluster"]["name"], timestamp=report["time"])
-    seen: Counter[tuple[str, str]] = Counter()
+    occurrences: Counter[tuple[str, str]] = Counter()
     for finding in findings:
         host, name = finding["host"], f"{finding['code']}: {finding['subject']}"
         # Some CI servers show only one of the tests that have the same name.
-        seen[host, name] += 1
-        name += f" ({seen[host, name]})" if seen[host, name] > 1 else ""
+        occurrences[host, name] += 1
+        if occurrences[host, name] > 1:
+            name += f" ({occurrences[host, name]})"
         case = ElementTree.SubElement(suite, "testcase", classname=host, name=name)
         if finding["status"] != "pass":
             result = ElementTree.SubElement(case, _JUNIT[finding["status"]])

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components, verdicts
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
 
@@ -34,25 +34,31 @@ def hosts(state: State) -> Iterator[Finding]:
 
 @check("UnfinishedRestore", "restores, upgrades, rotations and other work", "none unfinished")
 def work(state: State) -> Iterator[Finding]:
-    for name, found in state.unfinished.items():
+    for name, operation in state.unfinished.items():
         if name != unfinished.DRAIN:  # ``nodes`` reports all cordons
-            yield from each(FAIL if name in (unfinished.RESTORE, unfinished.SELF_HOSTED) else WARN, found.problems)
+            yield from each(FAIL if name in (unfinished.RESTORE, unfinished.SELF_HOSTED) else WARN, operation.problems)
 
 
 @check("NoAPIServer", "API servers", "an answer")
 def api_servers(state: State) -> Iterator[Finding]:
-    yield from each(FAIL, () if unfinished.RESTORE in state.unfinished else conflicts.empty_etcd(state.looks))
-    unreadable = {host for host, look in state.looks.items() if look.api_error.startswith(constants.ADMIN_CONF)}
-    if not unreadable and not any(look.api_answers for look in state.looks.values()):
+    if unfinished.RESTORE not in state.unfinished:
+        yield from each(FAIL, conflicts.empty_etcd(state.looks))
+    unreadable = {
+        host for host, observation in state.looks.items() if observation.api_error.startswith(constants.ADMIN_CONF)
+    }
+    if not unreadable and not any(observation.api_answers for observation in state.looks.values()):
         yield Finding(FAIL, conflicts.no_api_server(state.wanted.control_plane))
-    for host, look in state.looks.items():
-        is_down = host in state.hosts and any(one.error for one in state.hosts[host].programs.values())
+    for host, observation in state.looks.items():
+        is_down = host in state.hosts and any(program.error for program in state.hosts[host].programs.values())
         if host in unreadable:
-            found, action = look.api_error.partition(": ")[2], "Copy it from another control plane, or from a backup."
+            found, action = (
+                observation.api_error.partition(": ")[2],
+                "Copy it from another control plane, or from a backup.",
+            )
             yield Finding(FAIL, Problem(host, constants.ADMIN_CONF, found, "a kubeconfig", action, "NoKubeconfig"))
-        elif look.api_error and not is_down:
+        elif observation.api_error and not is_down:
             action = "recover.yml shows the cause."
-            yield Finding(FAIL, Problem(host, "API server", look.api_error, "an answer", action, "NoAPIServer"))
+            yield Finding(FAIL, Problem(host, "API server", observation.api_error, "an answer", action, "NoAPIServer"))
 
 
 @check("ComponentDown", "programs of the hosts", "all running")
@@ -60,32 +66,48 @@ def programs(state: State) -> Iterator[Finding]:
     balancers = state.wanted.load_balancers
     only_on = {"haproxy": balancers, "keepalived": balancers & state.wanted.virtual_ip_hosts}
     voters = conflicts.expected_voters(state.wanted, state.looks)
-    for host, found in state.hosts.items():
-        look = state.looks[host]
-        for name, program in found.programs.items():
-            if program.error and host in only_on.get(name, state.hosts):
-                log = f"`journalctl --unit {name}`" if name not in static_pods.NAMES else "its log in /var/log/pods"
-                error, action = components.with_log(program.error, program.log), f"See {log} on this host."
-                if name in static_pods.NAMES and not program.log:
-                    action = "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
-                if program.error.endswith(STOPPED):
-                    action = f"Run `systemctl start {name}` on this host. {log} shows when it has stopped."
-                    if name not in only_on and look.etcd.flags and look.etcd.lacks_data(voters):
-                        action = "Do not start it, because etcd on this host lacks its data. Run recover.yml."
-                yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
-        needed = [] if look.self_hosted else [*constants.POD_MANIFESTS]
-        needed += [] if state.wanted.external_etcd else [constants.ETCD_MANIFEST]
-        for path in needed if host in state.wanted.control_plane and look.has_run else ():
-            if path not in look.files:
-                action = "Restore the file, or remove the host with remove_node.yml and add it again with site.yml."
-                yield Finding(FAIL, Problem(host, path, "no file", "a manifest", action, "ComponentDown"))
+    for host, health in state.hosts.items():
+        etcd = state.looks[host].etcd
+        for name, program in health.programs.items():
+            if not program.error or (name in only_on and host not in only_on[name]):
+                continue
+            if program.error.endswith(STOPPED) and name not in only_on and etcd.flags and etcd.lacks_data(voters):
+                action = "Do not start it, because etcd on this host lacks its data. Run recover.yml."
+            else:
+                action = _advice_for_program(name, program)
+            error = components.with_log(program.error, program.log)
+            yield Finding(FAIL, Problem(host, name, error, "a healthy process", action, "ComponentDown"))
+        yield from _missing_manifests(state, host)
+
+
+def _advice_for_program(name: str, program: Program) -> str:
+    is_static_pod = name in static_pods.NAMES
+    log = "its log in /var/log/pods" if is_static_pod else f"`journalctl --unit {name}`"
+    if program.error.endswith(STOPPED):
+        return f"Run `systemctl start {name}` on this host. {log} shows when it has stopped."
+    if is_static_pod and not program.log:
+        return "See `journalctl --unit kubelet` on this host. The kubelet may not accept the manifest."
+    return f"See {log} on this host."
+
+
+def _missing_manifests(state: State, host: str) -> Iterator[Finding]:
+    observation = state.looks[host]
+    if host not in state.wanted.control_plane or not observation.has_run:
+        return
+    needed = [] if observation.self_hosted else [*constants.POD_MANIFESTS]
+    if not state.wanted.external_etcd:
+        needed.append(constants.ETCD_MANIFEST)
+    for path in needed:
+        if path not in observation.files:
+            action = "Restore the file, or remove the host with remove_node.yml and add it again with site.yml."
+            yield Finding(FAIL, Problem(host, path, "no file", "a manifest", action, "ComponentDown"))
 
 
 @check("ChangedHost", "settings of the hosts", "no harmful change")
 def settings(state: State) -> Iterator[Finding]:
     yield from each(WARN, host_changes.check(state.wanted, state.seen))
-    for host, look in state.looks.items():
-        if names := [name for name in host_changes.since_preparation(look) if name.startswith("sysctl ")]:
+    for host, observation in state.looks.items():
+        if names := [name for name in host_changes.since_preparation(observation) if name.startswith("sysctl ")]:
             action = "recover.yml -e recover_apply=true sets them again."
             yield Finding(
                 WARN, Problem(host, some(names), "other values", "those of the last run", action, "ChangedHost")
@@ -103,21 +125,25 @@ def nodes(state: State) -> Iterator[Finding]:
         host, action = state.host_of(name), f"See `kubectl describe node {name}`, and the kubelet's journal."
         for kind, message in conditions.items():
             if kind == "Ready":
-                yield Finding(
-                    FAIL, verdicts.not_ready(host, name, f"not Ready ({message})", repair=state.repair_of(name))
-                )
+                found = f"a node that is not Ready ({message})"
+                yield Finding(FAIL, verdicts.not_ready(host, name, found, repair=state.repair_of(name)))
             else:
                 yield Finding(FAIL, Problem(host, "node", f"{kind} ({message})", "no problem", action, "NodeCondition"))
     for name in state.cluster.cordoned:
         action = f"If this is not intended, run `kubectl uncordon {name}`."
         if state.api.nodes.get(name, {}).get("drained"):
             action = unfinished.left_cordoned(name).action
-        yield Finding(WARN, Problem(state.host_of(name), "node", "cordoned", "schedulable", action, "CordonedNode"))
+        found, expected = "a cordoned node", "a schedulable one"
+        yield Finding(WARN, Problem(state.host_of(name), "node", found, expected, action, "CordonedNode"))
     for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
-        look = state.looks[host]
-        if look.node_name not in state.api.nodes:
-            action = f"{'Restart its kubelet, and run' if look.has_run else 'To join it, run'} {state.join_of(host)}."
-            yield Finding(FAIL if look.has_run else WARN, Problem(host, "node", "none", "one", action, "NotANode"))
+        observation = state.looks[host]
+        if observation.node_name not in state.api.nodes:
+            action = (
+                f"{'Restart its kubelet, and run' if observation.has_run else 'To join it, run'} {state.join_of(host)}."
+            )
+            yield Finding(
+                FAIL if observation.has_run else WARN, Problem(host, "node", "none", "one", action, "NotANode")
+            )
 
 
 @check("ComponentDown", "critical pods, such as kube-proxy and the pod network", "all Ready")
@@ -127,7 +153,9 @@ def pods(state: State) -> Iterator[Finding]:
         host = state.host_of(pod.node) or CLUSTER
         if pod.starting and not pod.static:
             action = "It has just started, and shows no fault."
-            yield Finding(PASS, Problem(host, f"pod {pod.name}", pod.reason, "Ready soon", action, "ComponentDown"))
+            yield Finding(
+                PASS, Problem(host, f"pod {pod.name}", pod.reason, "a Ready pod soon", action, "ComponentDown")
+            )
         elif not (pod.static and host in state.hosts):
             yield from each(FAIL if pod.daemon else WARN, components.not_ready([replace(pod, node=host)]))
         if pod.restarts >= _RESTARTS and _has_crashed(pod, state):
@@ -137,13 +165,16 @@ def pods(state: State) -> Iterator[Finding]:
 
 
 def _has_crashed(pod: components.Pod, state: State) -> bool:
-    """Whether a container has recently ended with an error, and not because a run has restarted it."""
+    """Return whether a container has recently ended with an error, and not because a run has restarted it."""
     if pod.crashed_seconds is None or pod.crashed_seconds >= _RESTART_SECONDS:
         return False
-    host = state.hosts.get(state.host_of(pod.node) or "")
-    program = host and host.programs.get(pod.name.removeprefix("kube-system/").removesuffix(f"-{pod.node}"))
-    ended = program.ended_seconds if program and pod.static else None
-    return ended is None or pod.crashed_seconds < ended - _SAME_END_SECONDS
+    health = state.hosts.get(state.host_of(pod.node) or "")
+    if not health or not pod.static:
+        return True
+    program = health.programs.get(pod.name.removeprefix("kube-system/").removesuffix(f"-{pod.node}"))
+    if not program or program.ended_seconds is None:
+        return True
+    return pod.crashed_seconds < program.ended_seconds - _SAME_END_SECONDS
 
 
 @check("MissingKubeProxy", "kube-proxy", "on each node, or left out by the inventory")
@@ -168,10 +199,10 @@ def kube_proxy(state: State) -> Iterator[Finding]:
 
 @check("ClusterDNSNotReady", "pods of cluster DNS", "as configured")
 def cluster_dns(state: State) -> Iterator[Finding]:
-    found = state.api.dns
-    yield from each(FAIL, dns.unavailable(found))
-    yield from each(WARN, dns.crowding(found))
-    if not found["pods"] and not state.wanted.skips("addon/coredns"):
+    dns_state = state.api.dns
+    yield from each(FAIL, dns.unavailable(dns_state))
+    yield from each(WARN, dns.crowding(dns_state))
+    if not dns_state["pods"] and not state.wanted.skips("addon/coredns"):
         action = "See `kubectl --namespace kube-system describe deployment coredns`."
         yield Finding(FAIL, Problem(CLUSTER, "cluster DNS", "no pods", "at least 1", action, "ClusterDNSNotReady"))
 
@@ -183,6 +214,6 @@ def dns_service(state: State) -> Iterator[Finding]:
 
 @check("AggregatedAPI", "aggregated APIs", "all available")
 def aggregated_apis(state: State) -> Iterator[Finding]:
-    for name, why in state.cluster.aggregated.items():
+    for name, reason in state.cluster.aggregated.items():
         action = f"Until then, no namespace can be deleted. Repair it, or run `kubectl delete apiservice {name}`."
-        yield Finding(FAIL, Problem(CLUSTER, f"APIService {name}", why, "available", action, "AggregatedAPI"))
+        yield Finding(FAIL, Problem(CLUSTER, f"APIService {name}", reason, "an available API", action, "AggregatedAPI"))

@@ -18,6 +18,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
 from . import drift
 from .finding import PASS, WARN, Finding, NotObserved, State, check
 
+# A subject names a flag or a field without the path that leads to it.
+_PATH_PREFIX = re.compile(r".*[.]command (?=--)|^spec[.](template[.](spec[.])?)?")
+
 
 def _expect_api(state: State) -> None:
     if not state.control_planes:
@@ -27,11 +30,12 @@ def _expect_api(state: State) -> None:
 @check("RemovedAPI", "APIs that clients request", "none that the inventory's version lacks")
 def removed_apis(state: State) -> Iterator[Finding]:
     _expect_api(state)
-    asked: dict[tuple[str, int], list[str]] = {}
-    for host, look in state.control_planes.items():
-        for api in look.cluster_health.old_apis.items() if look.cluster_health else ():
-            asked.setdefault(api, []).append(host)
-    for (name, minor), hosts in asked.items():
+    hosts_by_api: dict[tuple[str, int], list[str]] = {}
+    for host, observation in state.control_planes.items():
+        if observation.cluster_health:
+            for api in observation.cluster_health.old_apis.items():
+                hosts_by_api.setdefault(api, []).append(host)
+    for (name, minor), hosts in hosts_by_api.items():
         if minor <= state.wanted.version.minor:
             found, expected = f"requests to the API server on {some(hosts)}", f"none, because 1.{minor} removes it"
             action = "Update its clients. The audit log marks their requests with k8s.io/removed-release."
@@ -42,15 +46,11 @@ def removed_apis(state: State) -> Iterator[Finding]:
 def rewritten(state: State) -> Iterator[Finding]:
     """A finding passes if the user can do nothing about it. The plan of an upgrade still names it."""
     _expect_api(state)
-    if not any(shown.by_hand for shown in state.hosts.values()):
+    if not any(health.by_hand for health in state.hosts.values()):
         return
-    known = {(one.problem.host, one.problem.subject) for one in drift.changed_by_hand(state)}
-    known |= {(one.problem.host, one.problem.subject) for one in drift.missing_settings(state)}
-    # An upgrade sets these again, and the check of cluster_coredns compares them.
-    named = [f"coredns containers[coredns].{name}" for name in coredns_settings.of_variable(state.wanted.coredns)]
-    known |= {(host, subject) for host in state.hosts for subject in named}
-    for host, shown in state.hosts.items():
-        for name, change in shown.by_hand.items():
+    reported = _reported_by_other_checks(state)
+    for host, health in state.hosts.items():
+        for name, change in health.by_hand.items():
             if name in TARGETS and state.wanted.skips(f"addon/{name}"):
                 continue
             place = CLUSTER if name in TARGETS else host
@@ -59,14 +59,24 @@ def rewritten(state: State) -> Iterator[Finding]:
                 found = f"no comparison ({change['error']})"
                 yield Finding(PASS, Problem(place, name, found, "one", action, "NotCompared"))
             for path, found, written in change["differences"]:
-                subject = f"{name} {re.sub(r'.*[.]command (?=--)|^spec[.](template[.](spec[.])?)?', '', path)}"
+                subject = f"{name} {_PATH_PREFIX.sub('', path)}"
                 status, action = _advice(name, subject, change, state.wanted.version.minor)
-                if (host, subject) not in known:
+                if (host, subject) not in reported:
                     expected = f"{written}, as kubeadm writes it"
                     yield Finding(status, Problem(place, subject, found, expected, action, "ChangedByHand"))
 
 
+def _reported_by_other_checks(state: State) -> set[tuple[str, str]]:
+    """Return the host and the subject of each difference that another check covers."""
+    findings = [*drift.changed_by_hand(state), *drift.missing_settings(state)]
+    reported = {(finding.problem.host, finding.problem.subject) for finding in findings}
+    # An upgrade sets these again, and the check of cluster_coredns compares them.
+    subjects = [f"coredns containers[coredns].{name}" for name in coredns_settings.of_variable(state.wanted.coredns)]
+    return reported | {(host, subject) for host in state.hosts for subject in subjects}
+
+
 def _advice(name: str, subject: str, change: Mapping[str, Any], minor: int) -> tuple[str, str]:
+    """Return the status and the action for a change by hand."""
     undone, target = "An upgrade would undo it. To keep it,", TARGETS.get(name, name)
     if subject.endswith(f"[{name}].image"):
         fields = "dns.imageRepository and dns.imageTag" if name == "coredns" else "imageRepository"
@@ -79,4 +89,6 @@ def _advice(name: str, subject: str, change: Mapping[str, Any], minor: int) -> t
     if name not in TARGETS:
         return WARN, f"{undone} {patch}"
     kept = "In an upgrade, kubeadm undoes it, and upgrade.yml sets it again at once."
-    return (WARN, f"{kept} To keep it throughout, {patch}") if minor >= patches.TARGETS[target] else (PASS, kept)
+    if minor < patches.TARGETS[target]:
+        return PASS, kept
+    return WARN, f"{kept} To keep it throughout, {patch}"

@@ -58,10 +58,10 @@ def plugin_files(state: State) -> Iterator[Finding]:
 
 @check(POOL, "address pools of the pod network", "no pod that waits for an address")
 def pools(state: State) -> Iterator[Finding]:
-    known = networks(state)
+    network_by_host = networks(state)
     for group in state.cluster.stuck:
         host = state.host_of(group["node"])
-        network = known.get(host)
+        network = network_by_host.get(host)
         if network and network.out_of_addresses and re.search(network.out_of_addresses, group["cause"]):
             subject, found = f"address pool of {network.title}", "no free address"
             yield Finding(FAIL, Problem(host, subject, found, "one for each pod", network.more_addresses, POOL))
@@ -78,7 +78,7 @@ def pod_addresses(state: State) -> Iterator[Finding]:
 
 @check(ADDRESS, "addresses of nodes in the pod network", "none that is shared or out of date")
 def addresses(state: State) -> Iterator[Finding]:
-    """Another address than that of the node is no fault by itself. Some sites have a network only for pods."""
+    """An address other than the node's is no fault by itself. Some sites have a network only for pods."""
     published = state.cluster.network_addresses
     counts = {name: Counter(by_node.values()) for name, by_node in published.items()}
     cut_off = _cut_off(state)
@@ -105,9 +105,9 @@ def addresses(state: State) -> Iterator[Finding]:
 
 @check(TUNNEL, "tunnels of the pod network", "no sign of a closed port")
 def tunnels(state: State) -> Iterator[Finding]:
-    pods, known = agents(state), networks(state)
+    pods, network_by_host = agents(state), networks(state)
     misaddressed = {finding.problem.host for finding in addresses.function(state)}
-    suspects = _cut_off(state) & known.keys()
+    suspects = _cut_off(state) & network_by_host.keys()
     # Between two nodes, the probes do not show which one is to blame.
     if any(host in misaddressed or host not in pods or pods[host].reason for host in suspects):
         return
@@ -124,7 +124,7 @@ def tunnels(state: State) -> Iterator[Finding]:
                 f"Let the firewalls and security groups of all nodes accept {ports}. If they do, look for a policy "
                 "that keeps other nodes from the pods of cluster DNS."
             )
-        subject = f"tunnel of {known[host].title}"
+        subject = f"tunnel of {network_by_host[host].title}"
         yield Finding(FAIL, Problem(host, subject, found, f"{ports} open between all nodes", action, TUNNEL))
 
 
@@ -134,6 +134,7 @@ def _blocked_tunnels(state: State, host: str) -> list[str]:
 
 
 def _cut_off(state: State) -> set[str]:
+    """Return the hosts whose pods the probes cannot reach from other nodes, and the reverse."""
     if state.cluster.dns_policies:
         return set()  # a policy can drop the probes
     paths: dict[tuple[str, str], bool] = {}
@@ -151,7 +152,11 @@ def cut_off_hosts(paths: Mapping[tuple[str, str], bool]) -> set[str]:
         paths: by the host that has asked and the host of a pod, whether that pod has answered.
     """
     # A pod that does not even answer its own node tells nothing about the way between nodes.
-    between = {path: works for path, works in paths.items() if path[0] != path[1] and paths.get((path[1], path[1]))}
+    between = {
+        (source, target): works
+        for (source, target), works in paths.items()
+        if source != target and paths.get((target, target))
+    }
     connected = {host for path, works in between.items() if works for host in path}
     failed = [set(path) for path, works in between.items() if not works]
     suspects = set[str]().union(*failed) - connected

@@ -25,6 +25,7 @@ _POLICIES, _STORAGE, _GATEWAY = "PolicyEnforcement", "LocalStorage", "GatewayCon
 
 
 def _objects(state: State, preset: str, code: str) -> Iterator[Finding]:
+    """Check that the release of a preset is installed, and that its objects exist and work."""
     if not (release := state.wanted.preset(preset)):
         return
     if error := state.api.releases.get("error"):
@@ -32,25 +33,27 @@ def _objects(state: State, preset: str, code: str) -> Iterator[Finding]:
     if release.key not in chart_steps.installed(state.api):
         yield Finding(WARN, Problem(CLUSTER, preset, "no release", "an installed one", "Run site.yml.", code))
         return
-    found = preset_conflicts.state(release, state.api)
-    if found["missing"]:
-        can = preset_conflicts.missing([release], state.api)
-        action = "Run site.yml, which creates them again." if can else "Install them, or remove skip_crds."
-        what = f"that it lacks {some(found['missing'])}"
-        yield Finding(FAIL, Problem(CLUSTER, release.subject, what, "all its objects", action, code))
-    for title, what, serves in found["faults"]:
+    objects = preset_conflicts.state(release, state.api)
+    if objects["missing"]:
+        restorable = preset_conflicts.missing([release], state.api)
+        action = "Run site.yml, which creates them again." if restorable else "Install them, or remove skip_crds."
+        fault = f"that it lacks {some(objects['missing'])}"
+        yield Finding(FAIL, Problem(CLUSTER, release.subject, fault, "all its objects", action, code))
+    for title, fault, serves in objects["faults"]:
         kind, _space, name = title.partition(" ")
         namespace, _slash, name = name.rpartition("/")
         action = f"See `kubectl --namespace {namespace or release.namespace} describe {kind.lower()} {name}`, "
         action += "and cluster_metallb_addresses." if kind == "Service" else f"and the pods of {preset}."
-        yield Finding(WARN if serves else FAIL, Problem(CLUSTER, title, what, "that it works", action, code))
+        yield Finding(WARN if serves else FAIL, Problem(CLUSTER, title, fault, f"a working {kind}", action, code))
 
 
 @check(_POLICIES, "NetworkPolicy objects", "enforced on each node")
 def policies(state: State) -> Iterator[Finding]:
     yield from _objects(state, POLICIES, _POLICIES)
     served = {pod.node for pod in state.cluster.pods if f"/{ENFORCER}-" in pod.name and not pod.reason}
-    for name in sorted(state.api.nodes.keys() - served) if served else ():
+    if not served:
+        return
+    for name in sorted(state.api.nodes.keys() - served):
         if state.host_of(name) in state.looks and "Ready" not in state.cluster.conditions.get(name, ()):
             action = f"Policies may not protect the pods of this node. See the pods of the DaemonSet {ENFORCER}."
             yield Finding(FAIL, Problem(state.host_of(name), POLICIES, "no Ready pod", "one", action, _POLICIES))
@@ -61,17 +64,20 @@ def storage(state: State) -> Iterator[Finding]:
     yield from _objects(state, STORAGE, _STORAGE)
     release = state.wanted.preset(STORAGE)
     classes = preset_conflicts.state(release, state.api)["classes"] if release else []
-    if len(defaults := [one["name"] for one in classes if one["default"]]) > 1:
+    defaults = [storage_class["name"] for storage_class in classes if storage_class["default"]]
+    if len(defaults) > 1:
         action = "Set the annotation storageclass.kubernetes.io/is-default-class of the others to false."
         yield Finding(WARN, Problem(CLUSTER, "default StorageClass", some(defaults), "only one", action, _STORAGE))
-    own = {one["name"] for one in classes if release and one["release"] == release.key}
-    for kind, claim, node, folder in state.cluster.lost_volumes:
-        if kind in own:
+    preset_classes = {
+        storage_class["name"] for storage_class in classes if release and storage_class["release"] == release.key
+    }
+    for class_name, claim, node, folder in state.cluster.lost_volumes:
+        if class_name in preset_classes:
             action = "Restore the folder. For an empty volume, delete the claim and its pod, and create them again."
             lost = Problem(state.host_of(node), f"claim {claim}", f"no {folder}", "its data", action, _STORAGE)
             yield Finding(FAIL, lost)
-    for kind, claim, error in state.cluster.waiting_claims:
-        if kind in own:
+    for class_name, claim, error in state.cluster.waiting_claims:
+        if class_name in preset_classes:
             # The other errors are those of the claim, such as the access mode ReadWriteMany.
             status = FAIL if "failed to create volume" in error else WARN
             action = f"Check the claim, and the events and logs in the namespace of {STORAGE}."

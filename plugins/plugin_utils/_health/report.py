@@ -24,12 +24,12 @@ FAILS_ON: Mapping[str, Collection[str]] = {"fail": (FAIL, UNKNOWN), "warn": (FAI
 
 
 def cluster_id(state: State) -> str:
-    looks = [look for host, look in state.looks.items() if host in state.wanted.control_plane]
-    return pki.cluster_id(next((look.ca for look in looks if look.ca), None))
+    control_planes = [observation for host, observation in state.looks.items() if host in state.wanted.control_plane]
+    return pki.cluster_id(next((observation.ca for observation in control_planes if observation.ca), None))
 
 
 def snapshot(folder: str, days: float | None) -> Finding:
-    """The age of the newest snapshot in a folder; None without one."""
+    """Check the age of the newest snapshot in a folder. ``days`` is None without a snapshot."""
     found = "none" if days is None else f"one that is {days:.1f} days old"
     action = "Run snapshot.yml, and give it a schedule."
     status = PASS if days is not None and days <= SNAPSHOT_DAYS else WARN
@@ -57,17 +57,17 @@ def wrong_waivers(waivers: object) -> list[Problem]:
 def make(
     state: State, findings: Sequence[Finding], name: str, waivers: Mapping[str, str], now: datetime.datetime
 ) -> dict[str, Any]:
-    """The report of a cluster with this name.
+    """Return the report of the cluster with this name.
 
     Args:
         waivers: by code, why the user accepts its findings. They stay in the report, and change no status.
     """
     wanted = state.wanted
     waivers = causes.with_inherited(waivers)
-    counted: dict[str, set[str]] = {}
+    statuses_by_host: dict[str, set[str]] = {}
     for finding in findings:
         if finding.problem.code not in waivers:
-            counted.setdefault(finding.problem.host, set()).add(finding.status)
+            statuses_by_host.setdefault(finding.problem.host, set()).add(finding.status)
     groups = {
         "load_balancers": wanted.load_balancers,
         "control_plane": wanted.control_plane,
@@ -77,13 +77,13 @@ def make(
     return {
         "schema_version": SCHEMA_VERSION,
         "time": now.strftime("%Y-%m-%dT%H:%M:%SZ"),
-        "status": _worst(status for statuses in counted.values() for status in statuses),
+        "status": _worst(status for statuses in statuses_by_host.values() for status in statuses),
         "cluster": {"name": name, "id": cluster_id(state), "endpoint": wanted.endpoint},
         "hosts": [
             {
                 "name": host,
                 "groups": [group for group, members in groups.items() if host in members],
-                "status": _worst(counted.get(host, ())),
+                "status": _worst(statuses_by_host.get(host, ())),
             }
             for host in sorted(state.seen)
         ],
@@ -92,13 +92,13 @@ def make(
 
 
 def _records(state: State, findings: Sequence[Finding], waivers: Mapping[str, str]) -> list[dict[str, str]]:
-    caused = causes.of(state, [finding for finding in findings if finding.problem.code not in waivers])
-    first = set(caused.values())
+    cause_by_effect = causes.find(state, [finding for finding in findings if finding.problem.code not in waivers])
+    root_causes = set(cause_by_effect.values())
     records = []
-    for finding in sorted(findings, key=lambda finding: (finding not in first, finding.order)):
+    for finding in sorted(findings, key=lambda finding: (finding not in root_causes, finding.order)):
         code = finding.problem.code
         record = {**as_record(finding, waivers.get(code, "")), "documentation": documentation(code)}
-        if cause := caused.get(finding):
+        if cause := cause_by_effect.get(finding):
             record |= {"cause_code": cause.problem.code, "cause_host": cause.problem.host}
         records.append(record)
     return records

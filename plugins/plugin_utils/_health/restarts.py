@@ -26,16 +26,20 @@ _BALANCERS = (constants.HAPROXY, "haproxy.service", "keepalived.service")
 
 @check("MissingFiles", "files that the control plane reads", "all present")
 def missing_files(state: State) -> Iterator[Finding]:
-    for host, look in state.looks.items():
+    for host, observation in state.looks.items():
+        if not observation.control_plane:
+            continue
         readers: dict[str, list[str]] = {}
-        for pod, paths in look.control_plane["missing"].items() if look.control_plane else ():
+        for pod, paths in observation.control_plane["missing"].items():
             for path in paths:
                 readers.setdefault(path, []).append(pod)
         for path, pods in readers.items():
             action = "Restore it from a backup. Or remove the host with remove_node.yml, and add it with site.yml."
             if path in pki.SHARED:
                 action = "Copy it from another control plane, or from a snapshot."
-            elif path.startswith(f"{constants.OWN_FILES}/") or path in [one.path for one in state.wanted.profile.files]:
+            elif path.startswith(f"{constants.OWN_FILES}/") or path in [
+                file.path for file in state.wanted.profile.files
+            ]:
                 action = "Run site.yml, which writes it again."
             expected = f"one, without which {some(pods)} cannot start again"
             yield Finding(FAIL, Problem(host, path, "no file", expected, action, "MissingFiles"))
@@ -43,17 +47,19 @@ def missing_files(state: State) -> Iterator[Finding]:
 
 @check("DamagedFile", "certificates and keys", "complete pairs")
 def keys(state: State) -> Iterator[Finding]:
-    return each(FAIL, (Problem(host, *one) for host, look in state.looks.items() for one in look.unusable))
+    for host, observation in state.looks.items():
+        yield from each(FAIL, (Problem(host, *fields) for fields in observation.unusable))
 
 
 @check("DamagedFile", "configurations of kubelets and of kubeadm", "valid YAML")
 def configurations(state: State) -> Iterator[Finding]:
     texts = {
-        (host, constants.KUBELET_CONFIGURATION): one.kubelet.get("configuration") for host, one in state.looks.items()
+        (host, constants.KUBELET_CONFIGURATION): observation.kubelet.get("configuration")
+        for host, observation in state.looks.items()
     }
-    for look in state.control_planes.values():
-        texts[CLUSTER, f"ConfigMap {settings.KUBEADM_CONFIG}"] = look.settings.get("cluster")
-        texts[CLUSTER, f"ConfigMap {settings.KUBELET_CONFIG}"] = look.settings.get("kubelet")
+    for observation in state.control_planes.values():
+        texts[CLUSTER, f"ConfigMap {settings.KUBEADM_CONFIG}"] = observation.settings.get("cluster")
+        texts[CLUSTER, f"ConfigMap {settings.KUBELET_CONFIG}"] = observation.settings.get("kubelet")
     for (host, subject), text in texts.items():
         if error := settings.damage(text or ""):
             yield Finding(FAIL, Problem(host, subject, error, "a mapping in YAML", "Correct it.", "DamagedFile"))
@@ -61,16 +67,17 @@ def configurations(state: State) -> Iterator[Finding]:
 
 @check("ChangedHost", "services of the hosts", "able to start again")
 def services(state: State) -> Iterator[Finding]:
-    for host, found in state.hosts.items():
-        ours = host in state.wanted.load_balancers
-        yield from each(FAIL, (Problem(host, *one) for one in found.obstacles if ours or one[0] not in _BALANCERS))
+    for host, health in state.hosts.items():
+        for problem in (Problem(host, *fields) for fields in health.obstacles):
+            if host in state.wanted.load_balancers or problem.subject not in _BALANCERS:
+                yield Finding(FAIL, problem)
 
 
 @check("RestartChanges", "programs, their files, and settings at boot", "the same after a restart")
 def next_start(state: State) -> Iterator[Finding]:
     yield from unsupported_kubelets(state)
-    for host, found in state.hosts.items():
-        for problem in (Problem(host, *one) for one in found.next_start):
+    for host, health in state.hosts.items():
+        for problem in (Problem(host, *fields) for fields in health.next_start):
             if problem.code == FORMER_CREDENTIALS and CA_ROTATION in state.unfinished:
                 continue  # the rotation restarts the pod when it continues
             names = _unread_fields(state, host) if problem.subject == constants.KUBELET_CONFIGURATION else None
@@ -87,9 +94,9 @@ def unsupported_kubelets(state: State) -> Iterator[Finding]:
     oldest_server = min(
         filter(None, map(versions.find, state.api.versions.get("control_planes", {}).values())), default=None
     )
-    for host, look in state.looks.items():
-        installed = versions.find(look.programs.get("kubelet", {}).get("version"))
-        running = versions.find(state.api.nodes.get(look.node_name, {}).get("kubelet"))
+    for host, observation in state.looks.items():
+        installed = versions.find(observation.programs.get("kubelet", {}).get("version"))
+        running = versions.find(state.api.nodes.get(observation.node_name, {}).get("kubelet"))
         if not oldest_server or not installed or not running or installed == running:
             continue
         if rule := versions.kubelet_rule(installed, oldest_server):
@@ -99,24 +106,29 @@ def unsupported_kubelets(state: State) -> Iterator[Finding]:
 
 
 def _unread_fields(state: State, host: str) -> list[str] | None:
-    """Those in a kubelet's file that it does not run with; None if unknown. kubeadm also writes an equal file again."""
-    look, views = state.looks[host], (one.cluster_health for one in state.control_planes.values())
-    running = next((view.kubelet_settings.get(look.node_name) for view in views if view), None)
-    text = look.kubelet.get("configuration")
+    """Return the fields in a kubelet's file that it does not run with, or None if that is unknown.
+
+    A newer file is no proof of a change, because kubeadm also writes an equal file again.
+    """
+    observation = state.looks[host]
+    views = (control_plane.cluster_health for control_plane in state.control_planes.values())
+    running = next((view.kubelet_settings.get(observation.node_name) for view in views if view), None)
+    text = observation.kubelet.get("configuration")
     if not running or not text or settings.damage(text):
         return None
     effective = json.loads(running)
     return sorted(
         name
-        for name, one in settings.load(text).items()
-        if name not in ("apiVersion", "kind") and _differs(one, effective.get(name))
+        for name, value in settings.load(text).items()
+        if name not in ("apiVersion", "kind") and _differs(value, effective.get(name))
     )
 
 
 def _differs(written: Any, effective: Any) -> bool:
     if isinstance(written, dict):
         return any(
-            _differs(one, effective.get(key) if isinstance(effective, dict) else None) for key, one in written.items()
+            _differs(value, effective.get(key) if isinstance(effective, dict) else None)
+            for key, value in written.items()
         )
     if isinstance(written, bool):
         return written != bool(effective)

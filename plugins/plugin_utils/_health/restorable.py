@@ -17,7 +17,7 @@ from .finding import WARN, Finding, State
 
 
 def of_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
-    """``hosts`` has the result of ``installed.look`` for each one."""
+    """Yield what would stop a restore on each host. ``hosts`` has the results of ``installed.look``."""
     for host, observed in hosts.items():
         for problem in observed.get("restore_problems", ()):
             yield Finding(WARN, replace(Problem(**problem), host=host))
@@ -39,7 +39,7 @@ def of_disks(state: State) -> Iterator[Finding]:
 
 
 def of_listing(bucket: str, paths: Iterable[str], last_path: str) -> Iterator[Finding]:
-    """Whether the bucket still has the last good backup, or a later one that has replaced it meanwhile."""
+    """Check that the bucket still has the last good backup, or a later one that has replaced it meanwhile."""
     for last in catalog.parse([last_path]):
         if not any(stored >= last for stored in catalog.of_line(paths, last.cluster, last.line)):
             action = "Run kubeadm-ha-backup on a control plane. Check who deletes objects, such as a lifecycle rule."

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether another host takes over the control plane endpoint while one is down. Pure."""
+"""Checks of whether another host takes over the control plane endpoint while one is down. Pure."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ def before_api_server_restarts(state: State, hosts: Collection[str]) -> list[Fin
 
 def before_reboots(state: State, hosts: Collection[str]) -> list[Finding]:
     """Return why clients would lose the API while one of these hosts is down."""
-    of_keepalived = _holders_without_standby(state, hosts, _keepalived_faults(state))
-    return [*before_api_server_restarts(state, hosts), *of_keepalived]
+    keepalived_findings = _holders_without_standby(state, hosts, _keepalived_faults(state))
+    return [*before_api_server_restarts(state, hosts), *keepalived_findings]
 
 
 def before_removal(state: State, node: str) -> list[Problem]:
@@ -82,10 +82,10 @@ def _holders_without_standby(state: State, hosts: Collection[str], faults: dict[
 
 
 def _without_standby(state: State, host: str, faults: dict[str, str]) -> list[Problem]:
-    others = {other: fault for other, fault in sorted(faults.items()) if other != host}
-    if not others or not all(others.values()):
+    standbys = {standby: fault for standby, fault in sorted(faults.items()) if standby != host}
+    if not standbys or not all(standbys.values()):
         return []
-    details = "; ".join(f"on {other}, {fault}" for other, fault in others.items())
+    details = "; ".join(f"on {standby}, {fault}" for standby, fault in standbys.items())
     found = f"no other host that can take it ({details})"
     action = f"Without this host, the API is unavailable. Run site.yml{state.version_option}, or repair these programs."
     return [Problem(host, "virtual IP", found, "at least one", action, _CODE)]

@@ -25,7 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 from .test_checks import HOST, NOW, PLANES, PROXY, WANTED, state
 
 RECORDS = Path(__file__).parents[3] / "fixtures/networks"
-CHECKS = (*pod_networks.ALL, connectivity.pod_network, connectivity.names, pod_checks.pods, liveness.pods)
+CHECKS = (*pod_networks.ALL, connectivity.pod_network, connectivity.dns_lookups, pod_checks.pods, liveness.pods)
 
 
 def recorded(name, *, crashing=(), blocking=(), **cluster):
