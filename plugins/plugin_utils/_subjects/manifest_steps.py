@@ -41,7 +41,7 @@ _CLUSTER_KINDS = (
 
 @dataclass(frozen=True)
 class Step:
-    """``COMPARE`` also applies the objects, but finds a difference only if somebody has changed them."""
+    """The change of one manifest. ``COMPARE`` also applies it, but finds a difference only after a change by hand."""
 
     name: str
     action: str
@@ -50,11 +50,15 @@ class Step:
 
 
 def is_handed_over(entry: Entry, cluster: Observation) -> bool:
+    """Return whether an entry with ``once`` has been applied, so that runs leave it alone."""
     return entry.once and entry.state != ABSENT and bool(cluster.manifests.get("digests", {}).get(entry.name))
 
 
 def is_chart_handed_over(release: Release, cluster: Observation) -> bool:
-    """The record counts even without a release, because Argo CD needs no Secrets of Helm."""
+    """Return whether a chart with ``once`` has been installed, so that runs leave it alone.
+
+    The record counts even without a release, because Argo CD needs no Secrets of Helm.
+    """
     if not release.once or release.state == ABSENT:
         return False
     if release.key in cluster.manifests.get("charts", ()):
@@ -64,7 +68,7 @@ def is_chart_handed_over(release: Release, cluster: Observation) -> bool:
 
 
 def decide(manifests: Iterable[Manifest], cluster: Observation) -> Iterator[Step]:
-    """A manifest without objects is one with ``state: absent``."""
+    """Yield the step for each manifest. A manifest without objects is one with ``state: absent``."""
     for manifest in manifests:
         recorded = cluster.manifests.get("digests", {}).get(manifest.name)
         if not manifest.objects and recorded is None:
@@ -82,16 +86,16 @@ def decide(manifests: Iterable[Manifest], cluster: Observation) -> Iterator[Step
         yield Step(manifest.name, action, reason, manifest.digest)
 
 
-def duplicates(manifests: Iterable[Manifest], of_network: Collection[str]) -> Iterator[Problem]:
-    """Two sources of one object would undo each other's fields in each run."""
-    sources = dict.fromkeys(of_network, "the pod network")
+def duplicates(manifests: Iterable[Manifest], network_objects: Collection[str]) -> Iterator[Problem]:
+    """Find objects with two sources. These would undo each other's fields in each run."""
+    sources = dict.fromkeys(network_objects, "the pod network")
     for manifest in manifests:
         subject = f"manifest {manifest.name}"
-        for wanted in manifest.objects:
-            namespace = wanted["metadata"].get("namespace") or manifest.namespace
-            if wanted["kind"] in _CLUSTER_KINDS:
+        for document in manifest.objects:
+            namespace = document["metadata"].get("namespace") or manifest.namespace
+            if document["kind"] in _CLUSTER_KINDS:
                 namespace = ""
-            name = pod_network.name({**wanted, "metadata": {**wanted["metadata"], "namespace": namespace}})
+            name = pod_network.name({**document, "metadata": {**document["metadata"], "namespace": namespace}})
             if name in sources:
                 found, action = f"{name}, also in {sources[name]}", "Remove one of them."
                 yield Problem(CLUSTER, subject, found, "each object once", action, "InvalidManifest")

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Things that a cluster needs from outside, and their places in a bundle. Pure."""
+"""The downloads that a cluster needs, and their paths in a bundle. Pure."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Platform(NamedTuple):
 
     @property
     def packages(self) -> str:
-        """The index of its packages in a bundle."""
+        """Return the path of the index of its packages in a bundle."""
         return f"packages/{self.system}/{self.architecture}/Packages"
 
 
@@ -42,7 +42,7 @@ class Artifact:
         name: with the tag or digest for an image.
         version: empty if it is in the name, or if any will do.
         architecture: empty if it has none.
-        system: of a package.
+        system: the operating system of a package.
         source: its URL. For a package, that of its own repository if it has one. Empty for an image.
         sha256: empty if the inventory has none.
         checksum_url: where the server has the checksum of a program.
@@ -62,17 +62,22 @@ class Artifact:
 
     @property
     def path(self) -> str:
-        """Its file in a bundle; for a package, the index. That of a program does not depend on the mirror."""
+        """Return its file in a bundle, or the index for a package. A program's path does not depend on the mirror."""
         if self.kind == PROGRAM:
             release = re.fullmatch(r".*/(v\d+\.\d+[^/]*/.*)", self.source)
-            return f"programs/{release[1] if release and self.name != 'helm' else posixpath.basename(self.source)}"
+            if release and self.name != "helm":
+                return f"programs/{release[1]}"
+            return f"programs/{posixpath.basename(self.source)}"
         if self.kind == PACKAGE:
             return Platform(self.system, self.architecture).packages
         if self.kind == IMAGE:
-            return f"images/{self.architecture}/{re.sub('[^a-zA-Z0-9.-]', '_', self.name.replace('_', '__'))[:240]}.tar"
+            name = re.sub("[^a-zA-Z0-9.-]", "_", self.name.replace("_", "__"))
+            return f"images/{self.architecture}/{name[:240]}.tar"
         name = re.sub("[^a-zA-Z0-9.-]", "_", "-".join(filter(None, (self.name, self.version))))
+        if self.kind == CHART:
+            name = name.removesuffix(".tgz") + ".tgz"
         origin = hashlib.sha256(self.source.encode()).hexdigest()[:8]
-        return f"{self.kind}s/{origin}-{name.removesuffix('.tgz') + '.tgz' if self.kind == CHART else name}"
+        return f"{self.kind}s/{origin}-{name}"
 
 
 def program(
@@ -110,43 +115,55 @@ class Reference(NamedTuple):
     @classmethod
     def parse(cls, text: str) -> Reference:
         name, _at, digest = text.partition("@")
-        tagged = re.fullmatch(r"(.*):([^:/\]]*)", name)
-        name, tag = (tagged[1], tagged[2]) if tagged else (name, "" if digest else "latest")
+        if tagged := re.fullmatch(r"(.*):([^:/\]]*)", name):
+            name, tag = tagged[1], tagged[2]
+        else:
+            tag = "" if digest else "latest"
         registry, _slash, path = name.partition("/")
         if not path or not (registry == "localhost" or re.search("[.:]", registry)):
             registry, path = "docker.io", name
         registry = registry.replace("index.docker.io", "docker.io")
-        return cls(registry, f"library/{path}" if registry == "docker.io" and "/" not in path else path, tag, digest)
+        if registry == "docker.io" and "/" not in path:
+            path = f"library/{path}"
+        return cls(registry, path, tag, digest)
 
     def __str__(self) -> str:
-        return f"{self.registry}/{self.path}" + f":{self.tag}" * bool(self.tag) + f"@{self.digest}" * bool(self.digest)
+        tag = f":{self.tag}" if self.tag else ""
+        digest = f"@{self.digest}" if self.digest else ""
+        return f"{self.registry}/{self.path}{tag}{digest}"
 
     def matches(self, text: str) -> bool:
-        """Whether the text names this image. Without a tag and a digest, it names all versions."""
-        other, has_version = self.parse(text), ":" in text.rpartition("/")[2]
-        is_same = other.tag in ("", self.tag) and other.digest in ("", self.digest)
-        return other[:2] == self[:2] and (is_same or not has_version)
+        """Return whether the text names this image. Without a tag and a digest, it names all versions."""
+        pattern = self.parse(text)
+        if (pattern.registry, pattern.path) != (self.registry, self.path):
+            return False
+        has_version = ":" in text.rpartition("/")[2]
+        if not has_version:
+            return True
+        return pattern.tag in ("", self.tag) and pattern.digest in ("", self.digest)
 
     def names(self, digest: str) -> list[str]:
-        """Those under which a container runtime has to know it."""
+        """Return the names under which a container runtime has to know the image."""
         name = f"{self.registry}/{self.path}"
-        return [*[f"{name}:{self.tag}"] * bool(self.tag), f"{name}@{digest}"]
+        if self.tag:
+            return [f"{name}:{self.tag}", f"{name}@{digest}"]
+        return [f"{name}@{digest}"]
 
 
 def containers(value: Any) -> Iterator[Mapping[str, Any]]:
-    """The containers with an image in objects of any kind. Istio's webhook replaces the placeholder ``auto``."""
+    """Yield the containers with an image in objects of any kind."""
     if isinstance(value, Mapping):
         for name, inner in value.items():
             if name in ("containers", "initContainers") and isinstance(inner, list):
-                yield from (
-                    one
-                    for one in inner
-                    if isinstance(one, Mapping)
-                    and isinstance(one.get("image"), str)
-                    and one["image"] not in ("", "auto")
-                )
+                yield from filter(_has_image, inner)
             else:
                 yield from containers(inner)
     elif isinstance(value, (list, tuple)):
         for inner in value:
             yield from containers(inner)
+
+
+def _has_image(container: Any) -> bool:
+    if not isinstance(container, Mapping) or not isinstance(container.get("image"), str):
+        return False
+    return container["image"] not in ("", "auto")  # Istio's webhook replaces the placeholder "auto"

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Downloads Debian packages with all their dependencies, with the apt of the controller and lists of its own."""
+"""Download Debian packages with all their dependencies. It uses the controller's apt, with separate lists."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ SUITES = {
     "ubuntu-24.04": "noble",
     "ubuntu-26.04": "resolute",
 }
-_OF_DEBIAN = {"arm": "armhf", "ppc64le": "ppc64el"}
+_DEBIAN_ARCHITECTURES = {"arm": "armhf", "ppc64le": "ppc64el"}
 
 
 def sources(platform: Platform) -> list[str]:
-    """The lines of a sources.list for a system's own servers."""
+    """Return the lines of a sources.list for a system's official servers."""
     suite, family = SUITES[platform.system], platform.system.partition("-")[0]
     if family == "debian":
         server = "http://deb.debian.org/debian"
@@ -51,28 +51,30 @@ def fetch(store: Store, platform: Platform, names: Collection[str], lines: Seque
     wanted = [Artifact(PACKAGE, name, "", platform.architecture, platform.system) for name in sorted(names)]
     if all(map(store.has, wanted)):
         return
-    everything = sorted({*names, *store.files.get(platform.packages, {}).get("packages", ())})
+    all_names = sorted({*names, *store.files.get(platform.packages, {}).get("packages", ())})
     try:
-        store.add(platform.packages, lambda target: _fetch(store, platform, everything, lines, target))
+        store.add(platform.packages, lambda target: _fetch(store, platform, all_names, lines, target))
     except tools.Failed as error:
         action = "The controller needs apt, and the package with the keyring of this system. Check bundle_sources."
         subject = f"packages for {platform.system} {platform.architecture}"
-        problem = Problem(CLUSTER, subject, f"an error ({error})", ", ".join(everything), action, "PackageRepository")
+        problem = Problem(CLUSTER, subject, f"an error ({error})", ", ".join(all_names), action, "PackageRepository")
         raise Refusal([problem]) from error
 
 
 def _fetch(store: Store, platform: Platform, names: list[str], lines: Sequence[str], target: str) -> dict[str, Any]:
-    folder, cpu = os.path.dirname(target), _OF_DEBIAN.get(platform.architecture, platform.architecture)
+    """Add the packages that the store lacks, write their index to ``target``, and return the index's entry."""
+    folder = os.path.dirname(target)
+    cpu = _DEBIAN_ARCHITECTURES.get(platform.architecture, platform.architecture)
     Path(folder, "sources.list").write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
     Path(folder, "status").touch()  # as on a host without any package
     settings = [f"Dir::State={folder}", f"Dir::State::status={folder}/status", f"APT::Architecture={cpu}"]
     settings += [f"APT::Architectures={cpu}", "APT::Update::Error-Mode=any", "Acquire::Retries=3", "Debug::NoLocking=1"]
-    options = [*apt.apart(folder), *(f"--option={one}" for one in settings)]
+    options = [*apt.apart(folder), *(f"--option={setting}" for setting in settings)]
     tools.run(["apt-get", "update", *options])
-    planned = tools.run(["apt-get", "install", "--simulate", "--no-install-recommends", *options, *names])
-    chosen = ["=".join(pair) for pair in re.findall(r"^Inst (\S+) \((\S+)", planned, re.MULTILINE)]
+    simulation = tools.run(["apt-get", "install", "--simulate", "--no-install-recommends", *options, *names])
+    resolved = ["=".join(pair) for pair in re.findall(r"^Inst (\S+) \((\S+)", simulation, re.MULTILINE)]
     records = {}
-    for record in tools.run(["apt-cache", "show", *options, *chosen]).strip().split("\n\n"):
+    for record in tools.run(["apt-cache", "show", *options, *resolved]).strip().split("\n\n"):
         fields = dict(re.findall(r"^(Package|Version|Filename|SHA256): (\S+)$", record, re.MULTILINE))
         name = posixpath.basename(fields["Filename"])
         path = posixpath.join(posixpath.dirname(platform.packages), name)
@@ -83,10 +85,8 @@ def _fetch(store: Store, platform: Platform, names: list[str], lines: Sequence[s
         if store.files.get(path, {}).get("sha256") != fields["SHA256"] or store.fault(path)
     }
     if lacking:
-        tools.run(
-            ["apt-get", "download", *options, *(f"{one['Package']}={one['Version']}" for one in lacking.values())],
-            folder=folder,
-        )
+        pinned = [f"{fields['Package']}={fields['Version']}" for fields in lacking.values()]
+        tools.run(["apt-get", "download", *options, *pinned], folder=folder)
     files = {sha256(file): file for file in Path(folder).glob("*.deb")}
     for path, fields in lacking.items():
         store.add(path, functools.partial(os.rename, files[fields["SHA256"]]))

@@ -1,12 +1,12 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What action plugins need to give a host files of the controller."""
+"""The base class of action plugins that send files from the controller to a host."""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from functools import cached_property
 from typing import Any
 from urllib.parse import quote
@@ -45,25 +45,25 @@ class Delivering(ActionBase):
 
     @property
     def bundle(self) -> str:
-        """The folder in the inventory, or empty. A host that lacks nothing does not need it to exist."""
+        """Return ``cluster_bundle``, or an empty text. A host that lacks nothing does not need the folder to exist."""
         return str(self._templar.template(self.variables.get("cluster_bundle") or "") or "")
 
     @cached_property
     def store(self) -> Store:
-        """The bundle, or the cache of the controller."""
+        """Return the bundle, or the cache of the controller."""
         return Store.of({"cluster_bundle": self.bundle})
 
     def call(self, module: str, arguments: Mapping[str, Any], *, check_mode: bool | None = None) -> dict[str, Any]:
         """Run a module of the collection on the host. By default, in the mode of the task."""
-        before = self._task.check_mode
-        self._task.check_mode = before if check_mode is None else check_mode
+        task_check_mode = self._task.check_mode
+        self._task.check_mode = task_check_mode if check_mode is None else check_mode
         try:
             return dict(self._execute_module(f"kubeadm.ha.{module}", dict(arguments), task_vars=self.variables))
         finally:
-            self._task.check_mode = before
+            self._task.check_mode = task_check_mode
 
     def folder(self) -> str:
-        """The temporary folder on the host."""
+        """Return the temporary folder on the host, and create it if necessary."""
         self._folder = str(self._connection._shell.tmpdir or self._make_tmp_path())
         return self._folder
 
@@ -75,24 +75,25 @@ class Delivering(ActionBase):
 
     def install(self, arguments: Mapping[str, Any], *, check_mode: bool | None = None) -> dict[str, Any]:
         """Run the module ``verified_binaries`` with the files of the store. The host gets only those that it lacks."""
-        asked = self.call("verified_binaries", arguments, check_mode=True)
-        if asked.get("failed") or not asked["changed"] or (self._task.check_mode if check_mode is None else check_mode):
-            return asked
-        binaries: Sequence[Mapping[str, Any]] = [
-            one for one in arguments["binaries"] if one["dest"] in asked["installed"]
-        ]
-        sent = []
-        for one in binaries:
-            url = one["url"].strip().replace(ARCHITECTURE, asked["architecture"])
-            name = os.path.basename(url).partition("-")[0]
-            wanted = artifacts.program(
-                name,
-                one.get("version") or "",
-                asked["architecture"],
-                url,
-                one.get("sha256") or "",
-                one.get("checksum_suffix") or ".sha256",
-            )
-            remote = self.send(self.store.file(wanted))
-            sent.append({**one, "url": f"file://{quote(remote)}", "sha256": self.store.files[wanted.path]["sha256"]})
+        preview = self.call("verified_binaries", arguments, check_mode=True)
+        if check_mode is None:
+            check_mode = self._task.check_mode
+        if preview.get("failed") or not preview["changed"] or check_mode:
+            return preview
+        missing = [binary for binary in arguments["binaries"] if binary["dest"] in preview["installed"]]
+        sent = [self._send_binary(binary, preview["architecture"]) for binary in missing]
         return self.call("verified_binaries", {**arguments, "binaries": sent}, check_mode=False)
+
+    def _send_binary(self, binary: Mapping[str, Any], architecture: str) -> dict[str, Any]:
+        """Copy the file of an entry of ``binaries`` to the host, and return an entry that points to the copy."""
+        url = binary["url"].strip().replace(ARCHITECTURE, architecture)
+        artifact = artifacts.program(
+            os.path.basename(url).partition("-")[0],
+            binary.get("version") or "",
+            architecture,
+            url,
+            binary.get("sha256") or "",
+            binary.get("checksum_suffix") or ".sha256",
+        )
+        remote = self.send(self.store.file(artifact))
+        return {**binary, "url": f"file://{quote(remote)}", "sha256": self.store.files[artifact.path]["sha256"]}

@@ -21,41 +21,58 @@ _LONGEST = 500
 
 
 def in_templates(objects: Iterable[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
-    """The containers of pods in ConfigMaps, without those whose image is a placeholder."""
-    return (one for one in artifacts.containers([*_embedded(objects)]) if _NAME.fullmatch(one["image"]))
+    """Yield the containers of pods in ConfigMaps, without those whose image is a placeholder."""
+    return (
+        container for container in artifacts.containers([*_embedded(objects)]) if _NAME.fullmatch(container["image"])
+    )
 
 
 def in_settings(objects: Sequence[Mapping[str, Any]]) -> set[str]:
-    """The images with a tag or a digest in arguments, variables, custom resources and ConfigMaps."""
-    public = [one for one in objects if one.get("kind") not in ("Secret", "CustomResourceDefinition")]
-    return {image for name, text in _texts("", [*public, *_embedded(objects)]) for image in _images(name.lower(), text)}
+    """Return the images with a tag or a digest in arguments, variables, custom resources and ConfigMaps."""
+    public = [document for document in objects if document.get("kind") not in ("Secret", "CustomResourceDefinition")]
+    images: set[str] = set()
+    for name, text in _texts("", [*public, *_embedded(objects)]):
+        images.update(_images(name.lower(), text))
+    return images
 
 
 def _texts(name: str, value: Any) -> Iterator[tuple[str, str]]:
-    """Each text, with the name of its field, variable or flag."""
+    """Yield each string, with the name of its field, variable or flag."""
     if isinstance(value, Mapping):
         for key, inner in value.items():
             if key != "metadata":
                 yield from _texts(str(value.get("name") if key == "value" else key), inner)
     elif isinstance(value, list):
-        for before, inner in zip([None, *value], value):
-            follows_flag = isinstance(before, str) and before.startswith("-") and "=" not in before
-            yield from _texts(str(before) if follows_flag else name, inner)
+        for previous, inner in zip([None, *value], value):
+            follows_flag = isinstance(previous, str) and previous.startswith("-") and "=" not in previous
+            yield from _texts(str(previous) if follows_flag else name, inner)
     elif isinstance(value, str):
-        yield value.partition("=")[::2] if value.startswith("-") else (name, value)
+        if value.startswith("-"):
+            flag, _equals, argument = value.partition("=")
+            yield flag, argument
+        else:
+            yield name, value
 
 
 def _images(name: str, text: str) -> Iterator[str]:
-    for word in re.split(r"[\s,=]+", text) if name.endswith("images") else [text.strip()]:
-        if len(word) <= _LONGEST and ":" in word.rpartition("/")[2] and _NAME.fullmatch(word):
-            is_named = name.endswith(("image", "images")) or ("image" in name and "/" in word)
-            if is_named or _UNMISTAKABLE.fullmatch(word):
-                yield word
+    """Yield the images in the value of the setting with this name."""
+    candidates = re.split(r"[\s,=]+", text) if name.endswith("images") else [text.strip()]
+    for candidate in candidates:
+        has_version = ":" in candidate.rpartition("/")[2]
+        if len(candidate) > _LONGEST or not has_version or not _NAME.fullmatch(candidate):
+            continue
+        is_image_setting = name.endswith(("image", "images")) or ("image" in name and "/" in candidate)
+        if is_image_setting or _UNMISTAKABLE.fullmatch(candidate):
+            yield candidate
 
 
 def _embedded(objects: Iterable[Mapping[str, Any]]) -> Iterator[Any]:
-    for data in (one.get("data") for one in objects if one.get("kind") == "ConfigMap"):
-        for text in data.values() if isinstance(data, Mapping) else ():
+    """Yield the YAML documents in ConfigMaps that may name an image."""
+    for document in objects:
+        data = document.get("data")
+        if document.get("kind") != "ConfigMap" or not isinstance(data, Mapping):
+            continue
+        for text in data.values():
             if isinstance(text, str) and "image" in text.lower():
                 with contextlib.suppress(ValueError):  # a file of another kind
                     yield from documents.load(text, limits.VARIABLE)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import functools
 import tempfile
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -31,7 +31,7 @@ from .store import Store
 
 @dataclass(frozen=True)
 class Ask:
-    """What the inventory does not say.
+    """The platforms and versions for which to list the downloads. The inventory does not say them.
 
     Attributes:
         platforms: by host, those that it has, or can have.
@@ -52,7 +52,7 @@ class Ask:
 
 @dataclass
 class Needs:
-    """The list.
+    """The downloads that the controller and each host need.
 
     Attributes:
         hosts: by host. ``CLUSTER`` has what the controller reads or runs.
@@ -76,125 +76,167 @@ class Needs:
     def all(self) -> list[Artifact]:
         everything = set[Artifact]().union(*self.hosts.values())
         # The same file with and without a checksum of the inventory.
-        distinct = {(one.path, one.name, one.version, one.source): one for one in sorted(everything)}
-        return sorted(distinct.values(), key=lambda one: (artifacts.KINDS.index(one.kind), one))
+        distinct = {
+            (artifact.path, artifact.name, artifact.version, artifact.source): artifact
+            for artifact in sorted(everything)
+        }
+        return sorted(distinct.values(), key=lambda artifact: (artifacts.KINDS.index(artifact.kind), artifact))
 
 
-def collect(inventory: Inventory, ask: Ask, store: Store) -> Needs:
-    """Make the list. kubeadm and Helm name the images, so this runs them. They and the charts come from the store."""
-    needs, cluster = Needs(), inventory.cluster
-    of_pods = _of_pods(cluster, _objects(inventory, ask, store, needs), needs)
-    later, required = {*needs.optional}, set[str]()
+def collect(inventory: Inventory, request: Ask, store: Store) -> Needs:
+    """List all downloads. kubeadm and Helm name the images, so this runs them. They and charts come from the store."""
+    needs = Needs()
+    pod_images = _pod_images(inventory.cluster, _objects(inventory, request, store, needs), needs)
+    required: set[str] = set()
 
     @functools.cache
-    def listed(version: Version, configuration: str) -> list[str]:
+    def list_kubeadm_images(version: Version, configuration: str) -> list[str]:
         cpu, first = tools.platform()[0], inventory.with_kubelet[0]
         kubeadm = software.release(inventory, first, "kubeadm", cpu, version)
-        if {one.architecture for one in ask.platforms.get(first, ())} != {cpu}:  # the checksum is for that host
-            kubeadm = replace(kubeadm, sha256="")
+        if {platform.architecture for platform in request.platforms.get(first, ())} != {cpu}:
+            kubeadm = replace(kubeadm, sha256="")  # the checksum is for that host
         needs.hosts[CLUSTER].add(kubeadm)
-        return _noting(needs, lambda: _list_images(store.program(kubeadm), configuration))
+        return _record_refusal(needs, lambda: _list_images(store.program(kubeadm), configuration))
 
-    for host, platforms in ask.platforms.items():
-        found = needs.hosts[host] = set()
-        is_plane = host in inventory.groups["control_plane"]
-        images, passing = set[str](), {*ask.etcd_images.get(host, ())}
-        for_restores = set[str]()
-        if host in inventory.with_kubelet:
-            images |= _of_host(inventory, host) | (set() if host in inventory.groups["etcd"] else of_pods)
-            for version in (*ask.versions, *ask.between):
-                everything = listed(version, _configuration(inventory, host, version))
-                is_passed = version in ask.between
-                of_kubeadm = _of_kubeadm(inventory, host, version, everything, is_passed=is_passed)
-                (passing if is_passed else images).update(of_kubeadm)
-                if not is_passed:
-                    for_restores |= {str(Reference.parse(restore_tool.image_for(name))) for name in of_kubeadm}
-        images, passing = ({str(Reference.parse(name)) for name in names} for names in (images, passing))
+    for host, platforms in request.platforms.items():
+        host_artifacts = needs.hosts[host] = set()
+        is_node = host in inventory.with_kubelet and host not in inventory.groups["etcd"]
+        images, passing, for_restores = _host_images(inventory, request, host, list_kubeadm_images)
+        if is_node:
+            images |= _normalized(pod_images)
         required |= images | passing
         needs.for_restores |= for_restores
         images |= for_restores
-        if host in inventory.with_kubelet and host not in inventory.groups["etcd"]:
-            images |= later
+        if is_node:
+            images |= needs.optional
         needs.passing[host] = passing - images
         for platform in platforms:
-            cpu = platform.architecture
-            found |= {Artifact(IMAGE, name, architecture=cpu) for name in images | passing}
-            for version in ask.versions:
-                found.update(software.packages(inventory, host, platform, version))
-                found.update(software.programs(inventory, host, cpu, version).values())
-            for version in ask.between if is_plane else ():
-                steps = [
-                    *software.programs(inventory, host, cpu, version).values(),
-                    *software.packages(inventory, host, platform, version),
-                ]
-                found.update(one for one in steps if one.name == "kubeadm")
-            if is_plane and ask.releases:
-                found.add(
-                    artifacts.helm(
-                        cluster, cpu, sha256=(inventory.value(host, "cluster_checksums") or {}).get("helm", "")
-                    )
-                )
+            host_artifacts |= {Artifact(IMAGE, name, architecture=platform.architecture) for name in images | passing}
+            host_artifacts.update(_host_software(inventory, request, host, platform))
     needs.for_restores -= required
     needs.optional = (needs.optional - required) | needs.for_restores
     return needs
 
 
-def _noting(needs: Needs, work: Callable[[], list[Any]]) -> list[Any]:
+def _normalized(images: Iterable[str]) -> set[str]:
+    return {str(Reference.parse(name)) for name in images}
+
+
+def _host_images(
+    inventory: Inventory, request: Ask, host: str, list_kubeadm_images: Callable[[Version, str], list[str]]
+) -> tuple[set[str], set[str], set[str]]:
+    """Return the system images that a host keeps, those for the steps of an upgrade, and those for a restore."""
+    lasting: set[str] = set()
+    passing = set(request.etcd_images.get(host, ()))
+    for_restores: set[str] = set()
+    if host in inventory.with_kubelet:
+        lasting |= _extra_static_pod_images(inventory, host)
+        for version in (*request.versions, *request.between):
+            all_images = list_kubeadm_images(version, _configuration(inventory, host, version))
+            is_intermediate = version in request.between
+            images = _kubeadm_images(inventory, host, version, all_images, is_intermediate=is_intermediate)
+            if is_intermediate:
+                passing |= images
+            else:
+                lasting |= images
+                for_restores |= {restore_tool.image_for(name) for name in images}
+    return _normalized(lasting), _normalized(passing), _normalized(for_restores)
+
+
+def _host_software(inventory: Inventory, request: Ask, host: str, platform: Platform) -> Iterator[Artifact]:
+    """Yield the packages and programs of a host."""
+    cpu = platform.architecture
+    for version in request.versions:
+        yield from software.packages(inventory, host, platform, version)
+        yield from software.programs(inventory, host, cpu, version).values()
+    if host not in inventory.groups["control_plane"]:
+        return
+    for version in request.between:
+        programs = software.programs(inventory, host, cpu, version).values()
+        packages = software.packages(inventory, host, platform, version)
+        yield from (artifact for artifact in (*programs, *packages) if artifact.name == "kubeadm")
+    if request.releases:
+        checksums = inventory.value(host, "cluster_checksums") or {}
+        yield artifacts.helm(inventory.cluster, cpu, sha256=checksums.get("helm", ""))
+
+
+def _record_refusal(needs: Needs, function: Callable[[], list[Any]]) -> list[Any]:
+    """Call the function. If it refuses, add its problems to ``needs``, and return an empty list."""
     try:
-        return work()
+        return function()
     except Refusal as refusal:
         needs.problems += refusal.problems
         return []
 
 
-def _objects(inventory: Inventory, ask: Ask, store: Store, needs: Needs) -> Sequence[Mapping[str, Any]]:
-    """Those of manifests and charts."""
-    cluster, objects = inventory.cluster, []
-    sources = [
-        one for version in ask.networks for one in manifests.sources({**cluster, "cluster_kubernetes_version": version})
+def _objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> Sequence[Mapping[str, Any]]:
+    """Return the objects of all manifests and charts, and add their downloads to ``needs``."""
+    return [
+        *_network_objects(inventory, request, store, needs),
+        *_manifest_objects(inventory, store, needs),
+        *_chart_objects(inventory, request, store, needs),
     ]
+
+
+def _network_objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> Iterator[Mapping[str, Any]]:
+    sources: list[pod_network.Source] = []
+    for version in request.networks:
+        sources += manifests.sources({**inventory.cluster, "cluster_kubernetes_version": version})
     for source in dict.fromkeys(inventory.manifests_of_role() or sources):
-        places = [source.place]
+        paths = [source.place]
         if source.is_url:
-            needs.hosts[CLUSTER].add(manifest := artifacts.manifest(source.place, source.checksum))
-            places = _noting(needs, lambda: [store.file(manifest)])  # noqa: B023, it runs at once
-        read, problems = manifests.read_all(
-            [pod_network.Source(one, source.checksum) for one in places], inventory.folder
+            manifest = artifacts.manifest(source.place, source.checksum)
+            needs.hosts[CLUSTER].add(manifest)
+            paths = _record_refusal(needs, lambda: [store.file(manifest)])  # noqa: B023, it runs at once
+        files, problems = manifests.read_all(
+            [pod_network.Source(path, source.checksum) for path in paths], inventory.folder
         )
-        objects += [one for _place, found in read for one in rendered.objects(found)]
+        for _path, content in files:
+            yield from rendered.objects(content)
         needs.problems += problems
+
+
+def _manifest_objects(inventory: Inventory, store: Store, needs: Needs) -> list[Mapping[str, Any]]:
+    objects: list[Mapping[str, Any]] = []
     for entry in inventory.manifests:
         try:
             objects += reading.read(entry, inventory.reader(), store.manifest).objects
         except Refusal as refusal:
             # With a finished bundle, only a run that applies the entry refuses it. It must not stop a repair.
-            needs.problems += refusal.problems if store.online else ()
+            if store.online:
+                needs.problems += refusal.problems
             continue
         if entry.is_url and entry.state != ABSENT:
             needs.hosts[CLUSTER].add(artifacts.manifest(entry.source, entry.checksum))
-    helm = Helm(cluster, store)
-    for release in (one for one in ask.releases if one.state != ABSENT):
-        needs.hosts[CLUSTER] |= {
-            artifacts.helm(cluster, *tools.platform()),
-            *[artifacts.chart(release)] * (not release.path),
-        }
-        objects += _noting(needs, functools.partial(helm.objects, release, str(ask.versions[-1])))
     return objects
 
 
-def _of_pods(cluster: Mapping[str, Any], objects: Sequence[Mapping[str, Any]], needs: Needs) -> set[str]:
-    """The images that all nodes must have. Those that a program may start later go to ``needs.optional``."""
+def _chart_objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> Iterator[Mapping[str, Any]]:
+    helm = Helm(inventory.cluster, store)
+    for release in request.releases:
+        if release.state == ABSENT:
+            continue
+        needs.hosts[CLUSTER].add(artifacts.helm(inventory.cluster, *tools.platform()))
+        if not release.path:
+            needs.hosts[CLUSTER].add(artifacts.chart(release))
+        yield from _record_refusal(needs, functools.partial(helm.objects, release, str(request.versions[-1])))
 
-    def kept(names: Iterable[str]) -> set[str]:
+
+def _pod_images(cluster: Mapping[str, Any], objects: Sequence[Mapping[str, Any]], needs: Needs) -> set[str]:
+    """Return the images that all nodes must have. Those that a program may start later go to ``needs.optional``."""
+
+    def not_skipped(names: Iterable[str]) -> set[str]:
         skipped = cluster["cluster_bundle_skip_images"]
         return {name for name in names if not any(map(Reference.parse(name).matches, skipped))}
 
+    def images_of(containers: Iterable[Mapping[str, Any]]) -> set[str]:
+        return not_skipped(container["image"] for container in containers)
+
     containers, templates = [*artifacts.containers(objects)], [*later_images.in_templates(objects)]
-    needs.always_pulled = kept(one["image"] for one in containers if _is_always_pulled(one))
-    needs.pulled_later = kept(one["image"] for one in templates if _is_always_pulled(one)) - needs.always_pulled
-    later = kept({*(one["image"] for one in templates), *later_images.in_settings(objects)})
-    needs.optional = {str(Reference.parse(name)) for name in later}
-    return {*cluster["cluster_bundle_images"], *kept(one["image"] for one in containers)}
+    needs.always_pulled = images_of(filter(_is_always_pulled, containers))
+    needs.pulled_later = images_of(filter(_is_always_pulled, templates)) - needs.always_pulled
+    needs.optional = _normalized(images_of(templates) | not_skipped(later_images.in_settings(objects)))
+    return {*cluster["cluster_bundle_images"], *images_of(containers)}
 
 
 def _is_always_pulled(container: Mapping[str, Any]) -> bool:
@@ -202,22 +244,22 @@ def _is_always_pulled(container: Mapping[str, Any]) -> bool:
     return (container.get("imagePullPolicy") or default) == "Always"
 
 
-def _of_host(inventory: Inventory, host: str) -> set[str]:
-    """The images of static pods that kubeadm does not know."""
+def _extra_static_pod_images(inventory: Inventory, host: str) -> set[str]:
+    """Return the images of static pods that kubeadm does not know."""
     if host not in inventory.groups["control_plane"]:
         return set()
     patches = (inventory.value(host, "cluster_patches") or {}).values()
-    read = [documents.load(one, limits.VARIABLE) if isinstance(one, str) else one for one in patches]
-    found = {one["image"] for one in artifacts.containers(read)}
+    parsed = [documents.load(patch, limits.VARIABLE) if isinstance(patch, str) else patch for patch in patches]
+    images = {container["image"] for container in artifacts.containers(parsed)}
     if (virtual := virtual_ip.of(inventory.cluster)) and virtual.in_pods:
-        found.add(inventory.value(host, "virtual_ip_image") or variables.role_defaults()["virtual_ip_image"])
-    return found
+        images.add(inventory.value(host, "virtual_ip_image") or variables.role_defaults()["virtual_ip_image"])
+    return images
 
 
 def _configuration(inventory: Inventory, host: str, version: Version) -> str:
-    """The fields of the ClusterConfiguration that change the names of images."""
-    given = inventory.applied["cluster_configuration"]
-    etcd, repository = find(given, "etcd.local"), given.get("imageRepository")
+    """Return a ClusterConfiguration with only the fields that change the names of images."""
+    configuration = inventory.applied["cluster_configuration"]
+    etcd, repository = find(configuration, "etcd.local"), configuration.get("imageRepository")
     if host in inventory.groups["etcd"]:
         etcd, repository = inventory.value(host, "cluster_etcd_local"), None
     repository = repository or inventory.cluster["cluster_image_repository"]
@@ -230,9 +272,11 @@ def _configuration(inventory: Inventory, host: str, version: Version) -> str:
         "kind": "ClusterConfiguration",
         "kubernetesVersion": f"v{version}",
         "etcd": {"local": image(etcd)},
-        "dns": image(given.get("dns")),
+        "dns": image(configuration.get("dns")),
     }
-    return kubeadm_config.dump([document | ({"imageRepository": repository} if repository else {})])
+    if repository:
+        document["imageRepository"] = repository
+    return kubeadm_config.dump([document])
 
 
 def _list_images(kubeadm: str, configuration: str) -> list[str]:
@@ -242,37 +286,35 @@ def _list_images(kubeadm: str, configuration: str) -> list[str]:
             return tools.run([kubeadm, "config", "images", "list", f"--config={file.name}"]).split()
         except tools.Failed as error:
             action = "The controller must run Linux. Check cluster_configuration."
-            problem = Problem(CLUSTER, "kubeadm config images list", str(error), "names", action, "KubeadmFailed")
+            problem = Problem(
+                CLUSTER, "kubeadm config images list", str(error), "a list of images", action, "KubeadmFailed"
+            )
             raise Refusal([problem]) from error
 
 
-def _of_kubeadm(
-    inventory: Inventory, host: str, version: Version, listed: Iterable[str], *, is_passed: bool
+def _kubeadm_images(
+    inventory: Inventory, host: str, version: Version, all_images: Iterable[str], *, is_intermediate: bool
 ) -> set[str]:
-    """Those of kubeadm's images that this host runs, and the sandbox image of its container runtime."""
+    """Return those of kubeadm's images that this host runs, and the sandbox image of its container runtime."""
     cluster = inventory.cluster
-    is_external = cluster["cluster_etcd_topology"] == "external"
     skipped = kubeadm_config.skipped_phases(
         inventory.applied["cluster_configuration"], cluster["cluster_kubeadm_skip_phases"]
     )
     if host in inventory.groups["etcd"]:
-        names = set() if is_passed else {"etcd", "pause"}
+        names = set() if is_intermediate else {"etcd", "pause"}
     elif host in inventory.groups["control_plane"]:
-        names = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "pause", *["etcd"] * (not is_external)}
+        names = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "pause"}
+        if cluster["cluster_etcd_topology"] != "external":
+            names.add("etcd")
         # Before 1.31, kubeadm pulls the images of addons that it skips.
-        names |= (
-            {"coredns", "kube-proxy"}
-            if version.minor < 31 and "ImagePull" not in cluster["cluster_kubeadm_ignore_preflight_errors"]
-            else set()
-        )
+        if version.minor < 31 and "ImagePull" not in cluster["cluster_kubeadm_ignore_preflight_errors"]:
+            names |= {"coredns", "kube-proxy"}
     else:
         names = {"pause"}
     if host not in inventory.groups["etcd"] and "addon" not in skipped:
         names |= {name for name in ("coredns", "kube-proxy") if f"addon/{name}" not in skipped}
-    found = {image for image in listed if Reference.parse(image).path.rpartition("/")[2] in names}
+    images = {image for image in all_images if Reference.parse(image).path.rpartition("/")[2] in names}
     sandbox = inventory.value(host, "container_runtime_sandbox_image")
-    return (
-        found
-        if is_passed
-        else {*found, sandbox or versions.sandbox_image(version, cluster["cluster_image_repository"])}
-    )
+    if not is_intermediate:
+        images.add(sandbox or versions.sandbox_image(version, cluster["cluster_image_repository"]))
+    return images

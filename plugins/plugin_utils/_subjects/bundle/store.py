@@ -47,18 +47,24 @@ def sha256(path: str | Path) -> str:
 
 
 def cache() -> str:
-    """The folder for downloads that later runs use again (XDG Base Directory Specification)."""
+    """Return the folder for downloads that later runs use again (XDG Base Directory Specification)."""
     folder = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "kubeadm.ha/downloads")
     with contextlib.suppress(OSError):
         os.makedirs(folder, mode=0o700, exist_ok=True)
     return folder if os.access(folder, os.W_OK) else os.path.join(tools.scratch(), "downloads")
 
 
-def _is_entry(path: str, entry: Mapping[str, Any]) -> bool:
+def _is_valid_entry(path: str, entry: Mapping[str, Any]) -> bool:
     lists = [entry.get(name, [""]) for name in ("needs", "names", "packages")]
-    has_types = isinstance(entry["sha256"], str) and isinstance(entry["size"], int)
-    has_texts = all(isinstance(one, list) and one and all(isinstance(text, str) for text in one) for one in lists)
-    return has_types and has_texts and not os.path.isabs(path) and ".." not in path.split("/")
+    if not isinstance(entry["sha256"], str) or not isinstance(entry["size"], int):
+        return False
+    if not all(map(_is_list_of_strings, lists)):
+        return False
+    return not os.path.isabs(path) and ".." not in path.split("/")
+
+
+def _is_list_of_strings(value: Any) -> bool:
+    return isinstance(value, list) and bool(value) and all(isinstance(text, str) for text in value)
 
 
 class Store:
@@ -73,11 +79,11 @@ class Store:
         self.folder, self.online, self._announce = os.path.expanduser(folder), online, announce
         self.files = self._read()
         self.fetched: list[str] = []
-        self._whole: set[str] = set()
+        self._verified: set[str] = set()
 
     @classmethod
     def of(cls, cluster: Mapping[str, Any]) -> Store:
-        """The bundle of an inventory. Without one, the cache."""
+        """Return the bundle of an inventory, or the cache if it has none."""
         bundle = cluster["cluster_bundle"]
         return cls(bundle or cache(), online=not bundle)
 
@@ -88,7 +94,7 @@ class Store:
             if index["format"] != FORMAT:
                 found, action = f"format {index['format']}", "Use the release of kubeadm.ha that has made it."
                 raise Refusal([Problem(CLUSTER, path, found, f"format {FORMAT}", action, DAMAGED)])
-            if not all(map(_is_entry, index["files"], index["files"].values())):
+            if not all(map(_is_valid_entry, index["files"], index["files"].values())):
                 raise ValueError(path)
             return dict(index["files"])
         except OSError as error:
@@ -98,26 +104,28 @@ class Store:
         if self.online and (code == MISSING or self.folder == cache()):
             return {}
         action = "Correct cluster_bundle, or copy the whole folder that bundle.yml has written."
-        action = "Choose another folder, or delete this file to download all again." if self.online else action
+        if self.online:
+            action = "Choose another folder, or delete this file to download all again."
         raise Refusal([Problem(CLUSTER, path, found, "the index of a bundle", action, code)])
 
     def releases(self) -> list[versions.Version]:
-        """Those of Kubernetes whose kubeadm it has, the newest first."""
-        found = (versions.find(path.split("/")[1]) for path in self.files if path.endswith("/kubeadm"))
-        return sorted({one for one in found if one}, reverse=True)
+        """Return the versions of Kubernetes whose kubeadm the store has, the newest first."""
+        candidates = (versions.find(path.split("/")[1]) for path in self.files if path.endswith("/kubeadm"))
+        return sorted({version for version in candidates if version}, reverse=True)
 
     def place(self, path: str) -> str:
+        """Return the location on the controller for a path of the index."""
         return os.path.join(self.folder, path)
 
     def fault(self, path: str) -> Problem | None:
-        """Why a file of the index is not whole."""
+        """Return a problem if a file of the index is missing or damaged."""
         entry = self.files[path]
         try:
-            if path in self._whole:
+            if path in self._verified:
                 return None
             size = os.path.getsize(self.place(path))
             if size == entry["size"] and sha256(self.place(path)) == entry["sha256"]:
-                self._whole.add(path)
+                self._verified.add(path)
                 return None
             found, code = "another content" if size == entry["size"] else f"{size} bytes", DAMAGED
         except OSError as error:
@@ -126,41 +134,45 @@ class Store:
         return Problem(CLUSTER, self.place(path), found, expected, "Copy it again, or run bundle.yml again.", code)
 
     def faults(self, paths: Collection[str]) -> dict[str, Problem]:
-        """The same for several, by path."""
+        """Return the problems of those of these files that are missing or damaged, by path."""
         with ThreadPoolExecutor(4) as pool:
             return {path: fault for path, fault in zip(paths, pool.map(self.fault, paths)) if fault}
 
     def with_parts(self, path: str) -> list[str]:
-        """A file of the index, and those that belong to it."""
+        """Return a file of the index, and those that belong to it."""
         return [path, *(part for part in self.files[path].get("needs", ()) if part in self.files)]
 
     def lacks(self, artifact: Artifact) -> Problem | None:
-        """The problem that the index does not have an artifact. It does not read its file."""
+        """Return a problem if the index does not have the artifact. This does not read its file."""
         entry = self.files.get(artifact.path)
         if entry and artifact.name in entry.get("packages", [artifact.name]):
             if artifact.sha256 in ("", entry["sha256"]):
                 return None
             found, action = f"SHA-256 {entry['sha256']}", "Correct the checksum, or run bundle.yml again."
             return Problem(CLUSTER, self.place(artifact.path), found, artifact.sha256, action, "Checksum")
-        hints = [f"{artifact.system} in bundle_systems"] * bool(artifact.system)
-        hints += [f"{artifact.architecture} in bundle_architectures"] * bool(artifact.architecture)
-        action = f"Run bundle.yml with this inventory{', and ' * bool(hints)}{' and '.join(hints)}."
+        hints = []
+        if artifact.system:
+            hints.append(f"{artifact.system} in bundle_systems")
+        if artifact.architecture:
+            hints.append(f"{artifact.architecture} in bundle_architectures")
+        options = f", and {' and '.join(hints)}" if hints else ""
+        action = f"Run bundle.yml with this inventory{options}."
         return Problem(CLUSTER, str(artifact), f"none in {self.folder}", artifact.path, action, MISSING)
 
     def has(self, artifact: Artifact) -> bool:
-        """Whether it is whole, and from the same server."""
+        """Return whether the store has an intact copy of the artifact, from the same server."""
         if self.lacks(artifact) or self.files[artifact.path].get("source", "") != without_secrets(artifact.source):
             return False
         return not self.faults(self.with_parts(artifact.path))
 
     def file(self, artifact: Artifact, fetch: Fetch | None = None) -> str:
-        """The path of an artifact. Online, it is fetched if necessary; by default from its URL."""
+        """Return the path of an artifact. An online store fetches it if necessary, by default from its URL."""
         if not self.online:
             if problem := self.lacks(artifact) or self.fault(artifact.path):
                 raise Refusal([problem])
         elif not self.has(artifact):
             self._announce(str(artifact))
-            expected = artifact.sha256 or (_published(artifact) if artifact.kind == PROGRAM else "")
+            expected = artifact.sha256 or (_published_checksum(artifact) if artifact.kind == PROGRAM else "")
             fetch = fetch or (lambda target: download(artifact.source, target))
             self.add(artifact.path, fetch, artifact.source, expected)
         return self.place(artifact.path)
@@ -171,9 +183,9 @@ class Store:
     def add(self, path: str, fetch: Fetch, source: str = "", expected: str = "") -> None:
         """Fetch a file, and record it. After an interruption, the index has only whole files."""
         try:
-            with self.workshop() as folder:
-                more = fetch(f"{folder}/file") or {}
-                entry = {"sha256": sha256(f"{folder}/file"), "size": os.path.getsize(f"{folder}/file"), **more}
+            with self._staging_folder() as folder:
+                extra_fields = fetch(f"{folder}/file") or {}
+                entry = {"sha256": sha256(f"{folder}/file"), "size": os.path.getsize(f"{folder}/file"), **extra_fields}
                 if expected not in ("", entry["sha256"]):
                     action = "Check the checksum, the mirror and the proxy."
                     raise Refusal(
@@ -181,20 +193,22 @@ class Store:
                     )
                 os.makedirs(os.path.dirname(self.place(path)), exist_ok=True)
                 os.chmod(f"{folder}/file", 0o644)
+                if source:
+                    entry["source"] = without_secrets(source)
                 with self._locked(".", fcntl.LOCK_EX):
                     os.replace(f"{folder}/file", self.place(path))
-                    self.files = {**self._read(), path: entry | ({"source": without_secrets(source)} if source else {})}
+                    self.files = {**self._read(), path: entry}
                     text = json.dumps({"format": FORMAT, "files": self.files}, indent=1, sort_keys=True)
                     write_atomic(self.place(INDEX), f"{text}\n".encode(), 0o644)
         except OSError as error:
             found, action = f"an error ({error.strerror or error})", "Check the free space and the permissions."
             raise Refusal([Problem(CLUSTER, self.place(path), found, "a new file", action, "DiskSpace")]) from error
-        self._whole.add(path)
+        self._verified.add(path)
         self.fetched.append(path)
 
     @contextlib.contextmanager
-    def workshop(self) -> Iterator[str]:
-        """A temporary folder on the same file system. What killed runs have left is deleted first."""
+    def _staging_folder(self) -> Iterator[str]:
+        """Yield a temporary folder on the same file system. What killed runs have left is deleted first."""
         os.makedirs(self.folder, exist_ok=True)
         for old in Path(self.folder).glob(".part-*"):
             with contextlib.suppress(OSError), self._locked(old.name, fcntl.LOCK_EX | fcntl.LOCK_NB):
@@ -221,7 +235,7 @@ class Store:
             os.close(descriptor)
 
     def program(self, artifact: Artifact) -> str:
-        """A program to run on the controller. It is a copy, because the medium of a bundle may forbid that."""
+        """Return a program to run on the controller. It is a copy, because a bundle's medium may forbid execution."""
         source = self.file(artifact)
         path = os.path.join(cache(), "executable", self.files[artifact.path]["sha256"], artifact.name)
         if not os.path.exists(path):
@@ -238,7 +252,7 @@ class Store:
 
 @contextlib.contextmanager
 def _opened(path: str, name: str) -> Iterator[Any]:
-    """A program, or the one with this name in an archive."""
+    """Open a program, or the one with this name in an archive."""
     if not path.endswith(".tar.gz"):
         with open(path, "rb") as file:
             yield file
@@ -248,27 +262,26 @@ def _opened(path: str, name: str) -> Iterator[Any]:
             if member.isfile() and os.path.basename(member.name) == name:
                 yield archive.extractfile(member)
                 return
-    raise Refusal(
-        [Problem(CLUSTER, path, f"no {name} in it", "an archive with it", "Check the server.", "WrongProgram")]
-    )
+    found, expected = f"no {name} in it", "an archive with this program"
+    raise Refusal([Problem(CLUSTER, path, found, expected, "Check the server.", "WrongProgram")])
 
 
 def text_at(url: str) -> str:
-    """A short text from a server."""
+    """Return a short text from a server."""
     with tempfile.NamedTemporaryFile(dir=tools.scratch()) as file:
         download(url, file.name)
         return file.read(4096).decode(errors="replace").strip()
 
 
-def _published(artifact: Artifact) -> str:
-    if found := re.match(r"[0-9a-f]{64}\b", text_at(artifact.checksum_url)):
-        return found[0]
+def _published_checksum(artifact: Artifact) -> str:
+    if match := re.match(r"[0-9a-f]{64}\b", text_at(artifact.checksum_url)):
+        return match[0]
     action = "Set the checksum in cluster_checksums."
     raise Refusal([Problem(CLUSTER, artifact.checksum_url, "no SHA-256", "one", action, "Checksum")])
 
 
 def download(url: str, target: str, **options: Any) -> None:
-    """The options are those of ``download.save``."""
+    """Download a file, or raise ``Refusal``. The options are those of ``download.save``."""
     try:
         save(url, target, 1.0, timeout=30, **options)
     except ERRORS as error:

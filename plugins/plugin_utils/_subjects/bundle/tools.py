@@ -27,12 +27,12 @@ class Failed(Exception):
 
 
 def platform() -> tuple[str, str]:
-    """The controller's architecture and operating system, as downloads name them."""
+    """Return the controller's architecture and operating system, as downloads name them."""
     return platforms.architecture(), sys.platform
 
 
 def scratch() -> str:
-    """A private folder, which Ansible deletes at the end of the run."""
+    """Return a private folder, which Ansible deletes at the end of the run."""
     return str(constants.DEFAULT_LOCAL_TMP)
 
 
@@ -44,25 +44,27 @@ def output(
     Raises:
         Failed: it cannot start, or has an exit code.
     """
-    given = {**os.environ, "LC_ALL": "C", **(environment or {})}
+    env = {**os.environ, "LC_ALL": "C", **(environment or {})}
     try:
-        done = subprocess.run(argv, input=stdin.encode(), capture_output=True, check=False, env=given, cwd=folder)
+        process = subprocess.run(argv, input=stdin.encode(), capture_output=True, check=False, env=env, cwd=folder)
     except OSError as error:
         raise Failed(f"{argv[0]}: {error.strerror}") from error
-    if done.returncode != 0:
-        printed = (done.stdout[-500:] if b"Unable to get an update" in done.stdout else b"") + done.stderr
-        raise Failed(printed.decode(errors="replace").strip() or f"exit code {done.returncode}")
-    return done.stdout
+    if process.returncode != 0:
+        printed = process.stderr
+        if b"Unable to get an update" in process.stdout:
+            printed = process.stdout[-500:] + printed
+        raise Failed(printed.decode(errors="replace").strip() or f"exit code {process.returncode}")
+    return process.stdout
 
 
 def run(argv: Sequence[str], **options: Any) -> str:
-    """The same as text."""
+    """Run a program like ``output``, and return its output as text."""
     return output(argv, **options).decode(errors="replace")
 
 
 @dataclass(frozen=True)
 class Access:
-    """``cluster_registry_mirrors`` and ``cluster_registry_credentials``."""
+    """The parsed values of ``cluster_registry_mirrors`` and ``cluster_registry_credentials``."""
 
     mirrors: container_runtimes.Mirrors
     logins: Mapping[str, tuple[str, str]] = field(repr=False)
@@ -73,5 +75,9 @@ class Access:
         return cls(mirrors, container_runtimes.parse_credentials(cluster["cluster_registry_credentials"]))
 
     def mirror_at(self, host: str) -> container_runtimes.Mirror | None:
-        """A mirror on this host. It says how to connect to it."""
-        return next((one for several in self.mirrors.values() for one in several if one.host == host), None)
+        """Return the first mirror on this host. Its settings say how to connect to the host."""
+        for mirrors in self.mirrors.values():
+            for mirror in mirrors:
+                if mirror.host == host:
+                    return mirror
+        return None

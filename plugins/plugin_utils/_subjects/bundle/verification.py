@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a bundle has all that a run needs, and what each host lacks."""
+"""Check that a bundle has all that a run needs, and find what each host lacks."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _IMAGES_FOLDER = "/var/lib/containerd"
 
 @dataclass
 class Supply:
-    """The result.
+    """The result of ``check``.
 
     Attributes:
         findings: errors and warnings.
@@ -46,75 +46,102 @@ class Supply:
     groups: dict[str, list[str]] = field(default_factory=dict)
 
 
-def platform_of(look: Observation) -> Platform:
-    return Platform(look.machine.get("os", "").replace(" ", "-"), look.machine.get("architecture", "amd64"))
+def platform_of(observation: Observation) -> Platform:
+    return Platform(
+        observation.machine.get("os", "").replace(" ", "-"), observation.machine.get("architecture", "amd64")
+    )
 
 
 def conflicts(inventory: Inventory) -> Iterator[Problem]:
-    """Settings that need a server."""
-    for host in inventory.with_kubelet if inventory.cluster["cluster_bundle"] else ():
-        found = {
-            "cluster_install_method: packages": software.method(inventory, host) == installation.PACKAGES,
-            f"cluster_container_runtime: {inventory.runtime(host)}": inventory.runtime(host) != CONTAINERD,
-            "cluster_containerd_repository": software.setting(
-                inventory, host, "container_runtime_repository", "cluster_containerd_repository"
-            ),
-        }
-        for setting in (name for name, is_set in found.items() if is_set):
+    """Yield the settings that need a server, although the inventory has a bundle."""
+    if not inventory.cluster["cluster_bundle"]:
+        return
+    for host in inventory.with_kubelet:
+        settings = []
+        if software.method(inventory, host) == installation.PACKAGES:
+            settings.append("cluster_install_method: packages")
+        if inventory.runtime(host) != CONTAINERD:
+            settings.append(f"cluster_container_runtime: {inventory.runtime(host)}")
+        if software.setting(inventory, host, "container_runtime_repository", "cluster_containerd_repository"):
+            settings.append("cluster_containerd_repository")
+        for setting in settings:
             expected = "programs as binaries, and containerd from the distribution or from its release"
             action = "Change this setting, or use mirrors instead of a bundle."
             yield Problem(host, "cluster_bundle", setting, expected, action, "ConflictingVariables")
 
 
 def check(
-    inventory: Inventory, store: Store, needs: Needs, looks: Mapping[str, Observation], changing: Collection[str]
+    inventory: Inventory,
+    store: Store,
+    needs: Needs,
+    observations: Mapping[str, Observation],
+    changing: Collection[str],
 ) -> Supply:
-    """Read the whole bundle. ``changing`` has the hosts on which the run installs programs and packages."""
-    supply, errors, absent = Supply(), [*needs.problems], set[str]()
-    for host, look in looks.items():
-        images = sorted(one for one in needs.hosts[host] if one.kind == IMAGE)
-        held = look.offline.get("images", {})
-        lacking = [one for one in images if not _is_held(store, one, held)]
-        left_out = [one for one in lacking if one.name in needs.optional and store.lacks(one)]
-        images, lacking = ([one for one in listed if one not in left_out] for listed in (images, lacking))
-        absent.update(one.name for one in left_out)
-        others = [one for one in needs.hosts[host] if one.kind != IMAGE and _is_needed(one, look)] * (host in changing)
-        errors += filter(None, map(store.lacks, [*lacking, *others]))
-        supply.images[host] = [one.path for one in images if one.path in store.files]
-        lasting = [one for one in images if one.name not in needs.passing[host]]
-        supply.lasting[host] = [one.path for one in lasting]
-        supply.lacking[host] = [one.path for one in lacking]
-        groups = {
-            "images": images and (lacking or host in changing or not look.offline.get("guarded")),
-            "old_images": {*held, *map(_key, images)} - {*map(_key, lasting)}
-            and len(images) == len(supply.images[host]),
-        }
-        supply.groups[host] = [name for name, belongs in groups.items() if belongs]
-        size = sum(store.files.get(one.path, {}).get("size", 0) for one in lacking)
-        supply.findings += _too_full(host, look, size * _GROWTH // 1_000_000)
-    used = {part for one in needs.all() if one.path in store.files for part in store.with_parts(one.path)}
-    for path, fault in store.faults(store.files).items():
-        supply.findings.append(Finding(FAIL if path in used else WARN, fault, ignorable=False))
+    """Verify the whole bundle. ``changing`` has the hosts on which the run installs programs and packages."""
+    supply, errors = Supply(), [*needs.problems]
+    absent_optional: set[str] = set()
+    for host, observation in observations.items():
+        images = sorted(artifact for artifact in needs.hosts[host] if artifact.kind == IMAGE)
+        held = observation.offline.get("images", {})
+        lacking = [image for image in images if not _is_held(store, image, held)]
+        left_out = [image for image in lacking if image.name in needs.optional and store.lacks(image)]
+        absent_optional.update(image.name for image in left_out)
+        images = [image for image in images if image not in left_out]
+        lacking = [image for image in lacking if image not in left_out]
+        lasting = [image for image in images if image.name not in needs.passing[host]]
+
+        errors += filter(None, map(store.lacks, lacking))
+        if host in changing:
+            errors += filter(None, map(store.lacks, _software_to_install(needs.hosts[host], observation)))
+
+        supply.images[host] = [image.path for image in images if image.path in store.files]
+        supply.lasting[host] = [image.path for image in lasting]
+        supply.lacking[host] = [image.path for image in lacking]
+        supply.groups[host] = []
+        if images and (lacking or host in changing or not observation.offline.get("guarded")):
+            supply.groups[host].append("images")
+        obsolete = {*held, *map(_key, images)} - {*map(_key, lasting)}
+        if obsolete and len(images) == len(supply.images[host]):
+            supply.groups[host].append("old_images")
+        size = sum(store.files.get(image.path, {}).get("size", 0) for image in lacking)
+        supply.findings += _too_full(host, observation, size * _GROWTH // 1_000_000)
+    supply.findings += _damaged_files(store, needs)
     supply.findings += [Finding(FAIL, problem, ignorable=False) for problem in dict.fromkeys(errors)]
-    for name in sorted(absent & needs.for_restores):
+    supply.findings += _absent_images(store, needs, absent_optional)
+    for status, names in ((FAIL, needs.always_pulled), (WARN, needs.pulled_later)):
+        supply.findings += [Finding(status, problem) for problem in _pulled(inventory, names)]
+    return supply
+
+
+def _software_to_install(artifacts: Collection[Artifact], observation: Observation) -> list[Artifact]:
+    return [artifact for artifact in artifacts if artifact.kind != IMAGE and _is_needed(artifact, observation)]
+
+
+def _damaged_files(store: Store, needs: Needs) -> Iterator[Finding]:
+    """Read all files of the bundle. A fault is only a warning if this inventory does not use the file."""
+    used: set[str] = set()
+    for artifact in needs.all():
+        if artifact.path in store.files:
+            used.update(store.with_parts(artifact.path))
+    for path, fault in store.faults(store.files).items():
+        yield Finding(FAIL if path in used else WARN, fault, ignorable=False)
+
+
+def _absent_images(store: Store, needs: Needs, names: set[str]) -> Iterator[Finding]:
+    """Warn of these optional images, which neither the bundle nor the hosts have."""
+    for name in sorted(names & needs.for_restores):
         found, expected = f"none in {store.folder}", "this image, because a restore needs its etcdutl"
         action = "Run bundle.yml with this inventory, and then site.yml."
-        supply.findings.append(
-            Finding(WARN, Problem(CLUSTER, f"image {name}", found, expected, action, "RestoreImage"))
-        )
-    absent -= needs.for_restores
-    if absent:
-        found, expected = f"no {some(sorted(absent))} in {store.folder}", "the images that operators can start"
+        yield Finding(WARN, Problem(CLUSTER, f"image {name}", found, expected, action, "RestoreImage"))
+    if for_operators := names - needs.for_restores:
+        found, expected = f"no {some(sorted(for_operators))} in {store.folder}", "the images that operators can start"
         action = "Run bundle.yml with this inventory. Add those that no pod uses to cluster_bundle_skip_images."
-        supply.findings.append(Finding(WARN, Problem(CLUSTER, "images", found, expected, action, MISSING)))
-    for status, names in ((FAIL, needs.always_pulled), (WARN, needs.pulled_later)):
-        supply.findings += [Finding(status, one) for one in _pulled(inventory, names)]
-    return supply
+        yield Finding(WARN, Problem(CLUSTER, "images", found, expected, action, MISSING))
 
 
 def _pulled(inventory: Inventory, names: Collection[str]) -> Iterator[Problem]:
     mirrored = tools.Access.of(inventory.cluster).mirrors
-    if pulled := sorted(one for one in names if Reference.parse(one).registry not in mirrored):
+    if pulled := sorted(name for name in names if Reference.parse(name).registry not in mirrored):
         found, expected = f"imagePullPolicy Always for {some(pulled)}", "IfNotPresent, because nodes have no registry"
         action = "Change it in the values of the chart, or in the manifest. Always is the default for the tag latest."
         yield Problem(CLUSTER, "images", found, expected, action, "ImagePullPolicy")
@@ -125,19 +152,20 @@ def _key(image: Artifact) -> str:
 
 
 def _is_held(store: Store, image: Artifact, held: Mapping[str, str]) -> bool:
+    """Return whether the host has this image already. ``held`` has the digests of its archives."""
     names = store.files.get(image.path, {}).get("names")
     return _key(image) in held and (not names or names[-1].endswith(held[_key(image)]))
 
 
-def _is_needed(artifact: Artifact, look: Observation) -> bool:
+def _is_needed(artifact: Artifact, observation: Observation) -> bool:
     if artifact.kind != PACKAGE:
         return True
-    has_it = artifact.name == CONTAINERD and host_software.has_runtime(look, CONTAINERD)
-    return artifact.name in look.offline.get("packages", ()) and not has_it
+    has_it = artifact.name == CONTAINERD and host_software.has_runtime(observation, CONTAINERD)
+    return artifact.name in observation.offline.get("packages", ()) and not has_it
 
 
-def _too_full(host: str, look: Observation, megabytes: int) -> list[Finding]:
-    disk = look.machine.get("disks", {}).get(_IMAGES_FOLDER)
+def _too_full(host: str, observation: Observation, megabytes: int) -> list[Finding]:
+    disk = observation.machine.get("disks", {}).get(_IMAGES_FOLDER)
     reserve = int(disk["size_mb"] * machine_checks.DISK_FREE_SHARE) if disk else 0
     if not disk or not megabytes or disk["free_mb"] - megabytes >= reserve:
         return []
@@ -147,8 +175,8 @@ def _too_full(host: str, look: Observation, megabytes: int) -> list[Finding]:
 
 
 def lines(store: Store, supply: Supply) -> list[str]:
-    """For the printed plan."""
+    """Return the lines for the printed plan."""
     hosts = sorted(host for host, paths in supply.lacking.items() if paths)
     count = len({path for paths in supply.lacking.values() for path in paths})
-    gets = f"; {count} images are missing on {some(hosts)}" if hosts else ""
-    return [f"Bundle {store.folder}, {len(store.files)} files verified{gets}"]
+    missing = f"; {count} images are missing on {some(hosts)}" if hosts else ""
+    return [f"Bundle {store.folder}, {len(store.files)} files verified{missing}"]

@@ -35,131 +35,153 @@ class Step:
     digest: str = ""
 
     def as_dict(self) -> dict[str, Any]:
-        """Without the values, which can be secret."""
-        of_release = {name: getattr(self.release, name) for name in ("name", "namespace", "version", "is_network")}
-        of_release |= {"defaults": self.release.defaults} if self.release.defaults else {}
-        of_release |= {"early": True} if self.release.early else {}
-        return {**of_release, "action": self.action, "digest": self.digest}
+        """Return the step without the release's values, which can be secret."""
+        fields = {name: getattr(self.release, name) for name in ("name", "namespace", "version", "is_network")}
+        if self.release.defaults:
+            fields["defaults"] = self.release.defaults
+        if self.release.early:
+            fields["early"] = True
+        return {**fields, "action": self.action, "digest": self.digest}
 
 
 def installed(source: Observation) -> dict[str, Revision]:
-    """The releases that a control plane has reported."""
-    found = {key: Revision(**one) for key, one in source.releases.get("revisions", {}).items()}
-    return {key: one for key, one in found.items() if one.status != UNINSTALLED}
+    """Return the last revision of each release that a control plane has reported, without uninstalled ones."""
+    revisions = {key: Revision(**fields) for key, fields in source.releases.get("revisions", {}).items()}
+    return {key: revision for key, revision in revisions.items() if revision.status != UNINSTALLED}
 
 
-def kept(wanted: Iterable[Release], found: Mapping[str, Revision]) -> list[Release]:
-    """The releases, of which presets have their installed version. Only the user changes that."""
-    return [
-        presets.with_version(one, found[one.key].version)
-        if one.follows and one.key in found and found[one.key].version
-        else one
-        for one in wanted
-    ]
+def kept(wanted: Iterable[Release], revisions: Mapping[str, Revision]) -> list[Release]:
+    """Return the releases, with each preset at its installed version. Only the user changes that version."""
+    releases = []
+    for release in wanted:
+        revision = revisions.get(release.key)
+        if release.follows and revision and revision.version:
+            releases.append(presets.with_version(release, revision.version))
+        else:
+            releases.append(release)
+    return releases
 
 
 def decide(
     wanted: Iterable[Release],
     digests: Mapping[str, str],
-    found: Mapping[str, Revision],
+    revisions: Mapping[str, Revision],
     missing: Mapping[str, Sequence[str]] | None = None,
 ) -> Iterator[Step]:
-    """The steps for these releases, in their order. ``digests`` has that of each chart with its values.
+    """Yield the steps for these releases, in their order.
 
-    ``missing`` has the deleted objects of those releases for which a run restores them.
+    Args:
+        digests: by release, the digest of its chart with its values.
+        revisions: the result of ``installed``.
+        missing: the deleted objects of those releases for which a run restores them.
     """
-    for one in wanted:
-        last, digest = found.get(one.key), digests.get(one.key, "")
-        if one.state == ABSENT:
-            yield from [Step(one, UNINSTALL, "its entry has state: absent")] if last else []
-        elif last is None:
-            yield Step(one, INSTALL, "not in the cluster yet", digest)
-        elif last.status != DEPLOYED:
-            yield Step(one, REPAIR, f"revision {last.number} has the status {last.status}", digest)
-        elif last.digest != digest:
-            reason = "its chart or its values have changed" if last.digest else "another program has changed it"
-            is_other = one.version and one.version.removeprefix("v") != last.version.removeprefix("v")
-            yield Step(one, UPGRADE, f"it has version {last.version}" if is_other else reason, digest)
-        elif missing and missing.get(one.key):
-            yield Step(one, REPAIR, f"it lacks {some(missing[one.key])}", digest)
+    for release in wanted:
+        revision, digest = revisions.get(release.key), digests.get(release.key, "")
+        if release.state == ABSENT:
+            if revision:
+                yield Step(release, UNINSTALL, "its entry has state: absent")
+        elif revision is None:
+            yield Step(release, INSTALL, "not in the cluster yet", digest)
+        elif revision.status != DEPLOYED:
+            yield Step(release, REPAIR, f"revision {revision.number} has the status {revision.status}", digest)
+        elif revision.digest != digest:
+            yield Step(release, UPGRADE, _upgrade_reason(release, revision), digest)
+        elif missing and missing.get(release.key):
+            yield Step(release, REPAIR, f"it lacks {some(missing[release.key])}", digest)
+
+
+def _upgrade_reason(release: Release, revision: Revision) -> str:
+    if release.version and release.version.removeprefix("v") != revision.version.removeprefix("v"):
+        return f"it has version {revision.version}"
+    if revision.digest:
+        return "its chart or its values have changed"
+    return "another program has changed it"
 
 
 def lines(steps: Sequence[Step]) -> list[str]:
-    """For the printed plan."""
-    rows = [
-        (one.release.key, f"{one.action} {one.release.version * (one.action != UNINSTALL)}".strip(), one.reason)
-        for one in steps
-    ]
-    widths = [max((len(row[column]) for row in rows), default=0) for column in (0, 1)]
-    return ["Charts:"] * bool(rows) + [f"  {key:<{widths[0]}}  {what:<{widths[1]}}  {why}" for key, what, why in rows]
+    """Return the lines for the printed plan."""
+    if not steps:
+        return []
+    rows = []
+    for step in steps:
+        version = "" if step.action == UNINSTALL else step.release.version
+        rows.append((step.release.key, f"{step.action} {version}".strip(), step.reason))
+    key_width = max(len(key) for key, _change, _reason in rows)
+    change_width = max(len(change) for _key, change, _reason in rows)
+    return ["Charts:", *(f"  {key:<{key_width}}  {change:<{change_width}}  {reason}" for key, change, reason in rows)]
 
 
 def errors(steps: Sequence[Step], source: Observation) -> Iterator[Problem]:
     if error := source.releases.get("error"):
         action = "Run health.yml. Helm keeps its releases in Secrets."
         yield Problem(CLUSTER, "releases of Helm", f"an error ({error})", "their list", action, "NoAPIServer")
-    for one in (step.release for step in steps if step.action == INSTALL):
-        if one.is_network and source.network.get("objects") and not one.adopt:
+    for release in (step.release for step in steps if step.action == INSTALL):
+        if release.is_network and source.network.get("objects") and not release.adopt:
             found, expected = "a pod network from manifests", "none, or the permission to take it over"
             action = (
-                f"Set cluster_network_manifests again. Or set adopt: true in an entry {one.name} of cluster_charts."
+                f"Set cluster_network_manifests again. Or set adopt: true in an entry {release.name} of cluster_charts."
             )
-            yield Problem(CLUSTER, one.subject, found, expected, action, "FixedSetting")
+            yield Problem(CLUSTER, release.subject, found, expected, action, "FixedSetting")
 
 
 def warnings(steps: Sequence[Step], source: Observation) -> Iterator[Problem]:
-    found = installed(source)
+    revisions = installed(source)
     for step in steps:
-        if step.action == UPGRADE and not (last := found[step.release.key]).digest:
-            what, action = (
-                f"revision {last.number} of another program",
-                "This run replaces its values. To keep them, remove the entry.",
-            )
-            yield Problem(CLUSTER, step.release.subject, what, "one of this inventory", action, "ChangedByHand")
+        if step.action == UPGRADE and not revisions[step.release.key].digest:
+            found = f"revision {revisions[step.release.key].number} of another program"
+            action = "This run replaces its values. To keep them, remove the entry."
+            yield Problem(CLUSTER, step.release.subject, found, "one of this inventory", action, "ChangedByHand")
     down = sorted(name for name, node in source.nodes.items() if not node["ready"])
-    if (
-        down
-        and any(step.action != UNINSTALL for step in steps)
-        and not any(step.release.is_network and step.action != UPGRADE for step in steps)
-    ):
+    starts_pods = any(step.action != UNINSTALL for step in steps)
+    # Without a working pod network, no node is Ready.
+    lacks_network = any(step.release.is_network and step.action != UPGRADE for step in steps)
+    if down and starts_pods and not lacks_network:
         action = "Helm waits for the pods of a DaemonSet on each node, and fails without them."
         yield Problem(CLUSTER, "nodes", f"{some(down)} not Ready", "Ready nodes for charts", action, "NodeNotReady")
 
 
 def network_conflicts(release: Release, objects: Sequence[Any], wanted: Wanted, cni_bin_dir: str) -> list[Problem]:
-    """The subnets and folders in the chart of a pod network that do not fit the cluster."""
-    found = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, cni_bin_dir)[1]
-    return [problem for problem in found if problem.code == "ManifestConflict"]
+    """Return the subnets and folders in the chart of a pod network that do not fit the cluster."""
+    problems = pod_network.prepare(pod_network.MANIFEST, [(release.subject, objects)], wanted.pods, cni_bin_dir)[1]
+    return [problem for problem in problems if problem.code == "ManifestConflict"]
 
 
-def namesakes(wanted: Sequence[Release], found: Mapping[str, Revision]) -> Iterator[Problem]:
-    """The warning that an entry may have the wrong namespace."""
-    unlisted = sorted(found.keys() - {one.key for one in wanted})
-    for one in (one for one in wanted if one.key not in found):
-        if same := [key for key in unlisted if key.partition("/")[2] == one.name]:
+def namesakes(wanted: Sequence[Release], revisions: Mapping[str, Revision]) -> Iterator[Problem]:
+    """Warn of entries that may have the wrong namespace, because another one has a release with their name."""
+    unlisted = sorted(revisions.keys() - {release.key for release in wanted})
+    for release in wanted:
+        if release.key in revisions:
+            continue
+        if same_name := [key for key in unlisted if key.partition("/")[2] == release.name]:
+            found = f"none, but {some(same_name)}"
             action = "If you mean that one, correct the namespace of the entry. This run does not change it."
-            yield Problem(CLUSTER, one.subject, f"none, but {some(same)}", "this one", action, "AmbiguousName")
+            yield Problem(CLUSTER, release.subject, found, "one in this namespace", action, "AmbiguousName")
 
 
 def postponed(subject: str, names: Sequence[str], needed: str) -> list[Problem]:
-    """The warning that a run with --limit leaves these charts or manifests out."""
+    """Return the warning that a run with --limit leaves these charts or manifests out."""
+    if not names:
+        return []
     found, action = f"changes for {some(names)}", "They wait for a run without --limit."
-    return [Problem(CLUSTER, subject, found, f"{needed} in the run", action, "HostLeftOut")] * bool(names)
+    return [Problem(CLUSTER, subject, found, f"{needed} in the run", action, "HostLeftOut")]
 
 
 def pool_conflicts(pool: Iterable[str], wanted: Wanted, hosts: Mapping[str, str]) -> Iterator[Problem]:
-    """Addresses that MetalLB would give to Services, although they are in use. ``hosts`` has addresses by name."""
+    """Find addresses that MetalLB would give to Services, although they are in use. ``hosts`` has addresses by name."""
     used = {**hosts, "the endpoint": https_json.split_endpoint(wanted.endpoint)[0]}
     if wanted.external_endpoint:
         used["the external endpoint"] = https_json.split_endpoint(wanted.external_endpoint)[0]
-    used |= {"the virtual IP": wanted.virtual_ip.address} if wanted.virtual_ip else {}
+    if wanted.virtual_ip:
+        used["the virtual IP"] = wanted.virtual_ip.address
     networks = {f"{name} ({text})": ipaddress.ip_network(text) for name, text in used.items() if is_address(text)}
-    networks |= {f"the subnet {one}": one for one in (*wanted.pods, *wanted.services)}
+    networks |= {f"the subnet {subnet}": subnet for subnet in (*wanted.pods, *wanted.services)}
     for text in pool:
         first, last = address_range(text)
-        same = {name: one for name, one in networks.items() if one.version == first.version}
-        if inside := sorted(
-            name for name, one in same.items() if int(one[0]) <= int(last) and int(first) <= int(one[-1])
-        ):
-            found, action = f"{text}, which overlaps {some(inside)}", "Choose addresses that nothing else uses."
+        overlapping = sorted(
+            name
+            for name, network in networks.items()
+            if network.version == first.version and int(network[0]) <= int(last) and int(first) <= int(network[-1])
+        )
+        if overlapping:
+            found, action = f"{text}, which overlaps {some(overlapping)}", "Choose addresses that nothing else uses."
             yield Problem(CLUSTER, "cluster_metallb_addresses", found, "free addresses", action, "ConflictingVariables")

@@ -18,19 +18,23 @@ from ..._state.observation import Observation
 
 
 @cache
-def _former() -> str:
+def _former_digest() -> str:
     return digest(FILE.path, FILE.former.encode())
 
 
-def is_former(look: Observation, path: str = FILE.path) -> bool:
-    """Whether this file of the host is exactly that policy."""
-    return path in look.security.files and look.security.files[path] == _former()
+def is_former(observation: Observation, path: str = FILE.path) -> bool:
+    """Return whether this file of the host is exactly the policy of release 1.0.0."""
+    return path in observation.security.files and observation.security.files[path] == _former_digest()
 
 
-def warnings(planes: Mapping[str, Observation]) -> Iterator[Problem]:
-    """For the control planes that a run leaves as they are."""
-    users = (host for host, look in planes.items() if look.flags_of().get("audit-policy-file") == FILE.path)
-    if hosts := sorted(host for host in users if is_former(planes[host])):
+def warnings(control_planes: Mapping[str, Observation]) -> Iterator[Problem]:
+    """Warn if these control planes, which the run leaves as they are, still use the former policy."""
+    users = (
+        host
+        for host, observation in control_planes.items()
+        if observation.flags_of().get("audit-policy-file") == FILE.path
+    )
+    if hosts := sorted(host for host in users if is_former(control_planes[host])):
         found = f"that of release 1.0.0 on {some(hosts)}"
         expected = "one that logs exec, attach, port-forward and proxy of the service accounts in kube-system"
         action = (

@@ -33,7 +33,7 @@ _STAGES = {
 
 @dataclass
 class Rotation:
-    """The plan.
+    """The plan for a change of the encryption keys.
 
     Attributes:
         target: the label of the key that all Secrets get; empty for a configuration of the user.
@@ -51,63 +51,80 @@ class Rotation:
 
 
 def decide(
-    action: str, provider: str, rings: Mapping[str, Keyring], used: Collection[str], absent: Collection[str], salt: str
+    action: str,
+    provider: str,
+    keyrings: Mapping[str, Keyring],
+    used: Collection[str],
+    absent: Collection[str],
+    salt: str,
 ) -> Rotation:
     """Plan one of ``ACTIONS``.
 
     Args:
         action: ``SHARE`` stops after the first stage, and needs neither all control planes nor the flag on them.
         provider: the value of ``cluster_encryption``.
-        rings: by control plane of this run.
+        keyrings: the keys of each control plane of this run.
         used: the keys of the Secrets in etcd.
         absent: the cluster's other control planes.
         salt: eight hexadecimal digits for the name of a new key.
     """
-    if any(ring.configuration and not ring.in_use for ring in rings.values()):
-        return _of_the_user(action)
-    writers = {ring.writer for ring in rings.values() if ring.writer}
-    labels = {label for ring in rings.values() for label in ring.labels}
-    kept = labels.union(*(ring.retired for ring in rings.values()))
-    is_settled = len(labels) == 1 and _has_only(next(iter(labels)), rings, used)
-    fitting = [label for label in labels if label.partition(":")[0] == provider]
-    creates = (
-        provider != NONE and not absent and action != DISABLE and (not fitting or (action == ROTATE and is_settled))
-    )
-    if creates:
-        target = f"{provider}:key{max(map(keys.serial, kept), default=0) + 1}-{salt}"
+    if any(keyring.configuration and not keyring.in_use for keyring in keyrings.values()):
+        return _plan_for_user_configuration(action)
+    writers = {keyring.writer for keyring in keyrings.values() if keyring.writer}
+    labels = {label for keyring in keyrings.values() for label in keyring.labels}
+    stored_keys = labels.union(*(keyring.retired for keyring in keyrings.values()))
+    is_settled = len(labels) == 1 and _has_only(next(iter(labels)), keyrings, used)
+    provider_keys = [label for label in labels if label.partition(":")[0] == provider]
+    may_create = provider != NONE and not absent and action != DISABLE
+    # An interrupted rotation is finished with the key that it has created.
+    needs_key = not provider_keys or (action == ROTATE and is_settled)
+    creates_key = may_create and needs_key
+    if creates_key:
+        target = f"{provider}:key{max(map(keys.serial, stored_keys), default=0) + 1}-{salt}"
     elif action == DISABLE:
         target = IDENTITY
     else:  # only DISABLE turns encryption off
-        target = max(fitting or writers or {IDENTITY}, key=lambda label: (keys.serial(label), label))
+        target = max(provider_keys or writers or {IDENTITY}, key=lambda label: (keys.serial(label), label))
     # Identity comes first, because hosts that lack keys cannot read anything else.
     needed = [*dict.fromkeys([*sorted(writers, key=keys.serial), target, *sorted(used)])]
-    made = Rotation(target, needed=needed, known=sorted(labels | {*needed}))
-    if not _has_only(target, rings, used):
-        lacks = any({*needed} - {*ring.labels} for ring in rings.values())
-        others = [] if action == SHARE else [WRITE, REWRITE, DROP]
-        made.stages = [*([CREATE] if creates else []), *([SHARE] if lacks else []), READ, *others]
-    made.refusals = [*problems(rings), *_obstacles(action, provider, rings, absent)]
-    if unknown := {*used} - kept - {IDENTITY}:
-        made.refusals.append(keys.lost(CLUSTER, unknown))
-    return made
+    rotation = Rotation(target, needed=needed, known=sorted(labels | {*needed}))
+    if not _has_only(target, keyrings, used):
+        if creates_key:
+            rotation.stages.append(CREATE)
+        if any({*needed} - {*keyring.labels} for keyring in keyrings.values()):
+            rotation.stages.append(SHARE)
+        rotation.stages.append(READ)
+        if action != SHARE:
+            rotation.stages += [WRITE, REWRITE, DROP]
+    rotation.refusals = [*problems(keyrings), *_obstacles(action, provider, keyrings, absent)]
+    if unknown := {*used} - stored_keys - {IDENTITY}:
+        rotation.refusals.append(keys.lost(CLUSTER, unknown))
+    return rotation
 
 
-def _has_only(label: str, rings: Mapping[str, Keyring], used: Collection[str]) -> bool:
-    return {*used} <= {label} and all(ring.labels == [label] and ring.confirmed for ring in rings.values())
+def _has_only(label: str, keyrings: Mapping[str, Keyring], used: Collection[str]) -> bool:
+    return {*used} <= {label} and all(keyring.labels == [label] and keyring.confirmed for keyring in keyrings.values())
 
 
-def is_finished(provider: str, rings: Mapping[str, Keyring]) -> bool:
-    """Whether site.yml has nothing to do, as far as the files show."""
-    return not decide(REWRITE, provider, rings, (), (), "0" * 8).stages
+def is_finished(provider: str, keyrings: Mapping[str, Keyring]) -> bool:
+    """Return whether site.yml has nothing to do, as far as the files show."""
+    return not decide(REWRITE, provider, keyrings, (), (), "0" * 8).stages
 
 
-def problems(rings: Mapping[str, Keyring]) -> Iterator[Problem]:
-    """Files with which no run can continue. With new keys, API servers would forget the last copy of the old ones."""
-    yield from (keys.changed_by_hand(host, ring.damaged) for host, ring in rings.items() if ring.damaged)
-    if any(ring.in_use for ring in rings.values()) and not any(ring.labels or ring.damaged for ring in rings.values()):
+def problems(keyrings: Mapping[str, Keyring]) -> Iterator[Problem]:
+    """Find the key files with which no run can continue.
+
+    With new keys, API servers would forget the last copy of the old ones.
+    """
+    yield from (keys.changed_by_hand(host, keyring.damaged) for host, keyring in keyrings.items() if keyring.damaged)
+    if any(keyring.in_use for keyring in keyrings.values()) and not any(
+        keyring.labels or keyring.damaged for keyring in keyrings.values()
+    ):
         yield keys.lost(CLUSTER, ())
-    for label in sorted({label for ring in rings.values() for label in ring.digests}):
-        values = by_value({host: ring.digests[label] for host, ring in rings.items() if label in ring.digests})
+    for label in sorted({label for keyring in keyrings.values() for label in keyring.digests}):
+        values = by_value(
+            {host: keyring.digests[label] for host, keyring in keyrings.items() if label in keyring.digests}
+        )
         if len(values) > 1:
             found = ", ".join(f"one value on {some(hosts)}" for hosts in values.values())
             action = (
@@ -117,61 +134,72 @@ def problems(rings: Mapping[str, Keyring]) -> Iterator[Problem]:
             yield Problem(CLUSTER, f"encryption key {label}", found, "the same on all", action, "EncryptionKeyLost")
 
 
-def _of_the_user(action: str) -> Rotation:
+def _plan_for_user_configuration(action: str) -> Rotation:
     if action not in (ROTATE, DISABLE):
         return Rotation(stages=[REWRITE] if action == REWRITE else [])
     found, expected = "a configuration of your own", "the keys of cluster_encryption"
-    advice = "Change your file, and then run this playbook with encryption_action=rewrite."
-    return Rotation(refusals=[Problem(CLUSTER, "encryption at rest", found, expected, advice, "OwnEncryption")])
+    remedy = "Change your file, and then run this playbook with encryption_action=rewrite."
+    return Rotation(refusals=[Problem(CLUSTER, "encryption at rest", found, expected, remedy, "OwnEncryption")])
 
 
-def _obstacles(action: str, provider: str, rings: Mapping[str, Keyring], absent: Collection[str]) -> Iterator[Problem]:
+def _obstacles(
+    action: str, provider: str, keyrings: Mapping[str, Keyring], absent: Collection[str]
+) -> Iterator[Problem]:
     if action in (SHOW, SHARE):
         return
     if absent:
-        advice = "They could not read new Secrets. Start them and run without --limit, or remove them with recover.yml."
+        remedy = "They could not read new Secrets. Start them and run without --limit, or remove them with recover.yml."
         found = f"{some(sorted(absent))} without an answer, or outside of this run"
-        yield Problem(CLUSTER, "control planes", found, "all of them", advice, "ControlPlaneLeftOut")
+        yield Problem(CLUSTER, "control planes", found, "all of them", remedy, "ControlPlaneLeftOut")
     if (action == DISABLE and provider != NONE) or (action == ROTATE and provider == NONE):
         expected = NONE if action == DISABLE else " or ".join(keys.PROVIDERS)
-        advice = f"To {action} it, set this in the inventory" + (" and run site.yml." if action == ROTATE else ".")
-        yield Problem(CLUSTER, "cluster_encryption", provider, expected, advice, "ConflictingVariables")
-    elif without := sorted(host for host, ring in rings.items() if not ring.in_use):
-        found = f"no encryption at rest on {some(without)}"
-        yield Problem(CLUSTER, "API servers", found, "it on all", "Run site.yml first.", "EncryptionIncomplete")
+        remedy = f"To {action} it, set this in the inventory" + (" and run site.yml." if action == ROTATE else ".")
+        yield Problem(CLUSTER, "cluster_encryption", provider, expected, remedy, "ConflictingVariables")
+    elif unencrypted := sorted(host for host, keyring in keyrings.items() if not keyring.in_use):
+        found = f"no encryption at rest on {some(unencrypted)}"
+        yield Problem(
+            CLUSTER, "API servers", found, "encryption on all of them", "Run site.yml first.", "EncryptionIncomplete"
+        )
 
 
-def text(made: Rotation, rings: Mapping[str, Keyring], used: Mapping[str, int] | None, absent: Collection[str]) -> str:
-    """The state, and the stages that are left."""
+def text(
+    rotation: Rotation, keyrings: Mapping[str, Keyring], used: Mapping[str, int] | None, absent: Collection[str]
+) -> str:
+    """Return the printed plan: the state of each control plane, and the stages that are left."""
     lines = ["Encryption at rest"]
-    lines += [f"  {host}: {_state(ring)}" for host, ring in sorted(rings.items())]
+    lines += [f"  {host}: {_state(keyring)}" for host, keyring in sorted(keyrings.items())]
     lines += [f"  {host}: unknown" for host in sorted(absent)]
     counts = [f"{count} with {_name(label)}" for label, count in sorted((used or {}).items())]
     lines.append(f"  Secrets in etcd: {'unknown' if used is None else ', '.join(counts) or 'none'}")
-    if made.stages and not made.refusals:
-        lines.append(f"Steps to {_name(made.target)}:" if made.target else "Steps:")
-        lines += [f"  {number}. {_STAGES[stage]}" for number, stage in enumerate(made.stages, 1)]
+    if rotation.stages and not rotation.refusals:
+        lines.append(f"Steps to {_name(rotation.target)}:" if rotation.target else "Steps:")
+        lines += [f"  {number}. {_STAGES[stage]}" for number, stage in enumerate(rotation.stages, 1)]
     return "\n".join(lines)
 
 
-def advice(provider: str, rings: Mapping[str, Keyring]) -> list[str]:
-    """What to do about a state that is not that of the inventory."""
-    if not any(ring.in_use for ring in rings.values()):
-        is_due = provider != NONE and not any(ring.configuration for ring in rings.values())
+def advice(provider: str, keyrings: Mapping[str, Keyring]) -> list[str]:
+    """Return what to do about a state that is not that of the inventory."""
+    if not any(keyring.in_use for keyring in keyrings.values()):
+        is_due = provider != NONE and not any(keyring.configuration for keyring in keyrings.values())
         return ["To turn it on, run site.yml."] if is_due else []
-    if provider == NONE and {ring.writer for ring in rings.values()} != {IDENTITY}:
+    if provider == NONE and {keyring.writer for keyring in keyrings.values()} != {IDENTITY}:
         return ["The inventory has no encryption. To decrypt the Secrets, run with encryption_action=disable."]
-    return [] if is_finished(provider, rings) else ["To finish this change, run with encryption_action=rewrite."]
+    return [] if is_finished(provider, keyrings) else ["To finish this change, run with encryption_action=rewrite."]
 
 
 def _name(label: str) -> str:
     return "no encryption" if label == IDENTITY else f"the key {label}"
 
 
-def _state(ring: Keyring) -> str:
-    if not ring.in_use:
-        return f"your own configuration {ring.configuration}" if ring.configuration else "not configured"
-    if not ring.labels:
+def _state(keyring: Keyring) -> str:
+    if not keyring.in_use:
+        return f"your own configuration {keyring.configuration}" if keyring.configuration else "not configured"
+    if not keyring.labels:
         return "its file is missing or damaged"
-    others = f", and also reads with {' and '.join(map(_name, ring.labels[1:]))}" if ring.labels[1:] else ""
-    return f"writes with {_name(ring.labels[0])}{others}{'' if ring.confirmed else ' (not loaded yet)'}"
+    write_key, *read_keys = keyring.labels
+    description = f"writes with {_name(write_key)}"
+    if read_keys:
+        description += f", and also reads with {' and '.join(map(_name, read_keys))}"
+    if not keyring.confirmed:
+        description += " (not loaded yet)"
+    return description

@@ -38,19 +38,21 @@ _KUBE_PROXY = Listener("metricsBindAddress", "0.0.0.0:10249", "127.0.0.1:10249")
 _KUBE_PROXY_IPV6 = Listener("metricsBindAddress", "[::]:10249", "[::1]:10249")
 
 
-def flags(wanted: Wanted, pod: str, recorded: Mapping[str, Any], planes: Collection[Observation]) -> dict[str, str]:
-    """Return those of a static pod. ``recorded`` is the ClusterConfiguration of the cluster."""
+def flags(
+    wanted: Wanted, pod: str, recorded: Mapping[str, Any], control_planes: Collection[Observation]
+) -> dict[str, str]:
+    """Return the metrics flags of a static pod. ``recorded`` is the ClusterConfiguration of the cluster."""
     is_exposed = wanted.needs.exposes_metrics
     if is_exposed is None or pod == "kube-apiserver":
         return {}
     if pod == "etcd" and wanted.external_etcd:
         return {}
     if pod == "etcd":
-        listener, section, of_hosts = _ETCD, "etcd.local", [host.etcd.flags for host in planes]
+        listener, section, host_flags = _ETCD, "etcd.local", [host.etcd.flags for host in control_planes]
     else:
-        listener, section, of_hosts = _CONTROLLER, SECTIONS[pod], [host.flags_of(pod) for host in planes]
-    places = [dict(arguments(find(recorded, f"{section}.extraArgs"))), *of_hosts]
-    return listener.choose([place.get(listener.setting) for place in places], is_exposed=is_exposed)
+        listener, section, host_flags = _CONTROLLER, SECTIONS[pod], [host.flags_of(pod) for host in control_planes]
+    flag_sets = [dict(arguments(find(recorded, f"{section}.extraArgs"))), *host_flags]
+    return listener.choose([flag_set.get(listener.setting) for flag_set in flag_sets], is_exposed=is_exposed)
 
 
 def kube_proxy_fields(wanted: Wanted, cluster: Observation) -> dict[str, str]:

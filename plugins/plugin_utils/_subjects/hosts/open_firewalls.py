@@ -23,106 +23,127 @@ from . import firewalls, machine_checks
 Seen = Mapping[str, "Observation | None"]
 
 
-def decide(wanted: Wanted, seen: Seen) -> dict[str, Request]:
-    """The requests for the hosts whose active firewall does not have their rules yet."""
-    looks = {host: look for host in wanted.details.open_firewalls if (look := seen.get(host)) and _active(look)}
-    requests = {host: _request(wanted, seen, host, look) for host, look in sorted(looks.items())}
-    return {host: one for host, one in requests.items() if asdict(one) != looks[host].machine.get("opened")}
+def decide(wanted: Wanted, observations: Seen) -> dict[str, Request]:
+    """Return the requests for the hosts whose active firewall does not have their rules yet."""
+    requests = {}
+    for host in sorted(wanted.details.open_firewalls):
+        observation = observations.get(host)
+        if not observation or not _active_firewalls(observation):
+            continue
+        request = _request(wanted, observations, host, observation)
+        if asdict(request) != observation.machine.get("opened"):
+            requests[host] = request
+    return requests
 
 
-def _active(look: Observation) -> list[str]:
-    return [name for name in FIREWALLS if name in look.machine.get("services", ())]
+def _active_firewalls(observation: Observation) -> list[str]:
+    return [name for name in FIREWALLS if name in observation.machine.get("services", ())]
 
 
 def balancer_port(wanted: Wanted, host: str) -> int:
-    given = wanted.details.balancer_ports.get(host) or wanted.needs.balancer_port
-    return given or split_endpoint(wanted.balanced_endpoint)[1]
+    configured = wanted.details.balancer_ports.get(host) or wanted.needs.balancer_port
+    return configured or split_endpoint(wanted.balanced_endpoint)[1]
 
 
-def vrrp_peers(wanted: Wanted, seen: Seen, host: str) -> list[str]:
-    """The addresses of the other hosts whose keepalived shares the virtual IP with this host."""
-    others = wanted.virtual_ip_hosts - {host} if wanted.virtual_ip and not wanted.virtual_ip.in_pods else ()
-    looks = (seen.get(other) for other in sorted(others))
-    return [address for look in looks if look and (address := look.virtual_ip.get("address"))]
+def vrrp_peers(wanted: Wanted, observations: Seen, host: str) -> list[str]:
+    """Return the addresses of the other hosts whose keepalived shares the virtual IP with this host."""
+    if not wanted.virtual_ip or wanted.virtual_ip.in_pods:
+        return []
+    addresses = []
+    for peer in sorted(wanted.virtual_ip_hosts - {host}):
+        observation = observations.get(peer)
+        if observation and observation.virtual_ip.get("address"):
+            addresses.append(observation.virtual_ip["address"])
+    return addresses
 
 
-def candidate(wanted: Wanted, host: str, look: Observation) -> machine_checks.Candidate:
-    """A node or an etcd host, as the check and the opening of its firewall see it."""
+def candidate(wanted: Wanted, host: str, observation: Observation) -> machine_checks.Candidate:
+    """Return a node or an etcd host, as the check and the opening of its firewall see it."""
     return machine_checks.Candidate(
         host,
-        look.node_name,
-        look.address,
-        look.machine,
+        observation.node_name,
+        observation.address,
+        observation.machine,
         control_plane=host in wanted.control_plane,
         is_only=wanted.control_plane == {host},
         etcd=wanted.etcd_of(host) if host in wanted.etcd else None,
     )
 
 
-def _of_kubelet(wanted: Wanted, host: str, look: Observation) -> dict[str, int]:
-    """What a host needs as a node or an etcd host."""
+def _node_needs(wanted: Wanted, host: str, observation: Observation) -> dict[str, int]:
+    """Return the ports and protocols that a host needs as a node or an etcd host."""
     if host not in wanted.control_plane | wanted.workers | wanted.etcd:
         return {}
-    duties = machine_checks.duties(candidate(wanted, host, look), wanted.needs)
+    duties = machine_checks.duties(candidate(wanted, host, observation), wanted.needs)
     # With --limit, the hosts of the run may not have the configuration of the control planes.
     node_ports = machine_needs.Needs.of(wanted.details.applied, external_etcd=wanted.external_etcd).node_ports
     return firewalls.needed(duties._replace(node_ports=node_ports, metrics=bool(wanted.needs.exposes_metrics)))
 
 
-def _of_balancer(wanted: Wanted, seen: Seen, host: str) -> dict[str, int]:
+def _balancer_needs(wanted: Wanted, observations: Seen, host: str) -> dict[str, int]:
     if host not in wanted.load_balancers:
         return {}
-    port, peers = balancer_port(wanted, host), vrrp_peers(wanted, seen, host)
+    port, peers = balancer_port(wanted, host), vrrp_peers(wanted, observations, host)
     return firewalls.needed(firewalls.Duties(balancer_port=port, vrrp=bool(peers)))
 
 
-def _request(wanted: Wanted, seen: Seen, host: str, look: Observation) -> Request:
-    own, of_balancer = _of_kubelet(wanted, host, look), _of_balancer(wanted, seen, host)
-    interfaces = (look.machine.get("interface"), look.virtual_ip.get("interface"))
+def _request(wanted: Wanted, observations: Seen, host: str, observation: Observation) -> Request:
+    node_needs, balancer_needs = _node_needs(wanted, host, observation), _balancer_needs(wanted, observations, host)
+    interfaces = (observation.machine.get("interface"), observation.virtual_ip.get("interface"))
     return Request(
-        ports=[one for one in own if "/" in one],
-        protocols=[number for name, number in firewalls.PROTOCOLS.items() if name in own],
-        subnets=[str(subnet) for subnet in (*wanted.pods, *wanted.services)] if POD_TRAFFIC in own else [],
+        ports=[port for port in node_needs if "/" in port],
+        protocols=[number for name, number in firewalls.PROTOCOLS.items() if name in node_needs],
+        subnets=[str(subnet) for subnet in (*wanted.pods, *wanted.services)] if POD_TRAFFIC in node_needs else [],
         # In a tunnel, a node sends from an address of the pod subnet.
-        pod_interface=POD_INTERFACE if POD_TRAFFIC in own and wanted.needs.network == pod_network.BRIDGE else "",
-        load_balancer_port=balancer_port(wanted, host) if of_balancer else 0,
-        vrrp_peers=vrrp_peers(wanted, seen, host) if VRRP in of_balancer else [],
+        pod_interface=POD_INTERFACE if POD_TRAFFIC in node_needs and wanted.needs.network == pod_network.BRIDGE else "",
+        load_balancer_port=balancer_port(wanted, host) if balancer_needs else 0,
+        vrrp_peers=vrrp_peers(wanted, observations, host) if VRRP in balancer_needs else [],
         interfaces=list(dict.fromkeys(filter(None, interfaces))),
-        address=look.address,
+        address=observation.address,
     )
 
 
-def is_new_balancer(look: Observation) -> bool:
-    return look.preparation is None and not look.back_ends
+def is_new_balancer(observation: Observation) -> bool:
+    return observation.preparation is None and not observation.back_ends
 
 
-def options(wanted: Wanted, seen: Seen, host: str, request: Request, *, is_new: bool) -> dict[str, Any]:
-    """The options of the module ``host_firewall``. It fails for what the plan would refuse without the new rules."""
-    look = seen[host]
+def options(wanted: Wanted, observations: Seen, host: str, request: Request, *, is_new: bool) -> dict[str, Any]:
+    """Return the options of ``host_firewall``. The module fails for what the plan would refuse without new rules."""
+    observation = observations[host]
     needed: dict[str, int] = {}
-    if look and firewalls.is_certain(look.machine, look.address) and not wanted.needs.ignores(firewalls.CODE):
-        needed |= _of_kubelet(wanted, host, look) if is_new else {}
-        needed |= _of_balancer(wanted, seen, host) if is_new_balancer(look) else {}
-    return {**asdict(request), "required": firewalls.errors(needed, look.machine if look else {})}
+    if (
+        observation
+        and firewalls.is_certain(observation.machine, observation.address)
+        and not wanted.needs.ignores(firewalls.CODE)
+    ):
+        if is_new:
+            needed |= _node_needs(wanted, host, observation)
+        if is_new_balancer(observation):
+            needed |= _balancer_needs(wanted, observations, host)
+    return {**asdict(request), "required": firewalls.errors(needed, observation.machine if observation else {})}
 
 
 def not_waiting(
-    wanted: Wanted, seen: Seen, opened: Collection[str], nodes: Mapping[str, Observation]
+    wanted: Wanted, observations: Seen, opened: Collection[str], nodes: Mapping[str, Observation]
 ) -> dict[str, Observation]:
-    """The nodes, except those that cannot reach the endpoint before this run opens the firewall of its host."""
-    servers = (seen[host] for host in opened if host in wanted.load_balancers | wanted.control_plane)
-    addresses = {address for look in servers if look for address in look.machine.get("addresses", ())}
+    """Return the nodes, except those that cannot reach the endpoint until this run opens its host's firewall."""
+    servers = (observations[host] for host in opened if host in wanted.load_balancers | wanted.control_plane)
+    addresses = {
+        address for observation in servers if observation for address in observation.machine.get("addresses", ())
+    }
     return {
-        host: look
-        for host, look in nodes.items()
-        if not (look.endpoint_error and addresses & {*look.endpoint_addresses})
+        host: observation
+        for host, observation in nodes.items()
+        if not (observation.endpoint_error and addresses & {*observation.endpoint_addresses})
     }
 
 
 def lines(requests: Mapping[str, Request]) -> list[str]:
-    """For the printed plan."""
-    found = {}
+    """Return the lines for the printed plan."""
+    opened_by_host = {}
     for host, request in requests.items():
-        protocols = [*(f"protocol {number}" for number in request.protocols), *([VRRP] if request.vrrp_peers else [])]
-        found[host] = ", ".join(dict.fromkeys([*request.all_ports, *protocols, *request.subnets]))
-    return [f"  Firewall of {hosts}: the run opens {opened}" for hosts, opened in grouped(found)]
+        protocols = [f"protocol {number}" for number in request.protocols]
+        if request.vrrp_peers:
+            protocols.append(VRRP)
+        opened_by_host[host] = ", ".join(dict.fromkeys([*request.all_ports, *protocols, *request.subnets]))
+    return [f"  Firewall of {hosts}: the run opens {opened}" for hosts, opened in grouped(opened_by_host)]

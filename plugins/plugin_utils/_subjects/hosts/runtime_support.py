@@ -34,14 +34,14 @@ def has_ended(release: str, today: datetime.date) -> bool:
     return today > next(days, today)
 
 
-def warnings(wanted: Wanted, seen: Mapping[str, Observation | None], today: datetime.date) -> Iterator[Problem]:
+def warnings(wanted: Wanted, observations: Mapping[str, Observation | None], today: datetime.date) -> Iterator[Problem]:
     """Judge the release that each host has, or else the one that the inventory gives to it."""
     if wanted.needs.ignores(CODE) or wanted.version.minor < _FIRST_KUBERNETES_FOR_CONTAINERD_2:
         return
     ended: dict[str, list[str]] = {}
     for host in sorted(wanted.scope & (wanted.control_plane | wanted.workers | wanted.etcd)):
-        runtime, look = wanted.runtime_of(host), seen.get(host)
-        installed = look.release_of(runtime) if look else ""
+        runtime, observation = wanted.runtime_of(host), observations.get(host)
+        installed = observation.release_of(runtime) if observation else ""
         release = runtime.version if runtime.differs(installed) else installed
         if runtime.name == CONTAINERD and release and has_ended(release, today):
             ended.setdefault(release, []).append(host)

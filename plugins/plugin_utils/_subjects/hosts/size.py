@@ -17,7 +17,7 @@ MOST_HOSTS = 1000
 
 
 def check(inventory: Inventory) -> list[Problem]:
-    """Too many hosts. It reads the variables of one host, so that the error comes at once."""
+    """Refuse an inventory with too many hosts. This reads the variables of one host, so the error comes at once."""
     count = len(frozenset().union(*inventory.groups.values()))
     if count <= MOST_HOSTS or not inventory.scope:
         return []

@@ -17,16 +17,16 @@ from ..._state.observation import Observation
 
 
 def differences(wanted: Wanted, cluster: Observation) -> Iterator[Difference]:
-    named = settings.of_variable(wanted.coredns)
+    configured = settings.of_variable(wanted.coredns)
     present, original = cluster.coredns.get("present", {}), cluster.coredns.get("original", {})
-    for name in sorted({*settings.differing(named, present), *(named.keys() ^ original.keys())}):
+    for name in sorted({*settings.differing(configured, present), *(configured.keys() ^ original.keys())}):
         before = settings.shown(name, present.get(name)) if present else "kubeadm's default"
-        if name not in named:
+        if name not in configured:
             after = f"{original[name]}, as before"
         elif name.startswith(settings.ZONES):
             after = "that of the inventory"
         else:
-            after = named[name]
+            after = configured[name]
         yield Difference(f"CoreDNS {name}", before, after)
     if cluster.coredns.get("unfinished"):
         yield Difference("CoreDNS pods", "an unfinished rollout", "a finished one")
@@ -36,7 +36,7 @@ def lines(wanted: Wanted, cluster: Observation) -> list[str]:
     """Return what a run of site.yml changes."""
     if postponed(wanted, cluster):
         return []
-    return [f"{found.setting}: {found.found} → {found.wanted}" for found in differences(wanted, cluster)]
+    return [f"{setting}: {before} → {after}" for setting, before, after in differences(wanted, cluster)]
 
 
 def postponed(wanted: Wanted, cluster: Observation) -> list[Problem]:

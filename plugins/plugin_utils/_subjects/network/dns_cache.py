@@ -23,16 +23,16 @@ from ..control_plane import settings
 def conflicts(step: Step, wanted: Wanted, cluster: Observation) -> Iterator[Finding]:
     state = cluster.releases.get("add_ons", {}).get(step.release.key, {})
     if step.action == UNINSTALL:
-        asked = {*(_field(cluster, "kubelet", "clusterDNS") or ())} & {*CACHE_ADDRESSES.values()}
-        if asked and state.get("is_own_cache"):
+        cache_addresses = {*(_field(cluster, "kubelet", "clusterDNS") or ())} & {*CACHE_ADDRESSES.values()}
+        if cache_addresses and state.get("is_own_cache"):
             action = "First set it to the address of the Service kube-dns, run site.yml, and replace the pods."
-            yield _error("kubelet clusterDNS", min(asked), "an address that works without the cache", action)
+            yield _error("kubelet clusterDNS", min(cache_addresses), "an address that works without the cache", action)
     elif step.release.preset == DNS_CACHE:
         for name in state.get("caches", ()):
             action = f"Keep it without {VARIABLE}. Two caches would remove each other's network interface."
             yield _error(f"DaemonSet kube-system/{name}", "another DNS cache", "none", action)
-        is_named = "mode" in wanted.details.applied["cluster_kube_proxy_configuration"]
-        if _field(cluster, "kube_proxy", "mode") == "ipvs" and not is_named:
+        has_mode = "mode" in wanted.details.applied["cluster_kube_proxy_configuration"]
+        if _field(cluster, "kube_proxy", "mode") == "ipvs" and not has_mode:
             action = "Add it. The addresses of the cache depend on it."
             yield _error("cluster_kube_proxy_configuration", "no mode", "mode: ipvs, as in the cluster", action)
 

@@ -52,17 +52,17 @@ class Move:
         return sorted({*self.nodes.values(), *self.config_maps.values()} - {_NONE})
 
     def kept(self, host: str) -> dict[str, list[Any]]:
-        """What a load balancer still serves until the move ends."""
+        """Return the ports and addresses that a load balancer still serves until the move ends."""
         return self.former.get(host, {}) if self.runs else {}
 
     def groups(self, host: str) -> dict[str, bool]:
-        found = {
+        memberships = {
             "plan_node_endpoint": host in self.nodes,
             "plan_cluster_endpoint": bool(self.config_maps),
             "plan_former_endpoint": host in self.former,
             "plan_former_proxy": host in self.proxies,
         }
-        return found if self.runs else {}
+        return memberships if self.runs else {}
 
     def lines(self, endpoint: str) -> list[str]:
         if not self.runs:
@@ -76,45 +76,60 @@ class Move:
         }
         return [
             f"Endpoint to change, one host at a time: {some(self.servers) or _NONE} → {endpoint}",
-            *(f"  {what}: {some(places)}" for what, places in steps.items() if places),
+            *(f"  {step}: {some(places)}" for step, places in steps.items() if places),
         ]
 
 
-def decide(wanted: Wanted, seen: Mapping[str, Observation | None], joined: Iterable[str], source: Observation) -> Move:
+def decide(
+    wanted: Wanted, observations: Mapping[str, Observation | None], joined: Iterable[str], source: Observation
+) -> Move:
     """Find the other endpoints on the existing nodes of this run, and in the cluster that ``source`` shows."""
-    made, name = Move(), split_endpoint(wanted.endpoint)[0]
-    looks = {host: look for host in sorted(joined) if (look := seen[host])}
-    for host, look in looks.items():
-        servers = look.endpoint_use.get("servers", {})
-        for path in endpoint_use.targets(servers, wanted.endpoint, look.control_plane.get("server", "")):
-            made.nodes[host] = servers[path].removeprefix("https://")
-    maps = {key.partition("/")[2]: server.removeprefix("https://") for key, server in source.servers.items()}
-    if configuration := source.settings.get("cluster"):
-        maps[_KUBEADM_CONFIG] = published_endpoint.recorded(configuration) or _NONE
-    made.config_maps = {key: endpoint for key, endpoint in maps.items() if endpoint != wanted.endpoint}
-    certified = {host: look.control_plane["names"] for host, look in looks.items() if look.control_plane}
-    made.uncertified = [host for host, names in certified.items() if not _covers(names, name)]
+    move, name = Move(), split_endpoint(wanted.endpoint)[0]
+    for host in sorted(set(joined)):
+        node = observations[host]
+        if not node:
+            continue
+        servers = node.endpoint_use.get("servers", {})
+        for path in endpoint_use.targets(servers, wanted.endpoint, node.control_plane.get("server", "")):
+            move.nodes[host] = servers[path].removeprefix("https://")
+        if node.control_plane and not _covers(node.control_plane["names"], name):
+            move.uncertified.append(host)
+        if node.endpoint_use.get("proxy") and not wanted.local_proxy:
+            move.proxies.append(host)
+    move.config_maps = _stale_config_maps(wanted, source)
     for host in sorted(wanted.load_balancers & wanted.scope):
-        balancer = seen.get(host)
-        served, virtual = balancer.endpoint_use if balancer else {}, wanted.virtual_ip
-        ports = [port for port in served.get("ports", ()) if port != open_firewalls.balancer_port(wanted, host)]
-        addresses = [one for one in served.get("addresses", ()) if virtual and one.split("/")[0] != virtual.address]
-        made.former |= {host: {"ports": ports, "addresses": addresses}} if ports or addresses else {}
-    made.proxies = [host for host, look in looks.items() if look.endpoint_use.get("proxy") and not wanted.local_proxy]
-    is_left = bool(made.nodes or made.config_maps or made.former or made.proxies)
-    made.runs = is_left and wanted.details.confirmed_endpoint == wanted.endpoint
-    return made
+        if former := _former_endpoint(wanted, host, observations.get(host)):
+            move.former[host] = former
+    has_work = bool(move.nodes or move.config_maps or move.former or move.proxies)
+    move.runs = has_work and wanted.details.confirmed_endpoint == wanted.endpoint
+    return move
+
+
+def _stale_config_maps(wanted: Wanted, source: Observation) -> dict[str, str]:
+    """Return the endpoint in each ConfigMap that does not have the one of the inventory."""
+    endpoints = {key.partition("/")[2]: server.removeprefix("https://") for key, server in source.servers.items()}
+    if configuration := source.settings.get("cluster"):
+        endpoints[_KUBEADM_CONFIG] = published_endpoint.recorded(configuration) or _NONE
+    return {name: endpoint for name, endpoint in endpoints.items() if endpoint != wanted.endpoint}
+
+
+def _former_endpoint(wanted: Wanted, host: str, balancer: Observation | None) -> dict[str, list[Any]]:
+    """Return the ports and addresses that a load balancer serves, and that the inventory no longer has."""
+    served, virtual = balancer.endpoint_use if balancer else {}, wanted.virtual_ip
+    ports = [port for port in served.get("ports", ()) if port != open_firewalls.balancer_port(wanted, host)]
+    addresses = [cidr for cidr in served.get("addresses", ()) if virtual and cidr.split("/")[0] != virtual.address]
+    return {"ports": ports, "addresses": addresses} if ports or addresses else {}
 
 
 def _covers(names: Iterable[str], name: str) -> bool:
-    """Whether a certificate with these names is valid for this one."""
+    """Return whether a certificate with these names is valid for this one."""
     forms = [name] if is_address(name) else [name, f"*.{name.partition('.')[2]}"]
     return len(missing_names({"apiServer": {"certSANs": forms}}, names)) < len(forms)
 
 
-def with_name(made: Move, endpoint: str, applied: Mapping[str, Mapping[str, Any]]) -> Mapping[str, Mapping[str, Any]]:
-    """``Inventory.applied``, so that the certificates get the endpoint's name like any other one."""
-    if not (made.runs and made.uncertified):
+def with_name(move: Move, endpoint: str, applied: Mapping[str, Mapping[str, Any]]) -> Mapping[str, Mapping[str, Any]]:
+    """Return ``Inventory.applied`` with the endpoint's name in certSANs, so that the certificates get it."""
+    if not (move.runs and move.uncertified):
         return applied
     cluster = applied["cluster_configuration"]
     names = [*(find(cluster, "apiServer.certSANs") or ()), split_endpoint(endpoint)[0]]
@@ -122,71 +137,95 @@ def with_name(made: Move, endpoint: str, applied: Mapping[str, Mapping[str, Any]
     return {**applied, "cluster_configuration": {**cluster, "apiServer": server}}
 
 
-def unconfirmed(made: Move, wanted: Wanted, joining: Iterable[str]) -> Iterator[Problem]:
-    """Why the run cannot work without the move. Otherwise, another endpoint is only a warning of the health checks."""
-    given, names = wanted.details.confirmed_endpoint, wanted.details.applied["cluster_configuration"]
-    is_named = _covers(find(names, "apiServer.certSANs") or (), split_endpoint(wanted.endpoint)[0])
-    planes = sorted(wanted.control_plane & {*joining})
-    if made.runs or not (made.nodes or made.config_maps):
+def unconfirmed(move: Move, wanted: Wanted, joining: Iterable[str]) -> Iterator[Problem]:
+    """Ask for the confirmation if the run cannot work without the move.
+
+    Otherwise, another endpoint is only a warning of the health checks.
+    """
+    confirmed, configuration = wanted.details.confirmed_endpoint, wanted.details.applied["cluster_configuration"]
+    is_named = _covers(find(configuration, "apiServer.certSANs") or (), split_endpoint(wanted.endpoint)[0])
+    joining_control_planes = sorted(wanted.control_plane & {*joining})
+    if move.runs or not (move.nodes or move.config_maps):
         return
-    if made.uncertified and not is_named:
-        reason = f"The certificates of {some(made.uncertified)} do not have the new name."
-    elif made.former and made.servers:
-        reason = f"{some(sorted(made.former))} would stop serving the present one."
-    elif planes and made.config_maps.get(_KUBEADM_CONFIG) == _NONE:
-        reason = f"{some(planes)} cannot join a cluster without an endpoint."
-    elif given:
-        reason = f"{CONFIRM} is {given}."
+    if move.uncertified and not is_named:
+        reason = f"The certificates of {some(move.uncertified)} do not have the new name."
+    elif move.former and move.servers:
+        reason = f"{some(sorted(move.former))} would stop serving the present one."
+    elif joining_control_planes and move.config_maps.get(_KUBEADM_CONFIG) == _NONE:
+        reason = f"{some(joining_control_planes)} cannot join a cluster without an endpoint."
+    elif confirmed:
+        reason = f"{CONFIRM} is {confirmed}."
     else:
         return
-    expected = f"{some(made.servers) or _NONE}, as in the running cluster, or a confirmation"
+    expected = f"{some(move.servers) or _NONE}, as in the running cluster, or a confirmation"
     action = f"{reason} To change the cluster's endpoint, add -e {CONFIRM}={wanted.endpoint}."
     yield Problem(CLUSTER, "cluster_control_plane_endpoint", wanted.endpoint, expected, action, "Confirmation")
 
 
 def left_out(
-    made: Move, wanted: Wanted, absent: Iterable[str], source: Observation
+    move: Move, wanted: Wanted, absent: Iterable[str], source: Observation
 ) -> tuple[list[Problem], list[Problem]]:
-    """Errors and warnings for the nodes with these names, and for load balancers, that the run does not change."""
-    if not (made.runs and (made.config_maps or made.former or made.proxies)):
+    """Return errors and warnings for the nodes with these names, and for load balancers, that the run leaves out."""
+    if not (move.runs and (move.config_maps or move.former or move.proxies)):
         return [], []
     down = [name for name in absent if not source.nodes[name]["ready"]]
     running = sorted({*absent} - {*down} | wanted.load_balancers - wanted.scope)
 
     def problems(names: list[str], action: str) -> list[Problem]:
-        found = f"{some(names)} left out"
-        return [Problem(CLUSTER, SUBJECT, found, "all hosts", action, "HostLeftOut")] * bool(names)
+        if not names:
+            return []
+        return [Problem(CLUSTER, SUBJECT, f"{some(names)} left out", "all hosts", action, "HostLeftOut")]
 
     action = (
         "Run without --limit, with all nodes in the inventory. kube-proxy moves on all nodes. "
         "If a node has just died, wait until the cluster shows it as not Ready."
     )
-    later = "They are not Ready, and their kubelets keep the former endpoint. When they are back, run again with them."
+    action_for_down = (
+        "They are not Ready, and their kubelets keep the former endpoint. When they are back, run again with them."
+    )
     if wanted.local_proxy:  # all pods of kube-proxy have the same ConfigMap
-        later += " Until then, they lack the proxy, so Services do not work there. Cordon them before they start."
-    return problems(running, action), problems(down, later)
+        action_for_down += (
+            " Until then, they lack the proxy, so Services do not work there. Cordon them before they start."
+        )
+    return problems(running, action), problems(down, action_for_down)
 
 
-def interruptions(made: Move, wanted: Wanted, seen: Mapping[str, Observation | None]) -> Iterator[Problem]:
-    """Changes that the run cannot make while the former endpoint keeps working."""
-    found = [
-        f"another port behind the firewall of {host}"
-        for host, former in made.former.items()
-        if host in wanted.details.open_firewalls
-        and any(server.endswith(f":{port}") for server in made.servers for port in former["ports"])
-    ]
-    if wanted.virtual_ip and wanted.virtual_ip.in_pods:
-        looks = (look for host in wanted.control_plane if (look := seen.get(host)))
-        others = {one for look in looks for one in look.endpoint_use.get("addresses", ())} - {wanted.virtual_ip.address}
-        used = {server.rpartition(":")[0].strip("[]") for server in made.servers}
-        found += [f"kube-vip at {one}" for one in sorted(others) if one in used or not all(map(is_address, used))]
-    found = found if made.runs else []
-    served = {one for look in seen.values() if look for one in look.endpoint_use.get("proxy", ())}
+def interruptions(move: Move, wanted: Wanted, observations: Mapping[str, Observation | None]) -> Iterator[Problem]:
+    """Find the changes that the run cannot make while the former endpoint keeps working."""
+    obstacles = []
+    if move.runs:
+        obstacles += _ports_behind_firewalls(move, wanted)
+        obstacles += _former_kube_vip_addresses(move, wanted, observations)
+    proxy_endpoints: set[str] = set()
+    for observation in filter(None, observations.values()):
+        proxy_endpoints.update(observation.endpoint_use.get("proxy", ()))
     if wanted.local_proxy:  # a run configures the proxies also without a confirmation
-        found += [f"proxies at {one}" for one in made.servers if one in served]
-    elif wanted.endpoint in served:  # a run would remove them
+        obstacles += [f"proxies at {server}" for server in move.servers if server in proxy_endpoints]
+    elif wanted.endpoint in proxy_endpoints:  # a run would remove them
         expected, action = f"local, because the proxies serve {wanted.endpoint}", "Set it, or choose another endpoint."
         yield Problem(CLUSTER, "cluster_load_balancer", "nothing", expected, action, "ConflictingVariables")
     action = "Use two runs: first move to the address of a control plane, and then to this endpoint."
-    for what in found:
-        yield Problem(CLUSTER, SUBJECT, what, "a former endpoint that keeps working", action, "FixedSetting")
+    for obstacle in obstacles:
+        yield Problem(CLUSTER, SUBJECT, obstacle, "a former endpoint that keeps working", action, "FixedSetting")
+
+
+def _ports_behind_firewalls(move: Move, wanted: Wanted) -> list[str]:
+    obstacles = []
+    for host, former in move.former.items():
+        suffixes = tuple(f":{port}" for port in former["ports"])
+        if host in wanted.details.open_firewalls and any(server.endswith(suffixes) for server in move.servers):
+            obstacles.append(f"another port behind the firewall of {host}")
+    return obstacles
+
+
+def _former_kube_vip_addresses(move: Move, wanted: Wanted, observations: Mapping[str, Observation | None]) -> list[str]:
+    if not wanted.virtual_ip or not wanted.virtual_ip.in_pods:
+        return []
+    former: set[str] = set()
+    for host in wanted.control_plane:
+        if observation := observations.get(host):
+            former.update(observation.endpoint_use.get("addresses", ()))
+    former.discard(wanted.virtual_ip.address)
+    used = {server.rpartition(":")[0].strip("[]") for server in move.servers}
+    # A DNS name may stand for any of these addresses.
+    return [f"kube-vip at {address}" for address in sorted(former) if address in used or not all(map(is_address, used))]

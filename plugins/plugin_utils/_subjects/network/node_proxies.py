@@ -27,23 +27,27 @@ class Decision:
 
 
 def decide(nodes: Mapping[str, Observation], unprepared: Collection[str], servers: Collection[str]) -> Decision:
-    """A proxy that has learned the control planes from the API needs nothing.
+    """Choose the nodes whose proxy the run configures. One that has learned the servers from the API needs nothing.
 
     Args:
-        nodes: those in the run.
+        nodes: the observations of the nodes in the run.
         unprepared: the hosts that have changed since a run prepared them.
         servers: the addresses of the control planes that the cluster has, or gets in this run.
     """
-    hosts = (host for host, look in nodes.items() if host in unprepared or not {*servers} <= {*look.proxy_servers})
+    hosts = (
+        host
+        for host, observation in nodes.items()
+        if host in unprepared or not {*servers} <= {*observation.proxy_servers}
+    )
     return Decision(tuple(sorted({*servers})), frozenset(hosts))
 
 
 def port_in_use(wanted: Wanted, nodes: Mapping[str, Observation]) -> list[Problem]:
-    """Nodes without a proxy, on which another program listens on its port."""
+    """Find the nodes without a proxy on which another program listens on the proxy's port."""
     port = split_endpoint(wanted.endpoint)[1]
     action = f"Stop this program (ss -tlnp shows it), or set another port in {ENDPOINT}."
     return [
-        Problem(host, f"port {port}", "in use", f"free for {PROXY}.service", action, f"Port-{port}")
-        for host, look in sorted(nodes.items())
-        if host in wanted.scope and not look.proxy_servers and port in look.machine.get("listening", ())
+        Problem(host, f"port {port}", "a port in use", f"a free one for {PROXY}.service", action, f"Port-{port}")
+        for host, observation in sorted(nodes.items())
+        if host in wanted.scope and not observation.proxy_servers and port in observation.machine.get("listening", ())
     ]

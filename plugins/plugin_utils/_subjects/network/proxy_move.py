@@ -26,7 +26,7 @@ IPTABLES, IPVS, NFTABLES = "iptables", "ipvs", "nftables"
 
 @dataclass(frozen=True)
 class Move:
-    """What a run does.
+    """The plan for a change of kube-proxy's mode.
 
     Attributes:
         configuration: the new one; empty if the run only continues.
@@ -48,17 +48,19 @@ class Move:
         return [title, *(f"  {note}" for note in self.notes)]
 
     def warnings(self) -> Iterator[Problem]:
-        for names, action in (
-            (() if self.configuration else self.hosts, "This run continues it."),
-            (self.left, "Run site.yml with these nodes when they are Ready. They can have either mode until then."),
-        ):
-            if names:
-                found, expected = f"a change that has not reached {some(names)}", f"{self.mode} on all nodes"
-                yield Problem(CLUSTER, "mode of kube-proxy", found, expected, action, "ProxyMode")
+        if self.hosts and not self.configuration:
+            yield self._unfinished(self.hosts, "This run continues it.")
+        if self.left:
+            action = "Run site.yml with these nodes when they are Ready. They can have either mode until then."
+            yield self._unfinished(self.left, action)
+
+    def _unfinished(self, nodes: tuple[str, ...], action: str) -> Problem:
+        found, expected = f"a change that has not reached {some(nodes)}", f"{self.mode} on all nodes"
+        return Problem(CLUSTER, "mode of kube-proxy", found, expected, action, "ProxyMode")
 
 
 def decide(wanted: str, version: Version, cluster: Observation, nodes: Mapping[str, Observation]) -> Move:
-    """``wanted`` is the new configuration, if there is one. ``nodes`` are those on which this run can work."""
+    """Plan the change. ``wanted`` is the new configuration, if any. This run can work on ``nodes``."""
     present = cluster.settings.get("kube_proxy", "")
     old, new = mode_of(present), mode_of(wanted or present)
     waiting = cluster.nodes.keys() & cluster.settings.get("proxy_waiting", ())
@@ -68,8 +70,8 @@ def decide(wanted: str, version: Version, cluster: Observation, nodes: Mapping[s
     configuration = wanted if wanted and load(wanted) != load(present) else ""
     names = {*cluster.nodes} if configuration else waiting
     ready = {name for name in names if cluster.nodes[name]["ready"]}
-    hosts = sorted(host for host, look in nodes.items() if look.node_name in ready)
-    networks = " ".join(name for look in nodes.values() for name in look.machine.get("cni", ()))
+    hosts = sorted(host for host, observation in nodes.items() if observation.node_name in ready)
+    networks = " ".join(name for observation in nodes.values() for name in observation.machine.get("cni", ()))
     notes = [*_notes(old, new, load(wanted), version)] if old != new else []
     if old != new and "calico" in networks:
         notes += _calico_notes(old, new, cluster.network.get("release", ""))
@@ -117,7 +119,7 @@ def _calico_data_plane(needed: str, release: str) -> str:
 
 
 def new_calico(wanted: Wanted, variables: Mapping[str, Any]) -> Iterator[Problem]:
-    """The warning for a new cluster whose Calico may not use the data plane that fits kube-proxy's mode."""
+    """Warn if the Calico of a new cluster may not use the data plane that fits kube-proxy's mode."""
     mode = wanted.details.applied["cluster_kube_proxy_configuration"].get("mode")
     if wanted.network != pod_network.CALICO or mode != NFTABLES or wanted.skips("addon/kube-proxy"):
         return
@@ -129,18 +131,17 @@ def new_calico(wanted: Wanted, variables: Mapping[str, Any]) -> Iterator[Problem
 
 
 def unmet(configuration: Mapping[str, Any], version: Version, nodes: Mapping[str, Observation]) -> Iterator[Problem]:
-    """Why kube-proxy would not start with this configuration."""
+    """Yield the reasons why kube-proxy would not start with this configuration."""
     if configuration.get("mode") != NFTABLES:
         return
     if version.minor < 31 and not find(configuration, "featureGates.NFTablesProxyMode"):
         subject, found = "cluster_kube_proxy_configuration.mode", f"nftables with Kubernetes {version}"
         action = "Upgrade first, or set featureGates.NFTablesProxyMode in this variable."
         yield Problem(CLUSTER, subject, found, "1.31 or later", action, "ProxyMode")
-    for host, look in sorted(nodes.items()):
-        release = look.machine.get("kernel", "")
-        if [] < [int(part) for part in re.findall(r"\d+", release)[:2]] < [5, 13]:
-            expected, action = (
-                "5.13 or later for kube-proxy's mode nftables",
-                "Install another kernel, or use iptables.",
-            )
+    for host, observation in sorted(nodes.items()):
+        release = observation.machine.get("kernel", "")
+        kernel = [int(part) for part in re.findall(r"\d+", release)[:2]]
+        if kernel and kernel < [5, 13]:
+            expected = "5.13 or later for kube-proxy's mode nftables"
+            action = "Install another kernel, or use iptables."
             yield Problem(host, "kernel", release, expected, action, "ProxyMode")

@@ -44,18 +44,18 @@ def paused_cilium(release: Release) -> Release:
 
 
 def numbers(release: str) -> tuple[int, ...]:
-    """Return nothing for a tag that is no version."""
+    """Return the three numbers of a version, or an empty tuple for a tag that is no version."""
     match = re.match(r"v?(\d+)\.(\d+)\.(\d+)", release)
     return tuple(map(int, match.groups())) if match else ()
 
 
 def replaces_calico(running: str, wanted: str, *, is_default: bool) -> bool:
-    """The default release never replaces a newer one."""
+    """Return whether the run installs the wanted release. The default release never replaces a newer one."""
     return numbers(running) < numbers(wanted) if is_default else running != wanted
 
 
 def cilium_for(release: Release, installed: str, kubernetes: Version) -> Release:
-    """The preset keeps its installed version as long as that supports Kubernetes."""
+    """Return the release to install. The preset keeps its installed version while that supports Kubernetes."""
     if not release.follows:
         return release
     minor = numbers(installed)[:2]

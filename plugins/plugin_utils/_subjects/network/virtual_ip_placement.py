@@ -32,36 +32,38 @@ class Placement:
     warnings: list[Problem] = field(default_factory=list)
 
 
-def place(wanted: Wanted, seen: Mapping[str, Observation | None]) -> Placement:
+def place(wanted: Wanted, observations: Mapping[str, Observation | None]) -> Placement:
     """Check the hosts that can have the address, with the results of ``virtual_ip_probe.look``."""
-    placed = Placement()
+    placement = Placement()
     virtual = wanted.virtual_ip
     if virtual is None or not wanted.virtual_ip_hosts & wanted.scope:
-        return placed
-    looks = {host: look for host, look in seen.items() if look}
-    probes = {host: looks[host].virtual_ip for host in wanted.virtual_ip_hosts & looks.keys() if looks[host].virtual_ip}
+        return placement
+    reachable = {host: observation for host, observation in observations.items() if observation}
+    candidates = wanted.virtual_ip_hosts & reachable.keys()
+    probes = {host: reachable[host].virtual_ip for host in candidates if reachable[host].virtual_ip}
     # For hosts that do not answer: their address in the inventory, or in keepalived.conf of the other hosts.
-    known = {host: address for shown in probes.values() for host, address in shown["peers"].items()}
-    known.update(wanted.addresses)
+    known_addresses = {host: address for probe in probes.values() for host, address in probe["peers"].items()}
+    known_addresses.update(wanted.addresses)
     for host in sorted(wanted.virtual_ip_hosts):
         if host in probes:
-            shown = probes[host]
-            if shown["address"]:
+            probe = probes[host]
+            if probe["address"]:
                 # The certificate of an API server is valid for the address that it advertises.
-                own = looks[host].address if virtual.in_pods else shown["address"]
-                placed.hosts[host] = {"interface": shown["interface"], "address": own}
+                host_address = reachable[host].address if virtual.in_pods else probe["address"]
+                placement.hosts[host] = {"interface": probe["interface"], "address": host_address}
             else:
-                placed.refusals.append(_other_subnet(host, virtual.address, shown))
-        elif host in known:
-            placed.hosts[host] = {"interface": "", "address": known[host]}
+                placement.refusals.append(_other_subnet(host, virtual.address, probe))
+        elif host in known_addresses:
+            placement.hosts[host] = {"interface": "", "address": known_addresses[host]}
         else:
-            placed.refusals.append(_no_address(host))
-    placed.refusals += _outside(placed.hosts, probes)
-    placed.refusals += _other_machines(virtual, wanted, looks, probes)
-    placed.refusals += _other_routers(virtual, probes, placed.hosts)
-    placed.refusals += [] if wanted.local_proxy else _other_name(wanted, virtual.address, looks)
+            placement.refusals.append(_no_address(host))
+    placement.refusals += _outside(placement.hosts, probes)
+    placement.refusals += _other_machines(virtual, wanted, reachable, probes)
+    placement.refusals += _other_routers(virtual, probes, placement.hosts)
+    if not wanted.local_proxy:
+        placement.refusals += _other_name(wanted, virtual.address, reachable)
     if len(wanted.virtual_ip_hosts) == 1:
-        placed.warnings.append(
+        placement.warnings.append(
             Problem(
                 host=CLUSTER,
                 subject=f"cluster_virtual_ip {virtual.address}",
@@ -71,18 +73,18 @@ def place(wanted: Wanted, seen: Mapping[str, Observation | None]) -> Placement:
                 code="NoRedundancy",
             )
         )
-    return placed
+    return placement
 
 
-def _other_subnet(host: str, address: str, shown: Mapping[str, Any]) -> Problem:
-    networks = ", ".join(f"{entry['network']} on {entry['device']}" for entry in shown["networks"]) or "none"
+def _other_subnet(host: str, address: str, probe: Mapping[str, Any]) -> Problem:
+    networks = ", ".join(f"{entry['network']} on {entry['device']}" for entry in probe["networks"]) or "none"
     return Problem(
         host=host,
         subject=f"cluster_virtual_ip {address}",
         found=f"networks {networks}",
-        expected=f"a network with this address{' on ' if shown['wanted'] else ''}{shown['wanted']}",
+        expected=f"a network with this address{' on ' if probe['wanted'] else ''}{probe['wanted']}",
         action="Choose an address in the subnet of the hosts"
-        + (", or correct cluster_virtual_ip_interface." if shown["wanted"] else "."),
+        + (", or correct cluster_virtual_ip_interface." if probe["wanted"] else "."),
         code="VirtualIPSubnet",
     )
 
@@ -99,8 +101,8 @@ def _no_address(host: str) -> Problem:
 
 
 def _outside(placed: Mapping[str, Mapping[str, str]], probes: Mapping[str, Mapping[str, Any]]) -> list[Problem]:
-    """Hosts that do not answer, and whose address in the inventory is not in the subnet of the others."""
-    networks = {ipaddress.ip_network(shown["network"]) for shown in probes.values() if shown["network"]}
+    """Find hosts that do not answer, and whose address in the inventory is not in the subnet of the others."""
+    networks = {ipaddress.ip_network(probe["network"]) for probe in probes.values() if probe["network"]}
     return [
         Problem(
             host=host,
@@ -120,77 +122,72 @@ def _outside(placed: Mapping[str, Mapping[str, str]], probes: Mapping[str, Mappi
 def _other_machines(
     virtual: VirtualIp,
     wanted: Wanted,
-    looks: Mapping[str, Observation],
+    observations: Mapping[str, Observation],
     probes: Mapping[str, Mapping[str, Any]],
 ) -> list[Problem]:
-    """Machines that already have the address: other hosts of the inventory, and others in the subnet."""
-    ours = {shown["mac"] for shown in probes.values() if shown["has_address"]}
+    """Find machines that already have the address: other hosts of the inventory, and others in the subnet."""
+    our_macs = {probe["mac"] for probe in probes.values() if probe["has_address"]}
     problems = [
-        taken(host, virtual.address, f"in use on {shown['interface']}, where this collection did not add it")
-        for host, shown in sorted(probes.items())
-        if shown["has_address"] and not shown["configured"]
+        taken(host, virtual.address, f"in use on {probe['interface']}, where this collection did not add it")
+        for host, probe in sorted(probes.items())
+        if probe["has_address"] and not probe["configured"]
     ]
     problems += [
         taken(host, virtual.address, "in use by this host")
-        for host, look in sorted(looks.items())
-        if host not in wanted.virtual_ip_hosts and virtual.address in look.machine.get("addresses", ())
+        for host, observation in sorted(observations.items())
+        if host not in wanted.virtual_ip_hosts and virtual.address in observation.machine.get("addresses", ())
     ]
-    known = {look.machine.get("mac"): host for host, look in looks.items()}
-    others: dict[str, list[str]] = {}
-    for host, shown in sorted(probes.items()):
-        for mac in shown["answered_by"]:
-            if mac not in ours:
-                others.setdefault(mac, []).append(host)
-    if not problems:
-        problems = [
-            taken(
-                CLUSTER,
-                virtual.address,
-                f"in use by MAC address {mac}"
-                + (f" of {known[mac]}" if mac in known else "")
-                + f", seen from {', '.join(hosts)}",
-            )
-            for mac, hosts in sorted(others.items())
-        ]
+    if problems:
+        return problems
+    host_by_mac = {observation.machine.get("mac"): host for host, observation in observations.items()}
+    witnesses_by_mac: dict[str, list[str]] = {}
+    for host, probe in sorted(probes.items()):
+        for mac in probe["answered_by"]:
+            if mac not in our_macs:
+                witnesses_by_mac.setdefault(mac, []).append(host)
+    for mac, hosts in sorted(witnesses_by_mac.items()):
+        owner = f" of {host_by_mac[mac]}" if mac in host_by_mac else ""
+        found = f"in use by MAC address {mac}{owner}, seen from {', '.join(hosts)}"
+        problems.append(taken(CLUSTER, virtual.address, found))
     return problems
 
 
 def _other_routers(
     virtual: VirtualIp, probes: Mapping[str, Mapping[str, Any]], placed: Mapping[str, Mapping[str, str]]
 ) -> list[Problem]:
-    """Other machines that send VRRP packets with this router ID or address."""
-    ours = {entry["address"] for entry in placed.values()}
-    heard: dict[tuple[str, int, bool], list[str]] = {}
-    for host, shown in sorted(probes.items()):
-        for packet in shown["heard"]:
-            about = virtual.address in packet["addresses"]
+    """Find other machines that send VRRP packets with this router ID or address."""
+    our_addresses = {entry["address"] for entry in placed.values()}
+    listeners: dict[tuple[str, int, bool], list[str]] = {}
+    for host, probe in sorted(probes.items()):
+        for packet in probe["heard"]:
+            has_our_address = virtual.address in packet["addresses"]
             # kube-vip does not use VRRP, and has no router ID.
-            same = packet["router_id"] == virtual.router_id and not virtual.in_pods
-            if packet["source"] not in ours and (about or same):
-                heard.setdefault((packet["source"], packet["router_id"], about), []).append(host)
+            has_our_router_id = packet["router_id"] == virtual.router_id and not virtual.in_pods
+            if packet["source"] not in our_addresses and (has_our_address or has_our_router_id):
+                listeners.setdefault((packet["source"], packet["router_id"], has_our_address), []).append(host)
     return [
         Problem(
             host=CLUSTER,
             subject=f"cluster_virtual_router_id {virtual.router_id}",
             found=f"VRRP packets of {source} with router ID {router_id}"
-            + (f" and address {virtual.address}" if about else "")
+            + (f" and address {virtual.address}" if has_our_address else "")
             + f" on {', '.join(hosts)}",
             expected="no other machine with this router ID or address",
             action="Choose another address."
-            if about
+            if has_our_address
             else "Set cluster_virtual_router_id to a number that is not in use in this subnet.",
             code="VRRPConflict",
         )
-        for (source, router_id, about), hosts in sorted(heard.items())
+        for (source, router_id, has_our_address), hosts in sorted(listeners.items())
     ]
 
 
-def _other_name(wanted: Wanted, address: str, looks: Mapping[str, Observation]) -> list[Problem]:
-    """Hosts that resolve the endpoint's name to another address."""
+def _other_name(wanted: Wanted, address: str, observations: Mapping[str, Observation]) -> list[Problem]:
+    """Find hosts that resolve the endpoint's name to another address."""
     resolved = {
-        host: ", ".join(look.endpoint_addresses)
-        for host, look in looks.items()
-        if host in wanted.scope and look.endpoint_addresses and address not in look.endpoint_addresses
+        host: ", ".join(observation.endpoint_addresses)
+        for host, observation in observations.items()
+        if host in wanted.scope and observation.endpoint_addresses and address not in observation.endpoint_addresses
     }
     return [
         Problem(

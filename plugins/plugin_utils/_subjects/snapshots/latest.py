@@ -15,10 +15,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archiv
 
 
 def choose(place: str, paths: Iterable[str], cluster_id: str, name: str, hosts: Sequence[Mapping[str, Any]]) -> Stored:
-    """The newest snapshot of one cluster.
+    """Return the newest snapshot of one cluster.
 
     Args:
-        place: for messages.
+        place: the folder or the bucket, for messages.
         paths: all files there.
         cluster_id: one that the cluster has or had, or empty.
         name: ``cluster_name``, or empty. It counts only if nothing else identifies the cluster.
@@ -27,36 +27,42 @@ def choose(place: str, paths: Iterable[str], cluster_id: str, name: str, hosts: 
     Raises:
         Refusal: there is none, or it is not certain which one is meant.
     """
-    everything = catalog.parse(paths)
+    snapshots = catalog.parse(paths)
     ids = {cluster_id} if cluster_id else {host["cluster_id"] for host in hosts if host["cluster_id"]}
     clusters = {host["cluster"] for host in hosts if host["cluster"] and cluster_id in ("", host["cluster_id"])}
-    found = [one for one in everything if one.cluster in clusters]
-    if not found and (ids or clusters):
-        clusters = {_cluster(one) for one in everything if one.cluster_id in ids}
-        found = [one for one in everything if _cluster(one) in clusters]
-    elif not found:
-        found = [one for one in everything if not name or one.name == archive.in_file_names(name)]
-    if not found:
-        others = some(sorted({f"{one.name} ({one.cluster_id})" for one in everything}))
-        seen = f"only snapshots of {others}" if others else "none"
+    candidates = _snapshots_of_cluster(snapshots, clusters, ids, name)
+    if not candidates:
+        other_clusters = some(sorted({f"{snapshot.name} ({snapshot.cluster_id})" for snapshot in snapshots}))
+        found = f"only snapshots of {other_clusters}" if other_clusters else "none"
         expected = f"a snapshot of the cluster {some(sorted(ids)) or name}".strip()
         action = "Correct the place, or give the path of a snapshot instead of latest."
-        raise Refusal([Problem(CLUSTER, place, seen, expected, action, "SnapshotMissing")])
-    found = [one for one in found if one.line and one.line in {host["line"] for host in hosts}] or found
-    newest = found[-1]
-    began = min(one.since for one in found if one.line == newest.line)
+        raise Refusal([Problem(CLUSTER, place, found, expected, action, "SnapshotMissing")])
+    known_lines = {host["line"] for host in hosts}
+    candidates = [snapshot for snapshot in candidates if snapshot.line and snapshot.line in known_lines] or candidates
+    newest = candidates[-1]
+    began = min(snapshot.since for snapshot in candidates if snapshot.line == newest.line)
     # A line that has ended before this one began is its past. One that went on is another running copy.
     rivals = {
-        (_cluster(one), one.line): one.path
-        for one in found
-        if _cluster(one) != _cluster(newest) or one.line == newest.line or one.taken_at > began
+        (_cluster(snapshot), snapshot.line): snapshot.path
+        for snapshot in candidates
+        if _cluster(snapshot) != _cluster(newest) or snapshot.line == newest.line or snapshot.taken_at > began
     }
     if len(rivals) > 1:
-        seen = f"snapshots of {len(rivals)} clusters or copies of one, the newest being {some([*rivals.values()])}"
+        found = f"snapshots of {len(rivals)} clusters or copies of one, the newest being {some([*rivals.values()])}"
         action = "Give the path of the right one on the controller instead of latest, or move the others away."
-        raise Refusal([Problem(CLUSTER, place, seen, "those of one", action, "SnapshotAmbiguous")])
+        raise Refusal([Problem(CLUSTER, place, found, "those of one", action, "SnapshotAmbiguous")])
     return newest
 
 
-def _cluster(one: Stored) -> str:
-    return one.cluster or one.cluster_id
+def _snapshots_of_cluster(snapshots: Sequence[Stored], clusters: set[str], ids: set[str], name: str) -> list[Stored]:
+    """Identify the cluster by what its backups record, or else by its ID, or else by its name."""
+    if recorded := [snapshot for snapshot in snapshots if snapshot.cluster in clusters]:
+        return recorded
+    if ids or clusters:
+        clusters_with_id = {_cluster(snapshot) for snapshot in snapshots if snapshot.cluster_id in ids}
+        return [snapshot for snapshot in snapshots if _cluster(snapshot) in clusters_with_id]
+    return [snapshot for snapshot in snapshots if not name or snapshot.name == archive.in_file_names(name)]
+
+
+def _cluster(snapshot: Stored) -> str:
+    return snapshot.cluster or snapshot.cluster_id
