@@ -101,24 +101,28 @@ def main() -> None:
         supports_check_mode=True,
     )
     wanted, held, applies = module.params["images"], images.held(), not module.check_mode
-    if any(one["key"] != os.path.basename(one["key"]) or not one["names"] for one in wanted):
+    if any(image["key"] != os.path.basename(image["key"]) or not image["names"] for image in wanted):
         module.fail_json(
-            msg="images: found another form, expected a file name and names [InvalidVariable]. Correct it."
+            msg="images: found an invalid entry, expected a file name and names [InvalidVariable]. Correct it."
         )
     store = images.Images(module, socket_path(module.params["socket"]))
-    new = [one for one in wanted if not one["names"][-1].endswith(f"@{held.get(one['key'])}")]
-    old = sorted(held.keys() - {one["key"] for one in wanted}) if module.params["exclusive"] else []
+    new = [image for image in wanted if not image["names"][-1].endswith(f"@{held.get(image['key'])}")]
+    obsolete_keys = sorted(held.keys() - {image["key"] for image in wanted}) if module.params["exclusive"] else []
     with reported(module):
-        lacking = [one["key"] for one in new if applies and not store.keep(one)]
+        lacking = [image["key"] for image in new if applies and not store.keep(image)]
         changes = [*store.guard()] if wanted else []
         if applies:
-            for key in old:
+            for key in obsolete_keys:
                 store.release(key)
             for change in changes:
                 change.apply()
-            lacking += sorted({*store.restore()} & {one["key"] for one in wanted}) if wanted else []
-    diff = [difference(f"image {one['key']}", "", one["names"][-1]) for one in new if one["key"] not in lacking]
-    diff += [*(difference(f"image {key}", held[key], "") for key in old), *(change.diff() for change in changes)]
+            if wanted:
+                lacking += sorted({*store.restore()} & {image["key"] for image in wanted})
+    diff = [difference(f"image {image['key']}", "", image["names"][-1]) for image in new if image["key"] not in lacking]
+    diff += [
+        *(difference(f"image {key}", held[key], "") for key in obsolete_keys),
+        *(change.diff() for change in changes),
+    ]
     module.exit_json(changed=bool(diff), lacking=lacking, diff=diff)
 
 

@@ -74,7 +74,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, machine, platforms
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state
 
-PATIENCE_SECONDS = 600
+APT_TIMEOUT_SECONDS = 600
 
 
 def install(module: AnsibleModule, names: list[str], folder: str, scratch: str) -> dict[str, Any]:
@@ -82,15 +82,15 @@ def install(module: AnsibleModule, names: list[str], folder: str, scratch: str) 
     options = apt.apart(scratch)
     command = ["apt-get", "install", "--yes", "--no-install-recommends", "--no-remove", *options]
     try:
-        apt.run(module, ["apt-get", "update", *options], PATIENCE_SECONDS)
-        uris = apt.run(module, [*command, "--print-uris", *names], PATIENCE_SECONDS)
+        apt.run(module, ["apt-get", "update", *options], APT_TIMEOUT_SECONDS)
+        uris = apt.run(module, [*command, "--print-uris", *names], APT_TIMEOUT_SECONDS)
         needed = [unquote(name) for name in re.findall(r"^'copy:\S*/([^/']+)'", uris, re.MULTILINE)]
         files = [name for name in needed if not os.path.exists(f"{folder}/{name}")]
         if files and not module.check_mode:
             return {"files": files}
         if not module.check_mode:
-            kept = [f"--option=Dpkg::Options::=--force-conf{one}" for one in ("def", "old")]
-            apt.run(module, [*command, *kept, *names], PATIENCE_SECONDS)
+            keep_configuration = [f"--option=Dpkg::Options::=--force-conf{policy}" for policy in ("def", "old")]
+            apt.run(module, [*command, *keep_configuration, *names], APT_TIMEOUT_SECONDS)
     except ChangeFailed as error:
         raise ChangeFailed(
             f"{', '.join(names)}: found an error of apt, expected packages of the bundle that fit this host "

@@ -59,7 +59,7 @@ Description=Renew the certificates of this Kubernetes control plane that expire 
 [Service]
 Type=oneshot
 ExecStart={installed.PROGRAM}
-TimeoutStartSec={4 * job.TURN_SECONDS}
+TimeoutStartSec={4 * job.LOCK_SECONDS}
 """
 TIMER = f"""{WRITTEN}
 [Unit]
@@ -95,8 +95,9 @@ def main() -> None:
                 changed=bool(service.actions), diff=service.diffs, next_run=time.strftime(expiry.TIME, next_run)
             )
         changes = list(installed.removal(module.run_command))
-        for change in () if module.check_mode else changes:
-            change.apply()
+        if not module.check_mode:
+            for change in changes:
+                change.apply()
     module.exit_json(changed=bool(changes), diff=[change.diff() for change in changes])
 
 

@@ -83,8 +83,9 @@ def main() -> None:
             require_cryptography(module, age.IMPORT_ERROR)
             module.exit_json(**timer.provide(module))
         changes = [*installed.removal(module.run_command)]
-        for change in () if module.check_mode else changes:
-            change.apply()
+        if not module.check_mode:
+            for change in changes:
+                change.apply()
     module.exit_json(changed=bool(changes), diff=[change.diff() for change in changes], snapshot="")
 
 

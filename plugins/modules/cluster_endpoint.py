@@ -60,7 +60,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import lead
 
 
 def expect_leaders(api: kube_api.KubeApi, seconds: int) -> None:
-    """Without the controller manager or the scheduler, a deleted pod of kube-proxy would get no successor."""
+    """Refuse unless the controller manager and the scheduler have leaders.
+
+    Without them, a deleted pod of kube-proxy would get no successor.
+    """
     if not wait.until(lambda: not components.without_leader(api), seconds, pause=1.0):
         refuse(leaders.missing(components.without_leader(api)))
 

@@ -105,13 +105,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
 
-CHANGING = ("mark", "prepare", "stop", "clear", "connect", "finish")
+CHANGING_STEPS = ("mark", "prepare", "stop", "clear", "connect", "finish")
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "step": {"type": "str", "choices": ["look", *CHANGING], "required": True},
+            "step": {"type": "str", "choices": ["look", *CHANGING_STEPS], "required": True},
             "snapshot": {"type": "path"},
             "private_key": {"type": "path", "no_log": False},
             "data_dir": {"type": "path"},
@@ -120,7 +120,7 @@ def main() -> None:
             "etcd_id": {"type": "str"},
             "envelope": {"type": "str", "no_log": True},
         },
-        required_if=[["step", step, ["plan", "host"]] for step in CHANGING],
+        required_if=[["step", step, ["plan", "host"]] for step in CHANGING_STEPS],
         supports_check_mode=True,
     )
     step = module.params["step"]

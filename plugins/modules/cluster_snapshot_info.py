@@ -136,35 +136,35 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import conten
 
 
 def look(options: Mapping[str, Any]) -> dict[str, Any]:
-    """The module's result.
+    """Return the module's result.
 
     Raises:
         Refusal: the file is damaged, or not as expected.
         AgeError: an encrypted file is damaged.
         OSError: it cannot be read.
     """
-    path, lacking, action = options["path"], set(), "Use another snapshot."
-    found: dict[str, Any] = {"path": path, "encrypted": True, "size_bytes": os.path.getsize(path)}
+    path, missing_keys, action = options["path"], set(), "Use another snapshot."
+    result: dict[str, Any] = {"path": path, "encrypted": True, "size_bytes": os.path.getsize(path)}
     if header := format1.read_header(path):
-        found |= {name: header[name] for name in ("cluster_id", "kube_system_uid")}
-        found |= {name: header["etcd"][name] for name in ("sha256", "revision", "keys")}
-        found["header"] = format1.shown(header)
+        result |= {name: header[name] for name in ("cluster_id", "kube_system_uid")}
+        result |= {name: header["etcd"][name] for name in ("sha256", "revision", "keys")}
+        result["header"] = format1.shown(header)
     elif age.is_encrypted(path):
         action = "Format 2 needs the private key. Use kubeadm.ha.open_snapshot in check mode."
     else:
-        found, values = contents.read(path, options["prefix"], options["keys"])
-        found["encrypted"], lacking = False, {*options["keys"]} - {*values}
+        result, values = contents.read(path, options["prefix"], options["keys"])
+        result["encrypted"], missing_keys = False, {*options["keys"]} - {*values}
     problems = [
-        Problem("", f"{path}: {name}", found.get(name) or "none", options[name], action, "ForeignCluster")
+        Problem("", f"{path}: {name}", result.get(name) or "none", options[name], action, "ForeignCluster")
         for name in ("cluster_id", "kube_system_uid")
-        if options[name] not in ("", found.get(name))
+        if options[name] not in ("", result.get(name))
     ]
-    if found.get("revision", 0) < options["least_revision"]:
-        revision, wanted = str(found.get("revision", "none")), f"at least {options['least_revision']}"
+    if result.get("revision", 0) < options["least_revision"]:
+        revision, wanted = str(result.get("revision", "none")), f"at least {options['least_revision']}"
         problems.append(Problem("", f"{path}: revision", revision, wanted, action, "SnapshotIncomplete"))
-    problems += [Problem("", f"{path}: key {key}", "none", "one", action, "SnapshotIncomplete") for key in lacking]
+    problems += [Problem("", f"{path}: key {key}", "none", "one", action, "SnapshotIncomplete") for key in missing_keys]
     refuse(problems)
-    return found
+    return result
 
 
 def main() -> None:

@@ -96,7 +96,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryp
 
 
 def decrypt(options: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """The header of the snapshot, and the files that were written.
+    """Decrypt the snapshot, and return its header and the files that were written.
 
     Raises:
         Refusal: it is a snapshot of another cluster. Also see ``decryption.unpack``.
@@ -131,7 +131,11 @@ def main() -> None:
     with reported(module):
         if module.params["state"] == "requested":
             module.exit_json(changed=False, public_key="" if module.check_mode else sealing.request(decryption.KEY))
-        header, written = ({}, [] if os.path.exists(dest) else [dest]) if module.check_mode else decrypt(module.params)
+        header: dict[str, Any] = {}
+        if module.check_mode:
+            written = [] if os.path.exists(dest) else [dest]
+        else:
+            header, written = decrypt(module.params)
     diff = {"before": "", "after": "".join(f"{path}\n" for path in written)}
     module.exit_json(changed=bool(written), path=dest, header=header, files=written, diff=diff)
 

@@ -79,7 +79,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
 
 
-def act(module: AnsibleModule) -> dict[str, Any]:
+def run_state(module: AnsibleModule) -> dict[str, Any]:
     options = module.params
     if options["state"] == "exported":
         return files.export(options["receivers"])
@@ -104,7 +104,7 @@ def main() -> None:
     if module.params["state"] in ("sealed", "requested") or module.params["receivers"] or module.params["envelope"]:
         require_cryptography(module, age.IMPORT_ERROR)
     with reported(module):
-        result = act(module)
+        result = run_state(module)
     module.exit_json(**{"changed": False, **result})
 
 

@@ -78,8 +78,8 @@ def main() -> None:
             raise Refusal(
                 [Problem(CLUSTER, "drain timeout", f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")]
             )
-        found = census.take(kube_api.local_admin(30), {name for batch in batches for name in batch})
-        findings = [*forecast.Forecast(found, batches, seconds, module.params["operation"]).findings()]
+        workloads = census.take(kube_api.local_admin(30), {name for batch in batches for name in batch})
+        findings = [*forecast.Forecast(workloads, batches, seconds, module.params["operation"]).findings()]
     module.exit_json(changed=False, findings=findings)
 
 

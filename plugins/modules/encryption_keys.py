@@ -134,32 +134,36 @@ _ROUNDS = 3  # a request that began before the change can still store a Secret w
 
 
 def look() -> dict[str, Any]:
-    found: dict[str, Any] = {"node": api_servers.own_name(), "secrets": None, "others": None}
+    observation: dict[str, Any] = {"node": api_servers.own_name(), "secrets": None, "others": None}
     with contextlib.suppress(RequestFailed, OSError, KeyError):  # a new host has no etcd and no API server
-        found["secrets"] = encryption.counts()
+        observation["secrets"] = encryption.counts()
     with contextlib.suppress(RequestFailed, OSError, ValueError):
-        found["others"] = sorted(api_servers.other_api_servers(api_servers.answering_api()))
-    return {**found, "state": asdict(encryption.look()), "self_hosted": self_hosted.found()}
+        observation["others"] = sorted(api_servers.other_api_servers(api_servers.answering_api()))
+    return {**observation, "state": asdict(encryption.look()), "self_hosted": self_hosted.found()}
 
 
-def labels_after(options: dict[str, Any], own: list[str]) -> list[str]:
-    """The keys of the API server after this stage."""
+def labels_after(options: dict[str, Any], labels: list[str]) -> list[str]:
+    """Return the labels of the API server's keys after this stage."""
     target = options["target"]
-    after = {"share": [*own, *options["needed"]], "write": [target, *own], "drop": [target]}
-    return [*dict.fromkeys(after.get(options["stage"], own))]
+    after = {"share": [*labels, *options["needed"]], "write": [target, *labels], "drop": [target]}
+    return [*dict.fromkeys(after.get(options["stage"], labels))]
 
 
-def guard(options: dict[str, Any], own: list[str]) -> None:
+def expect_planned_state(options: dict[str, Any], labels: list[str]) -> None:
     """Refuse if the cluster is not as the plan has seen it."""
     target, drops = options["target"], options["stage"] == "drop"
-    if {*own} - {*options["known"]} or target not in (own[:1] if drops else own):
+    if {*labels} - {*options["known"]} or target not in (labels[:1] if drops else labels):
         action = "Another run has changed them. Wait until it ends, and run again."
-        raise Refusal([Problem("", "encryption keys", some(own) or "none", "those of this run", action, "AnotherRun")])
-    if others := sorted(api_servers.other_api_servers(api_servers.answering_api()).keys() - {*options["nodes"]}):
-        found = f"{some(others)} outside of this run"
-        raise Refusal([Problem(CLUSTER, "control planes", found, "all of them", "Run again.", "ControlPlaneLeftOut")])
-    if drops and (left := {label: count for label, count in encryption.counts().items() if label != target}):
-        found, action = f"{sum(left.values())} with {some([*left])}", "All keys stay. Run again."
+        raise Refusal(
+            [Problem("", "encryption keys", some(labels) or "none", "the keys of this run", action, "AnotherRun")]
+        )
+    if other_servers := sorted(api_servers.other_api_servers(api_servers.answering_api()).keys() - {*options["nodes"]}):
+        found = f"{some(other_servers)} outside of this run"
+        raise Refusal(
+            [Problem(CLUSTER, "control planes", found, "all of them in this run", "Run again.", "ControlPlaneLeftOut")]
+        )
+    if drops and (unconverted := {label: count for label, count in encryption.counts().items() if label != target}):
+        found, action = f"{sum(unconverted.values())} with {some([*unconverted])}", "All keys stay. Run again."
         raise Refusal([Problem(CLUSTER, "Secrets in etcd", found, f"all with {target}", action, "EncryptionRewrite")])
 
 
@@ -168,44 +172,45 @@ def rewrite(target: str, check_mode: bool) -> int:
         return sum(count for label, count in encryption.counts().items() if label != target)
     total = 0
     for _round in range(_ROUNDS if target else 1):
-        total += (done := encryption.rewrite(target or None))
-        if not done:
+        rewritten = encryption.rewrite(target or None)
+        total += rewritten
+        if not rewritten:
             break
     return total
 
 
 def change(module: AnsibleModule) -> dict[str, Any]:
-    options, own = module.params, keys.read()
-    stage, target, after = options["stage"], options["target"], labels_after(options, [*own])
-    changed = after != [*own] or (stage == "create" and target not in {*own, *keys.read(keys.RETIRED)})
-    diff = difference(constants.ENCRYPTION_FILE, "\n".join(own), "\n".join(after))
+    options, host_keys = module.params, keys.read()
+    stage, target, after = options["stage"], options["target"], labels_after(options, [*host_keys])
+    changed = after != [*host_keys] or (stage == "create" and target not in {*host_keys, *keys.read(keys.RETIRED)})
+    diff = difference(constants.ENCRYPTION_FILE, "\n".join(host_keys), "\n".join(after))
     if module.check_mode:
         return {"changed": changed, "diff": diff}
     if stage == "create":
         if not keys.LABEL.fullmatch(target) or target == keys.IDENTITY:
             raise ValueError(f"target: found {target!r}, expected one from encryption_plan [InvalidVariable].")
-        keys.write(own, {target: keys.new_secret()})  # no API server gets it before the next stage
+        keys.write(host_keys, {target: keys.new_secret()})  # no API server gets it before the next stage
     elif stage == "share":
         private = sealing.take(RECEIVER_KEY)
         offered = [sealing.unseal(envelope, private, PURPOSE) for envelope in options["envelopes"]]
-        keys.add(after, {label: secret for one in offered for label, secret in one.items()})
+        keys.add(after, {label: secret for opened in offered for label, secret in opened.items()})
     else:
         if stage != "read":
-            guard(options, [*own])
-            keys.write({label: own[label] for label in after})
+            expect_planned_state(options, [*host_keys])
+            keys.write({label: host_keys[label] for label in after})
         changed |= encryption.confirm(module.run_command, options["timeout_seconds"])
     return {"changed": changed, "diff": diff}
 
 
-def act(module: AnsibleModule) -> dict[str, Any]:
+def run_stage(module: AnsibleModule) -> dict[str, Any]:
     options, stage = module.params, module.params["stage"]
     if stage == "look":
         return look()
     if stage == "request":
         return {"public_key": "" if module.check_mode else sealing.request(RECEIVER_KEY)}
     if stage == "export":
-        own, receivers = {**keys.read(keys.RETIRED), **keys.read()}, options["receivers"].items()
-        return {"envelopes": {host: sealing.seal(own, key, PURPOSE) if key else "" for host, key in receivers}}
+        host_keys, receivers = {**keys.read(keys.RETIRED), **keys.read()}, options["receivers"].items()
+        return {"envelopes": {host: sealing.seal(host_keys, key, PURPOSE) if key else "" for host, key in receivers}}
     if stage == "rewrite":
         count = rewrite(options["target"], module.check_mode)
         return {"changed": bool(count), "rewritten": count}
@@ -231,7 +236,7 @@ def main() -> None:
     if module.params["stage"] in ("request", "export", "share"):
         require_cryptography(module, age.IMPORT_ERROR)
     with reported(module):
-        result = act(module)
+        result = run_stage(module)
     module.exit_json(**{"changed": False, **result})
 
 

@@ -55,8 +55,8 @@ def main() -> None:
     if os.geteuid() != 0:
         module.fail_json(msg=f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
     with reported(module):
-        found = reading.look(module.run_command, module.params["timeout_seconds"])
-    module.exit_json(found=json.dumps(found))
+        observation = reading.look(module.run_command, module.params["timeout_seconds"])
+    module.exit_json(found=json.dumps(observation))
 
 
 if __name__ == "__main__":

@@ -154,9 +154,11 @@ def main() -> None:
         try:
             action = release.make()
         except change.WaitFailed as failure:
-            own_pods = partial(awaited_pods.of_namespace, namespace=options["namespace"])
+            release_pods = partial(awaited_pods.of_namespace, namespace=options["namespace"])
             hide = partial(rendered.hidden, values=values)
-            module.fail_json(msg=awaited_pods.explain(failure.problems, own_pods, awaited_pods.of_system, hide=hide))
+            module.fail_json(
+                msg=awaited_pods.explain(failure.problems, release_pods, awaited_pods.of_system, hide=hide)
+            )
     module.exit_json(changed=bool(action), action=action, diff=release.diffs)
 
 

@@ -90,7 +90,7 @@ rules:
 
 import ipaddress
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -105,8 +105,13 @@ _PORTS = re.compile(r"([1-9][0-9]*)(?:-([1-9][0-9]*))?/(?:tcp|udp)")
 
 
 def _is_port(text: str) -> bool:
-    found = _PORTS.fullmatch(text)
-    return found is not None and int(found[2] or found[1]) < 65536 and int(found[1]) < int(found[2] or 65536)
+    match = _PORTS.fullmatch(text)
+    if match is None:
+        return False
+    first = int(match[1])
+    if not match[2]:
+        return first < 65536
+    return first < int(match[2]) < 65536
 
 
 def _is_subnet(text: str) -> bool:
@@ -117,33 +122,37 @@ def _is_subnet(text: str) -> bool:
     return str(network) == text and 0 < network.prefixlen < network.max_prefixlen
 
 
-def _wrong(request: Request, required: list[str]) -> Iterator[Problem]:
-    """Invalid values, and those that a firewall prints in another form. They would always seem to be missing."""
-    names = (firewall.POD_TRAFFIC, firewall.VRRP)
-    for option, expected, wrong in (
-        ("ports", "a port such as 10250/tcp", [one for one in request.all_ports if not _is_port(one)]),
-        ("protocols", "a number", [one for one in request.protocols if not re.fullmatch(r"[0-9]{1,3}", one)]),
-        ("subnets", "a subnet such as 10.244.0.0/16", [one for one in request.subnets if not _is_subnet(one)]),
-        ("vrrp_peers", "an IP address", [one for one in request.vrrp_peers if str(find_address(one)) != one]),
-        ("pod_interface", "a name", [one for one in [request.pod_interface] if not re.fullmatch(r"[\w.+-]*", one)]),
-        (
-            "required",
-            "a single port",
-            [one for one in required if one not in names and ("-" in one or not _is_port(one))],
-        ),
-    ):
-        yield from (Problem("", option, repr(one), expected, "Correct it.", "InvalidVariable") for one in wrong)
+def _invalid_options(request: Request, required: list[str]) -> Iterator[Problem]:
+    """Find invalid values, and those that a firewall prints in another form. They would always seem to be missing."""
+    checks: list[tuple[str, str, Iterable[str], Callable[[str], object]]] = [
+        ("ports", "a port such as 10250/tcp", request.all_ports, _is_port),
+        ("protocols", "a number", request.protocols, re.compile(r"[0-9]{1,3}").fullmatch),
+        ("subnets", "a subnet such as 10.244.0.0/16", request.subnets, _is_subnet),
+        ("vrrp_peers", "an IP address", request.vrrp_peers, lambda peer: str(find_address(peer)) == peer),
+        ("pod_interface", "a name", [request.pod_interface], re.compile(r"[\w.+-]*").fullmatch),
+        ("required", "a single port", required, _can_be_required),
+    ]
+    for option, expected, values, is_valid in checks:
+        for value in values:
+            if not is_valid(value):
+                yield Problem("", option, repr(value), expected, "Correct it.", "InvalidVariable")
+
+
+def _can_be_required(text: str) -> bool:
+    return text in (firewall.POD_TRAFFIC, firewall.VRRP) or ("-" not in text and _is_port(text))
 
 
 def _still_blocked(request: Request, required: list[str]) -> Problem | None:
+    if not required:
+        return None
     interfaces = request.interfaces or [""]
-    found = firewall.blocked([one for one in required if "/" in one], interfaces[0], interfaces[-1]) if required else []
-    blocked = ", ".join(one for one in required if one in found)
+    blocked_ports = firewall.blocked([port for port in required if "/" in port], interfaces[0], interfaces[-1])
+    blocked = ", ".join(port for port in required if port in blocked_ports)
     action = (
         "Remove your rule that blocks it. `nft list ruleset` and `iptables --list-rules` show all rules. To ignore "
         "this check, add Firewalld to cluster_kubeadm_ignore_preflight_errors."
     )
-    expected = "open after the run has added its rules"
+    expected = "no blocked port after the run has added its rules"
     return Problem("", "firewall", f"{blocked} blocked", expected, action, "Firewalld") if blocked else None
 
 
@@ -166,7 +175,7 @@ def main() -> None:
     required = options.pop("required")
     request = Request(**options)
     with reported(module):
-        refuse(_wrong(request, required))
+        refuse(_invalid_options(request, required))
         changes = opening.changes(module.run_command, request)
         if not module.check_mode:
             for change in changes:

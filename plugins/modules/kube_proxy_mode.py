@@ -79,7 +79,10 @@ SERVICE_SECONDS = 20
 
 
 def wait_for_rules(module: AnsibleModule, api: KubeApi, node: str, mode: str) -> None:
-    """An exit ends the wait at once, because kube-proxy may already have removed the former rules."""
+    """Wait until kube-proxy runs steadily, and has written the rules of this mode.
+
+    An exit ends the wait at once, because kube-proxy may already have removed the former rules.
+    """
     found, since = "no answer of the API", time.monotonic()
 
     def is_decided() -> bool:
@@ -101,7 +104,7 @@ def wait_for_rules(module: AnsibleModule, api: KubeApi, node: str, mode: str) ->
 
 def old_rules(module: AnsibleModule, api: KubeApi, node: str) -> list[Change]:
     def node_ports() -> set[tuple[str, int]]:
-        ports = (port for one in api.each("/api/v1/services") for port in one["spec"].get("ports", ()))
+        ports = (port for service in api.each("/api/v1/services") for port in service["spec"].get("ports", ()))
         return {(port["protocol"], port["nodePort"]) for port in ports if "nodePort" in port}
 
     # A kubelet may read the ConfigMap only when its API server knows the new pod.
@@ -118,7 +121,7 @@ def try_service(api: KubeApi, node: str) -> None:
 
 
 def wait_for_calico(module: AnsibleModule, api: KubeApi, node: str) -> None:
-    """It only warns, because the probe pod decides whether the node works."""
+    """Wait until Calico has settled. Only warn otherwise, because the probe pod decides whether the node works."""
     if not calico.wait_until_settled(api, node, module.params["timeout_seconds"]):
         for problem in awaited_pods.report(api, awaited_pods.of_network(api, node)):
             module.warn(str(problem))
@@ -149,13 +152,16 @@ def main() -> None:
             "undo": lambda: [*proxy_mode.undo(api)],
         }
         changes = steps[step]()
-        for change in () if module.check_mode else changes:
-            change.apply()
+        if not module.check_mode:
+            for change in changes:
+                change.apply()
         if step == "clean" and not module.check_mode:
             wait_for_calico(module, api, node)
             try_service(api, node)  # before the removal, the old rules could have answered
     module.exit_json(
-        changed=bool(changes), changes=[one.subject for one in changes], diff=[one.diff() for one in changes]
+        changed=bool(changes),
+        changes=[change.subject for change in changes],
+        diff=[change.diff() for change in changes],
     )
 
 

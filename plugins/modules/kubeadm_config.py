@@ -91,7 +91,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import
 
 
 def render(options: Mapping[str, Any], kubeadm: versions.Version) -> list[config.Document]:
-    """The documents for this command of kubeadm.
+    """Return the documents for this command of kubeadm.
 
     Raises:
         Refusal: this kubeadm would not accept them.
@@ -126,8 +126,9 @@ def main() -> None:
         kubeadm = versions.parse(options["version"]) if options["version"] else Kubeadm(module).version
         content = config.dump(render(options, kubeadm))
         changes = list(file_change(options["path"], content, 0o600)) if options["path"] else []
-        for change in () if module.check_mode else changes:
-            change.apply()
+        if not module.check_mode:
+            for change in changes:
+                change.apply()
     module.exit_json(
         changed=bool(changes),
         api_version=f"kubeadm.k8s.io/{versions.config_api(kubeadm)}",

@@ -79,10 +79,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import clust
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.etcd_service import Service
 
 
-def unconfirmed(given: str | None) -> list[Problem]:
-    own = cluster_id(facts.kubelet_ca())
-    action = f"Nothing was changed. To move etcd to static pods, add -e take_over_confirm={own}."
-    return [Problem(CLUSTER, "take_over_confirm", given or "nothing", own, action, "Confirmation")] * (given != own)
+def unconfirmed(confirmed_id: str | None) -> list[Problem]:
+    actual_id = cluster_id(facts.kubelet_ca())
+    if confirmed_id == actual_id:
+        return []
+    action = f"Nothing was changed. To move etcd to static pods, add -e take_over_confirm={actual_id}."
+    return [Problem(CLUSTER, "take_over_confirm", confirmed_id or "nothing", actual_id, action, "Confirmation")]
 
 
 def main() -> None:
@@ -104,8 +106,10 @@ def main() -> None:
         service = Service(Kubeadm(module, lock), module.run_command, options["settings"], options["timeout_seconds"])
         if service.is_done:
             module.exit_json(changed=False)
-        refuse(service.problems(options["control_planes"]) if step == "check" else [])
-        refuse([] if module.check_mode else unconfirmed(options["cluster_id"]))
+        if step == "check":
+            refuse(service.problems(options["control_planes"]))
+        if not module.check_mode:
+            refuse(unconfirmed(options["cluster_id"]))
         if step == "check":
             module.exit_json(changed=False, recorded=service.recorded, stacked=service.stacked())
         if step == "prepare":
@@ -113,9 +117,11 @@ def main() -> None:
         if step in ("prepare", "move"):  # meanwhile, the kubelet may have deleted the unused image
             action = "Set etcd.local.imageTag in cluster_configuration to another release of this minor version."
             pulled = images.pull(module, service.image(), action)
-        changes = [*{"prepare": service.preparation, "move": service.move, "record": service.record}[step]()]
-        for change in () if module.check_mode else changes:
-            change.apply()
+        steps = {"prepare": service.preparation, "move": service.move, "record": service.record}
+        changes = list(steps[step]())
+        if not module.check_mode:
+            for change in changes:
+                change.apply()
     module.exit_json(changed=pulled or bool(changes), diff=[change.diff() for change in changes])
 
 

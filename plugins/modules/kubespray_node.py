@@ -116,8 +116,9 @@ def main() -> None:
                     "proxy": layout.put_proxy_aside(),
                 }
                 changes = [*steps[step]]
-                for change in () if module.check_mode else changes:
-                    change.apply()
+                if not module.check_mode:
+                    for change in changes:
+                        change.apply()
     module.exit_json(changed=bool(changes), diff=[change.diff() for change in changes])
 
 

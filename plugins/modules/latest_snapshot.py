@@ -104,7 +104,9 @@ def main() -> None:
             module.exit_json(changed=False)
         module.exit_json(
             changed=False,
-            paths=[one.path for one in catalog.parse(stores.Folder(src).paths())] if os.path.isdir(src) else [],
+            paths=[snapshot.path for snapshot in catalog.parse(stores.Folder(src).paths())]
+            if os.path.isdir(src)
+            else [],
             cluster_id=pki.cluster_id(restore.kubernetes_ca()),
             cluster=status.get("cluster", ""),
             line=status.get("line", ""),

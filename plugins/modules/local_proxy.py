@@ -82,39 +82,42 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import brid
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
 PERMISSIONS = bridge.OF_PROXIES
-Done = tuple[list[str], list[dict[str, str]]]
+ActionsAndDiffs = tuple[list[str], list[dict[str, str]]]
 
 
 def problems(options: dict[str, Any], haproxy: str | None) -> Iterable[Problem]:
-    endpoints, given = options["endpoints"], options["servers"]
+    endpoints, addresses = options["endpoints"], options["servers"]
     if not endpoints or not all(map(is_loopback_endpoint, endpoints)):
         expected = "loopback addresses with a port, such as 127.0.0.1:7445"
         yield Problem("", "endpoints", repr(endpoints), expected, "Correct them.", "InvalidVariable")
-    if not all(map(find_address, given)) or not (given or servers.load()) or len(given) > len(servers.OTHERS):
+    if (
+        not all(map(find_address, addresses))
+        or not (addresses or servers.load())
+        or len(addresses) > len(servers.OTHERS)
+    ):
         expected = f"the IP addresses of 1 to {len(servers.OTHERS)} control planes"
-        yield Problem("", "servers", repr(given), expected, "Correct them.", "InvalidVariable")
+        yield Problem("", "servers", repr(addresses), expected, "Correct them.", "InvalidVariable")
     if not haproxy:
         yield Problem("", "haproxy", "no such program", "HAProxy", "Install its package.", "MissingProgram")
 
 
-def install(module: AnsibleModule) -> Done:
+def install(module: AnsibleModule) -> ActionsAndDiffs:
     options = module.params
     # In check mode, the same run would install the package first.
     haproxy = module.get_bin_path("haproxy") or ("/usr/sbin/haproxy" if module.check_mode else "")
-    if wrong := [*problems(options, haproxy)]:
-        raise Refusal(wrong)
+    if invalid_options := [*problems(options, haproxy)]:
+        raise Refusal(invalid_options)
     proxy, follower = (Service(module, f"{name}.service") for name in (local_proxy.PROXY, local_proxy.FOLLOWER))
     text = local_proxy.configuration(options["endpoints"])
     proxy.write(local_proxy.CONFIGURATION, text, validate=["haproxy", "-c", "-f", "%s"])
     follower.write(local_proxy.SCRIPT, f"{WRITTEN}\n{inspect.getsource(servers)}")
     if os.path.realpath(local_proxy.PROGRAM) != os.path.realpath(haproxy):
         proxy.act(f"link {local_proxy.PROGRAM}", "ln", "--symbolic", "--force", haproxy, local_proxy.PROGRAM)
-    addresses, known = {str(find_address(one)) for one in options["servers"]}, servers.load()
+    addresses, known = {str(find_address(server)) for server in options["servers"]}, servers.load()
     if addresses - known.keys():
         proxy.actions.append(f"add the servers {', '.join(sorted(addresses - known.keys()))}")
-        proxy.diffs.append(
-            difference(servers.STATE, *("\n".join(sorted(one)) for one in (known, {*known, *addresses})))
-        )
+        before, after = "\n".join(sorted(known)), "\n".join(sorted({*known, *addresses}))
+        proxy.diffs.append(difference(servers.STATE, before, after))
         if not module.check_mode:
             with servers.locked():
                 servers.save(servers.expecting(servers.load(), addresses, time.time()))
@@ -130,9 +133,11 @@ def install(module: AnsibleModule) -> Done:
     return [*proxy.actions, *follower.actions], [*proxy.diffs, *follower.diffs]
 
 
-def permit(module: AnsibleModule) -> Done:
+def permit(module: AnsibleModule) -> ActionsAndDiffs:
     if module.check_mode and not kube_api.has_admin():  # a run creates the cluster first
-        return [*map(kube_objects.title, PERMISSIONS)], [kube_objects.difference(None, one) for one in PERMISSIONS]
+        return [*map(kube_objects.title, PERMISSIONS)], [
+            kube_objects.difference(None, permission) for permission in PERMISSIONS
+        ]
     cluster = kube_objects.Objects(kube_api.local_admin(), PERMISSIONS, check_mode=module.check_mode)
     cluster.keep()
     if cluster.refused:
@@ -146,16 +151,17 @@ def revocation() -> Iterable[Change]:
     def delete(path: str) -> None:
         api.request("DELETE", path)
 
-    for one in PERMISSIONS:
-        path = bridge.path(one)
+    for permission in PERMISSIONS:
+        path = bridge.path(permission)
         if api.find(path):
-            yield Change(kube_objects.title(one), "there", "removed", partial(delete, path))
+            yield Change(kube_objects.title(permission), "there", "removed", partial(delete, path))
 
 
-def remove(module: AnsibleModule) -> Done:
+def remove(module: AnsibleModule) -> ActionsAndDiffs:
     changes = [*(revocation() if module.params["permissions"] else local_proxy.removal(module.run_command))]
-    for change in () if module.check_mode else changes:
-        change.apply()
+    if not module.check_mode:
+        for change in changes:
+            change.apply()
     return [f"remove {change.subject}" for change in changes], [change.diff() for change in changes]
 
 
@@ -169,9 +175,13 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    step = remove if module.params["state"] == "absent" else permit if module.params["permissions"] else install
     with reported(module):
-        actions, diffs = step(module)
+        if module.params["state"] == "absent":
+            actions, diffs = remove(module)
+        elif module.params["permissions"]:
+            actions, diffs = permit(module)
+        else:
+            actions, diffs = install(module)
     module.exit_json(changed=bool(actions), actions=actions, diff=diffs)
 
 

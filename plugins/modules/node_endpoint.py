@@ -80,7 +80,7 @@ def write(path: str, server: str) -> None:
         os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
 
 
-def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) -> None:
+def move(module: AnsibleModule, servers: dict[str, str], targets: dict[str, str]) -> None:
     """Give these kubeconfigs their new servers, and restart the programs that use them.
 
     Raises:
@@ -96,11 +96,12 @@ def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) 
         raise Refusal([problem]) from error
     for path in targets.keys() - {constants.KUBELET_CONF}:
         write(path, targets[path])
-    for pod in (pod for path, pod in endpoint_use.OF_PODS.items() if path in targets):
-        pod_restart.restart(pod, name, module.run_command, seconds)
+    for path, pod in endpoint_use.OF_PODS.items():
+        if path in targets:
+            pod_restart.restart(pod, name, module.run_command, seconds)
     if constants.KUBELET_CONF not in targets:
         return
-    former = found[constants.KUBELET_CONF]
+    former = servers[constants.KUBELET_CONF]
     write_atomic(endpoint_use.FORMER, former.encode(), 0o644)
     write(constants.KUBELET_CONF, targets[constants.KUBELET_CONF])
 
@@ -109,8 +110,8 @@ def move(module: AnsibleModule, found: dict[str, str], targets: dict[str, str]) 
         os.remove(endpoint_use.FORMER)
 
     action = f"It uses {former} again, and so do the next hosts. See its journal, and run again."
-    shown = f"no report of the kubelet within {seconds} s"
-    problem = Problem(name, subject, shown, "a renewed lease", action, "SettingsRejected")
+    found = f"no report of the kubelet within {seconds} s"
+    problem = Problem(name, subject, found, "a renewed lease", action, "SettingsRejected")
     guarded.kubelet(name, module.run_command, seconds, api, put_back=put_back, problems=lambda: [problem])
     os.remove(endpoint_use.FORMER)
 
@@ -125,12 +126,12 @@ def main() -> None:
     )
     with reported(module), alone(module.check_mode):
         split_endpoint(module.params["endpoint"])
-        own = facts.control_plane()["server"] if os.path.exists(constants.POD_MANIFESTS[0]) else ""
-        found = endpoint_use.servers()
-        targets = endpoint_use.targets(found, module.params["endpoint"], own)
+        own_server = facts.control_plane()["server"] if os.path.exists(constants.POD_MANIFESTS[0]) else ""
+        servers = endpoint_use.servers()
+        targets = endpoint_use.targets(servers, module.params["endpoint"], own_server)
         if targets and not module.check_mode:
-            move(module, found, targets)
-    diffs = [difference(path, f"server: {found[path]}", f"server: {server}") for path, server in targets.items()]
+            move(module, servers, targets)
+    diffs = [difference(path, f"server: {servers[path]}", f"server: {server}") for path, server in targets.items()]
     module.exit_json(changed=bool(targets), files=[*targets], diff=diffs)
 
 

@@ -76,7 +76,7 @@ def approver(module: AnsibleModule) -> Service:
     if node.KUBELET_CERTIFICATES in module.params["parts"] and module.params["approver"]:
         service.write(node.APPROVER_PROGRAM, module.params["approver"])
         service.write(node.APPROVER_UNIT, node.APPROVER_TEXT)
-        service.diffs[:] = [one for one in service.diffs if one["after_header"] != node.APPROVER_PROGRAM]
+        service.diffs[:] = [diff for diff in service.diffs if diff["after_header"] != node.APPROVER_PROGRAM]
         service.settle(enabled=True, started=True)
     elif node.KUBELET_CERTIFICATES not in module.params["parts"] and os.path.exists(node.APPROVER_UNIT):
         service.act(f"stop {node.APPROVER}", "systemctl", "disable", "--now", node.APPROVER)
@@ -91,15 +91,20 @@ def apply(module: AnsibleModule) -> dict[str, Any]:
     service = approver(module)
     permissions = node.permissions(parts, module.run_command, module.params["etcd_folder"])
     changes = [*permissions, *node.unused_certificate(parts), *node.record(parts)]
-    for change in () if module.check_mode else changes:
-        change.apply()
+    if not module.check_mode:
+        for change in changes:
+            change.apply()
     verifies = module.params["verify"] and node.KUBELET_CERTIFICATES in parts and not module.check_mode
     if verifies and not wait.until(lambda: not node.serving_error(), seconds, pause=1.0):
         action = f"See `journalctl -u {node.APPROVER}` on a control plane, and cluster_kubelet_certificate_names."
         found, expected = f"{node.serving_error()} after {seconds} s", "a certificate from the cluster's CA"
         raise Refusal([Problem("", "kubelet's port 10250", found, expected, action, "SecurityProfile")])
     actions = [*service.actions, *(change.subject for change in changes)]
-    return {"changed": bool(actions), "actions": actions, "diff": [*service.diffs, *(one.diff() for one in changes)]}
+    return {
+        "changed": bool(actions),
+        "actions": actions,
+        "diff": [*service.diffs, *(change.diff() for change in changes)],
+    }
 
 
 def main() -> None:

@@ -86,21 +86,21 @@ def stale(runtime: Sandboxes) -> list[Sandbox]:
 
 
 def restart(runtime: Sandboxes, sandbox: Sandbox, seconds: int) -> bool:
-    """Return whether the pod is back in time."""
+    """Restart the pod, and return whether it is Ready again in time. One that was not Ready need not be."""
     # The restarts of other pods may have taken minutes.
     before = pods_by_uid().get(sandbox.pod_uid)
     if not before or not pods.is_active(before):
         return True
 
-    def is_back() -> bool:
+    def has_restarted_or_ended() -> bool:
         pod = pods_by_uid().get(sandbox.pod_uid)
         return not pod or reservations.has_restarted(before, pod)
 
     runtime.stop(sandbox, before["spec"]["terminationGracePeriodSeconds"])
-    return not is_ready(before) or wait.until(is_back, seconds, pause=1)
+    return not is_ready(before) or wait.until(has_restarted_or_ended, seconds, pause=1)
 
 
-def not_back(sandbox: Sandbox) -> Problem:
+def not_ready_problem(sandbox: Sandbox) -> Problem:
     found = "that it is not Ready after its restart for a new address"
     action = "The run restarts no further pod. Repair this one first, and then run recover.yml without a snapshot."
     return Problem(own_node.identity() or "", f"pod {sandbox.pod}", found, "a Ready pod", action, reservations.CODE)
@@ -117,7 +117,7 @@ def main() -> None:
         for sandbox in stale(runtime):
             restarted.append(sandbox.pod)
             if not module.check_mode and not restart(runtime, sandbox, module.params["timeout_seconds"]):
-                module.warn(str(not_back(sandbox)))
+                module.warn(str(not_ready_problem(sandbox)))
                 complete = False
                 break
     diff = difference("pods without a reserved address", "\n".join(restarted), "") if restarted else {}

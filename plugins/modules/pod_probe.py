@@ -129,15 +129,21 @@ def start(options: dict[str, Any]) -> dict[str, Any]:
 
 def attempt(options: dict[str, Any]) -> dict[str, Any]:
     pod = options["pod"]
-    return {
-        "findings": probe_traffic.send(pod, options["timeout_seconds"]) if "peers" in pod else pod.get("findings", [])
-    }
+    if "peers" not in pod:
+        return {"findings": pod.get("findings", [])}
+    return {"findings": probe_traffic.send(pod, options["timeout_seconds"])}
 
 
 def end(options: dict[str, Any]) -> dict[str, Any]:
-    late, action = temporary.Group(kube_api.local_admin(), options["name"]).end(), "See the kubelet's journal."
-    problems = (Problem(node, "probe pod", "no end in time", "its end", action, "PodsNotEnding") for node in late)
-    return {"findings": [verdict.record(verdict.WARN, one) for one in problems]}
+    remaining_nodes, action = (
+        temporary.Group(kube_api.local_admin(), options["name"]).end(),
+        "See the kubelet's journal.",
+    )
+    problems = (
+        Problem(node, "probe pod", "that it has not ended in time", "that it ends", action, "PodsNotEnding")
+        for node in remaining_nodes
+    )
+    return {"findings": [verdict.record(verdict.WARN, problem) for problem in problems]}
 
 
 def main() -> None:
@@ -158,7 +164,8 @@ def main() -> None:
     )
     result: dict[str, Any] = {"name": "", "pods": {}, "findings": []}
     with reported(module):
-        result |= {} if module.check_mode else steps[module.params["step"]](module.params)
+        if not module.check_mode:
+            result |= steps[module.params["step"]](module.params)
     if probes := repeated.noted():
         result["repeated"] = {"node": own_node.identity(), "probes": probes}
     result["findings"] = verdict.escalate(result["findings"], module.params["fatal_warnings"])

@@ -72,17 +72,19 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting import co
 STATES = {"daemon_sets": decisions.to_daemon_sets, "static_pods": decisions.to_static_pods}
 
 
-def apply(module: AnsibleModule, lock: int | None, look: decisions.Look, plan: decisions.Plan) -> None:
-    change = control_plane.Change(look.node, module.run_command, module.params["timeout_seconds"])
+def apply(module: AnsibleModule, lock: int | None, observation: decisions.Look, plan: decisions.Plan) -> None:
+    change = control_plane.Change(observation.node, module.run_command, module.params["timeout_seconds"])
     control_plane.put_back(plan.put_back)
     if plan.write:
-        lost_manifests.write(Kubeadm(module, lock), look.node, plan.write)
-    if not look.ready:
+        lost_manifests.write(Kubeadm(module, lock), observation.node, plan.write)
+    if not observation.ready:
         change.start_api_server()
     if plan.leaves:
         change.leave()
     else:
-        change.enter(plan if look.ready else decisions.to_daemon_sets(control_plane.look(), look.cluster_id))
+        change.enter(
+            plan if observation.ready else decisions.to_daemon_sets(control_plane.look(), observation.cluster_id)
+        )
 
 
 def main() -> None:
@@ -98,19 +100,19 @@ def main() -> None:
         if (seconds := module.params["timeout_seconds"]) < 1:
             subject = "self_hosting_timeout_seconds"
             raise Refusal([Problem(CLUSTER, subject, f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")])
-        look = control_plane.look()
-        plan = STATES[module.params["state"]](look, module.params["confirm"])
+        observation = control_plane.look()
+        plan = STATES[module.params["state"]](observation, module.params["confirm"])
         if plan.write:
-            lost_manifests.cluster_configuration(look.node)  # check mode refuses, too
+            lost_manifests.cluster_configuration(observation.node)  # check mode refuses, too
         steps = plan.steps()
         if steps and not systemd.show(module.run_command, "kubelet.service").active:  # its node stays Ready for a while
             raise Refusal(
-                [Problem(look.node, "kubelet", "a stopped one", "a running one", "Start it.", "NodeNotReady")]
+                [Problem(observation.node, "kubelet", "a stopped one", "a running one", "Start it.", "NodeNotReady")]
             )
         if steps and not module.check_mode:
-            apply(module, lock, look, plan)
+            apply(module, lock, observation, plan)
     diff = difference("control plane", "", "\n".join(steps))
-    module.exit_json(changed=bool(steps), steps=steps, was_ready=look.ready, diff=diff)
+    module.exit_json(changed=bool(steps), steps=steps, was_ready=observation.ready, diff=diff)
 
 
 if __name__ == "__main__":

@@ -90,7 +90,8 @@ def pull(module: AnsibleModule) -> list[str]:
         return pulled
     try:
         for image in module.params["images"]:
-            pulled += [image] * images.pull(module, image, "Make it available to all nodes.", required=False)
+            if images.pull(module, image, "Make it available to all nodes.", required=False):
+                pulled.append(image)
     except Refusal as refusal:
         module.warn(str(replace(refusal.problems[0], host=own_node.identity() or "")))
     return pulled
@@ -100,23 +101,26 @@ def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
     """Return the paths of what changes."""
     options = module.params
     if options["questions"] and not module.check_mode:
-        found = new_programs.ask(api, own_node.identity() or "", options["questions"])
-        errors, warnings = verdict.sort_out(found, options["ignored"])
+        findings = new_programs.ask(api, own_node.identity() or "", options["questions"])
+        errors, warnings = verdict.sort_out(findings, options["ignored"])
         refuse(errors)
         for problem in warnings:
             module.warn(str(problem))
     changes = rewrites.look(api, json.loads(options["patches"] or "{}"))
-    files = [file for one in changes.values() for file in patches.added(one.files)]
+    files = [file for change in changes.values() for file in patches.added(change.files)]
     stored = kept_changes.stored(api)
-    found_now = {name: one.patch for name, one in changes.items() if name in kept_changes.ADDONS and not one.error}
-    kept = {name: patch for name, patch in {**stored, **found_now}.items() if patch}
-    stores = kept != stored
+    current_patches = {
+        name: change.patch for name, change in changes.items() if name in kept_changes.ADDONS and not change.error
+    }
+    kept = {name: patch for name, patch in {**stored, **current_patches}.items() if patch}
+    has_new_patches = kept != stored
     if not module.check_mode:
         for file in files:
             file.apply()
-        if stores:
+        if has_new_patches:
             kept_changes.store(api, kept)
-    return [*(file.subject for file in files), *[kept_changes.PATH] * stores]
+    paths = [file.subject for file in files]
+    return [*paths, kept_changes.PATH] if has_new_patches else paths
 
 
 def end(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:

@@ -36,21 +36,29 @@ class Stored(NamedTuple):
 
 
 def parse(paths: Iterable[str]) -> list[Stored]:
-    """The snapshots among these relative paths, the oldest first."""
-    return sorted(Stored(path=path, **found.groupdict("")) for path in {*paths} if (found := _PATH.fullmatch(path)))
+    """Return the snapshots among these relative paths, the oldest first."""
+    matches = {path: _PATH.fullmatch(path) for path in paths}
+    return sorted(Stored(path=path, **match.groupdict("")) for path, match in matches.items() if match)
 
 
 def of_line(paths: Iterable[str], cluster: str, line: str) -> list[Stored]:
-    return [one for one in parse(paths) if (one.cluster, one.line) == (cluster, line)]
+    """Return the snapshots of one line of a cluster, the oldest first."""
+    return [snapshot for snapshot in parse(paths) if (snapshot.cluster, snapshot.line) == (cluster, line)]
 
 
 def expired(paths: Iterable[str], new: str, keep: int) -> list[str]:
-    """What to delete after this new snapshot. It stays in any case, also if a clock is wrong.
+    """Return the paths to delete after this new snapshot. It stays in any case, also if a clock is wrong.
 
     The first one after a restore replaces none, because the user may still want to go back further.
     """
-    (own,) = parse([new])
-    others = [one for one in of_line(paths, own.cluster, own.line) if one.path != new and one.since <= own.since]
-    if not keep or all(one.since != own.since for one in others):
+    (newest,) = parse([new])
+    earlier = [
+        snapshot
+        for snapshot in of_line(paths, newest.cluster, newest.line)
+        if snapshot.path != new and snapshot.since <= newest.since
+    ]
+    is_first_after_restore = all(snapshot.since != newest.since for snapshot in earlier)
+    if not keep or is_first_after_restore:
         return []
-    return [one.path for one in others[::-1][keep - 1 :]]
+    newest_first = earlier[::-1]
+    return [snapshot.path for snapshot in newest_first[keep - 1 :]]

@@ -26,23 +26,23 @@ SPOOL = f"{FOLDER}/snapshot.tar.age"
 
 
 def status() -> dict[str, Any]:
-    """The outcome of the last run on this host; see ``job.Job.report``. Empty if there is none."""
+    """Return the outcome of the last run on this host, or nothing if there is none. See ``job.Job.report``."""
     return timers.read_json(STATUS)
 
 
 def look(run: systemd.Runner) -> dict[str, Any]:
-    """For ``node_info``."""
-    has = {"curl": find_program("curl"), "python3-cryptography": importlib.util.find_spec("cryptography")}
-    found: dict[str, Any] = {"lacks": [name for name, one in has.items() if not one]}
+    """Return for ``node_info`` what this host lacks for backups, and the state of its timer."""
+    requirements = {"curl": find_program("curl"), "python3-cryptography": importlib.util.find_spec("cryptography")}
+    observation: dict[str, Any] = {"lacks": [name for name, present in requirements.items() if not present]}
     if problems := restore_tool.missing(""):
-        found["restore_problems"] = [asdict(problem) for problem in problems]
+        observation["restore_problems"] = [asdict(problem) for problem in problems]
     if not os.path.isdir(FOLDER):
-        return found
+        return observation
     timer = systemd.show(run, TIMER)
     runs = timer.active and timer.enabled and all(map(os.path.exists, (PROGRAM, SETTINGS, CREDENTIALS)))
-    return {**found, "installed": True, "runs": runs, "status": status()}
+    return {**observation, "installed": True, "runs": runs, "status": status()}
 
 
 def removal(run: systemd.Runner) -> Iterator[Change]:
-    """The changes that remove the timer and the credentials. Snapshots stay."""
+    """Return the changes that remove the timer and the credentials. Snapshots stay."""
     return timers.removal(run, NAME, PROGRAM, FOLDER)

@@ -36,7 +36,7 @@ ERRORS = (Failure, ValueError, OSError)
 LONGEST_SECONDS = 3600
 _TIMEOUT_SECONDS = 30
 # Below the prefix of the API server, because clusters can share an etcd.
-_RECORD = "/kubeadm.ha/backup"
+_RECORD_KEY = "/kubeadm.ha/backup"
 
 
 def periods(schedule: str, after: float) -> list[int]:
@@ -51,7 +51,7 @@ def problem_of(error: Exception) -> Problem:
 
 
 class Job:
-    """Its methods raise ``ERRORS``."""
+    """The backup of a cluster, as one control plane runs it. Its methods raise ``ERRORS``."""
 
     def __init__(self, settings: Mapping[str, Any]) -> None:
         self._settings, self._host = settings, socket.gethostname()
@@ -59,7 +59,7 @@ class Job:
         self.record = Record()
 
     def run(self, *, if_due: bool) -> bool:
-        """The work of the timer. Returns whether it has taken a snapshot."""
+        """Do the work of the timer, and return whether it has taken a snapshot."""
         with self._locked():
             if self.record.etcd != self._etcd:
                 raise self._stale("etcd's data from a restore that has not ended", "Finish it, or run site.yml.")
@@ -71,11 +71,11 @@ class Job:
             if later := self.record.overtaken_by(paths):
                 action = "If this host was lost, run recover.yml. If its cluster is the live one, run site.yml."
                 raise self._stale(f"etcd's data from before the restore that began {self.store.name}/{later}", action)
-            self._take(paths)
+            self._take_snapshot(paths)
             return True
 
     def adopt(self, addresses: Collection[str], etcd_ca_keys: Mapping[str, str] | None, *, repair: bool) -> bool:
-        """The work of site.yml: prove new settings with a snapshot. Returns whether it has taken one."""
+        """Do the work of site.yml: prove new settings with a snapshot. Return whether it has taken one."""
         with self._locked():
             paths, failure = [], None
             try:
@@ -84,7 +84,7 @@ class Job:
                 paths = self.store.paths()
             except Refusal as refusal:
                 failure = refusal
-            old, uid = self.record, contents.uid(self._read(contents.KUBE_SYSTEM)).replace("-", "")
+            previous, uid = self.record, contents.uid(self._read(contents.KUBE_SYSTEM)).replace("-", "")
             fresh = Record(
                 cluster=uid[:12] or secrets.token_hex(6),  # namespaces can be encrypted
                 line=secrets.token_hex(3),
@@ -96,18 +96,18 @@ class Job:
                 etcd_ca_keys=etcd_ca_keys,
                 sealed_for=self._settings["public_keys"],
             )
-            self.record = adopted(old, fresh, paths, repair=repair)
+            self.record = adopted(previous, fresh, paths, repair=repair)
             # The snapshot has to know its line. Timers go on with the former settings until the new ones have worked.
-            kept = ("settings", "etcd_ca_keys", "sealed_for") if not repair else ()
-            last = old.last if old.folder == self.record.folder and not repair else self.record.last
-            self._write(replace(self.record, last=last, **{name: getattr(old, name) for name in kept}))
+            unchanged_fields = ("settings", "etcd_ca_keys", "sealed_for") if not repair else ()
+            last = previous.last if previous.folder == self.record.folder and not repair else self.record.last
+            self._write(replace(self.record, last=last, **{name: getattr(previous, name) for name in unchanged_fields}))
             if failure:
                 raise failure
             # Each host can have a folder of its own.
-            is_there = self.record.last and (self._settings["folder"] or self.record.last["path"] in paths)
-            if is_there and time.time() < self._periods()[0 if installed.status().get("error") else 1]:
+            has_stored_snapshot = self.record.last and (self._settings["folder"] or self.record.last["path"] in paths)
+            if has_stored_snapshot and time.time() < self._next_snapshot_time():
                 return False
-            self._take(paths)
+            self._take_snapshot(paths)
             return True
 
     def report(self, error: Exception | None) -> None:
@@ -125,14 +125,19 @@ class Job:
                 file.truncate(file.write(content))
 
     def warnings(self) -> list[Problem]:
-        """Those of the last snapshot, and what this host lacks to restore it."""
+        """Return the warnings of the last snapshot, and what this host lacks to restore it."""
         recorded = [Problem(**problem) for problem in self.record.last.get("warnings", ())]
         return [*recorded, *restore_tool.missing(self._host)]
+
+    def _next_snapshot_time(self) -> int:
+        """Return when site.yml takes a snapshot again. It leaves one period to the timer, unless that has failed."""
+        starts = self._periods()
+        return starts[0] if installed.status().get("error") else starts[1]
 
     def _periods(self) -> list[int]:
         return periods(self._settings["schedule"], self.record.last.get("at", self.record.since))
 
-    def _take(self, paths: Collection[str]) -> None:
+    def _take_snapshot(self, paths: Collection[str]) -> None:
         began = time.time()
         options = {
             "dest": installed.SPOOL,
@@ -140,22 +145,22 @@ class Job:
             "etcd_ca_keys": self.record.etcd_ca_keys,
             "timeout_seconds": _TIMEOUT_SECONDS,
         }
-        Path(installed.SPOOL).unlink(missing_ok=True)  # of a killed run
+        Path(installed.SPOOL).unlink(missing_ok=True)  # a killed run can have left it
         try:
-            taken, damaged = taking.take(options, check_mode=False)
-            path = f"{self.record.folder}/{taken['name']}"
+            snapshot, damaged = taking.take(options, check_mode=False)
+            path = f"{self.record.folder}/{snapshot['name']}"
             stores.put_verified(self.store, path, installed.SPOOL)
         finally:
             Path(installed.SPOOL).unlink(missing_ok=True)
-        last = {"path": path, "at": began, "cluster_id": taken["cluster_id"], "missing": taken["missing"]}
+        last = {"path": path, "at": began, "cluster_id": snapshot["cluster_id"], "missing": snapshot["missing"]}
         warnings = [
             replace(problem, action=f"{problem.action} Then replace the last backup: run {installed.NAME}.")
             for problem in damaged
         ]
         try:
             # The oldest first, because a bucket can lock objects for some time.
-            for one in reversed(catalog.expired(paths, path, self._settings["keep"])):
-                self.store.delete(one)
+            for expired_path in reversed(catalog.expired(paths, path, self._settings["keep"])):
+                self.store.delete(expired_path)
         except Refusal as refusal:
             last["undeleted"] = refusal.problems[0].found
         if isinstance(self.store, stores.Bucket):
@@ -166,35 +171,38 @@ class Job:
         self._write(self.record)
 
     def _stale(self, found: str, action: str) -> Refusal:
-        return Refusal([Problem(self._host, "backup", found, "those of the live cluster", action, "BackupStale")])
+        return Refusal(
+            [Problem(self._host, "backup", found, "the data and settings of the live cluster", action, "BackupStale")]
+        )
 
     @contextlib.contextmanager
     def _locked(self) -> Iterator[None]:
+        """Connect to etcd, take the lock of the backups, and read the record."""
         server = archive.own_api_server(self._host)
         self._context, self._prefix = etcd.client_context(*server.client), server.prefix.rstrip("/")
         self._endpoint = stream.choose(server.endpoints, self._context, _TIMEOUT_SECONDS).endpoint
-        answer = self._ask("/cluster/member/list", {})
-        self._etcd, self._members = answer["header"]["cluster_id"], sorted(one["ID"] for one in answer["members"])
+        answer = self._call_etcd("/cluster/member/list", {})
+        self._etcd, self._members = answer["header"]["cluster_id"], sorted(member["ID"] for member in answer["members"])
         # Each snapshot has the lock of its run, which must not hold in the restored cluster.
-        with Lock(self._ask, f"{self._prefix}{_RECORD}-lock/{self._etcd}").kept(LONGEST_SECONDS):
-            self._stored = json.loads(self._read(_RECORD) or "{}")
+        with Lock(self._call_etcd, f"{self._prefix}{_RECORD_KEY}-lock/{self._etcd}").kept(LONGEST_SECONDS):
+            self._stored = json.loads(self._read(_RECORD_KEY) or "{}")
             self.record = Record(
-                **{one.name: self._stored[one.name] for one in fields(Record) if one.name in self._stored}
+                **{field.name: self._stored[field.name] for field in fields(Record) if field.name in self._stored}
             )
             yield
 
-    def _ask(self, method: str, body: Document) -> Document:
+    def _call_etcd(self, method: str, body: Document) -> Document:
         return etcd.call(self._endpoint, self._context, method, _TIMEOUT_SECONDS, body)
 
     def _read(self, key: str) -> bytes:
-        values = self._ask("/kv/range", {"key": etcd.encoded(self._prefix + key)}).get("kvs") or [{}]
+        values = self._call_etcd("/kv/range", {"key": etcd.encoded(self._prefix + key)}).get("kvs") or [{}]
         return base64.b64decode(values[0].get("value", ""))
 
     def _write(self, record: Record) -> None:
         if asdict(record) != self._stored:
             self._stored = asdict(record)
-            key, value = map(etcd.encoded, (self._prefix + _RECORD, json.dumps(self._stored)))
-            self._ask("/kv/put", {"key": key, "value": value})
+            key, value = map(etcd.encoded, (self._prefix + _RECORD_KEY, json.dumps(self._stored)))
+            self._call_etcd("/kv/put", {"key": key, "value": value})
 
 
 def main() -> int:

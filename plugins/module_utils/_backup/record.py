@@ -20,18 +20,18 @@ _SKEW_SECONDS = 600
 
 @dataclass(frozen=True)
 class Record:
-    """It is in etcd, and so also in each snapshot.
+    """The state of the backups. It is in etcd, and so also in each snapshot.
 
     Attributes:
-        cluster: see ``catalog``,
-        line: also for this,
-        since: and for this, which is in seconds here.
+        cluster: CLUSTER in the name of the folder; see ``catalog``.
+        line: LINE in that name.
+        since: SINCE in that name, here in seconds.
         etcd: the ID of etcd's cluster. A restore from a snapshot changes it.
         members: the IDs of its members. A restore from a survivor changes only these.
-        addresses: of the control planes.
-        settings: a digest of those that site.yml has applied last.
-        etcd_ca_keys: see ``taking.look``,
-        sealed_for: and their recipients.
+        addresses: the addresses of the control planes.
+        settings: a digest of the settings that site.yml has applied last.
+        etcd_ca_keys: the encrypted keys of etcd's CA; see ``taking``.
+        sealed_for: the public keys for which they are encrypted.
         last: the last good snapshot: ``path``, ``at``, ``cluster_id``, ``missing``, ``undeleted`` and ``warnings``.
     """
 
@@ -51,34 +51,36 @@ class Record:
         return f"{self.cluster}-{self.line}-{time.strftime(TIME, time.gmtime(self.since))}"
 
     def overtaken_by(self, paths: Iterable[str]) -> str:
-        """A folder from a restore that this etcd has not seen, or empty."""
-        folders = (one.path.partition("/")[0] for one in catalog.of_line(paths, self.cluster, self.line))
-        return max((one for one in folders if one > self.folder), default="")
+        """Return the newest folder from a restore that this etcd has not seen, or an empty text."""
+        folders = (snapshot.path.partition("/")[0] for snapshot in catalog.of_line(paths, self.cluster, self.line))
+        return max((folder for folder in folders if folder > self.folder), default="")
 
     def is_due(self, now: float, next_period: float, cluster_id: str) -> bool:
-        """Whether the timer takes a snapshot, if the period after the last one begins then. A new CA needs one."""
-        return self.last.get("cluster_id") != cluster_id or not self.last["at"] - _SKEW_SECONDS <= now < next_period
+        """Return whether the timer takes a snapshot. ``next_period`` begins the period after the last snapshot."""
+        if self.last.get("cluster_id") != cluster_id:  # a new CA needs a new snapshot
+            return True
+        return not self.last["at"] - _SKEW_SECONDS <= now < next_period
 
 
 def adopted(old: Record, fresh: Record, paths: Collection[str], *, repair: bool) -> Record:
-    """The record after site.yml, which has verified that this is the live cluster. A timer cannot know that.
+    """Return the record after site.yml, which has verified that this is the live cluster. A timer cannot know that.
 
     Args:
-        old: the one in etcd.
-        fresh: the one that a cluster without a record would get.
-        paths: in the store.
+        old: the record in etcd.
+        fresh: the record that a cluster without a record would get.
+        paths: the paths in the store.
         repair: recover.yml runs.
     """
     if fresh.etcd_ca_keys is not None and old.sealed_for == fresh.sealed_for:
         # The host with the key may be dead, and each encryption has another result.
         fresh = replace(fresh, etcd_ca_keys={**fresh.etcd_ca_keys, **(old.etcd_ca_keys or {})})
     is_restored = old.etcd != fresh.etcd or (repair and old.members != fresh.members)
-    if is_restored and not {*old.addresses} & {*fresh.addresses}:
+    if is_restored and not {*old.addresses} & {*fresh.addresses}:  # other machines begin a new line
         return replace(fresh, cluster=old.cluster or fresh.cluster)
     fresh = replace(fresh, cluster=old.cluster, line=old.line)
-    later = old.overtaken_by(paths)
-    if is_restored or later:  # after all others, also if a clock is wrong
-        latest = calendar.timegm(time.strptime(later.rpartition("-")[2], TIME)) if later else old.since
+    later_folder = old.overtaken_by(paths)
+    if is_restored or later_folder:  # the new folder sorts after all others, also if a clock is wrong
+        latest = calendar.timegm(time.strptime(later_folder.rpartition("-")[2], TIME)) if later_folder else old.since
         return replace(fresh, since=max(fresh.since, latest + 1))
     is_same = (old.settings, old.etcd_ca_keys) == (fresh.settings, fresh.etcd_ca_keys)
     return replace(fresh, since=old.since, last=old.last if is_same else {})

@@ -28,7 +28,7 @@ from .._snapshot import stream
 
 Sink = Callable[[bytes], object]
 
-_PIECE_BYTES = 1 << 20
+_CHUNK_BYTES = 1 << 20
 # By error code of S3, or exit code of curl.
 _ADVICE = {
     "AccessDenied": "Check the credentials, and allow them to list the bucket, and to write and read its objects.",
@@ -40,7 +40,7 @@ _ADVICE = {
     "SignatureDoesNotMatch": "Correct cluster_backup.s3.secret_key.",
     "60": "Put the server's CA into cluster_backup.s3.ca, and use a name that its certificate has.",
 }
-_OTHERWISE = "Check the server and its free space, cluster_backup.s3.endpoint, and the proxy."
+_DEFAULT_ADVICE = "Check the server and its free space, cluster_backup.s3.endpoint, and the proxy."
 # Some services, such as Backblaze B2, give these answers in normal operation, and expect another attempt.
 _TEMPORARY_STATUSES = ("429", "500", "502", "503", "504")
 _PAUSES_SECONDS = (1, 2, 4)
@@ -52,7 +52,7 @@ class _TemporaryRefusal(Refusal):
 
 @contextlib.contextmanager
 def _file_for_curl(content: str) -> Iterator[tuple[str, int]]:
-    """Like ``secret_file``. A controller with macOS or conda's Python has no files in memory.
+    """Yield a path and a descriptor, like ``secret_file``. macOS and conda's Python have no files in memory.
 
     The secret key is never in these files.
     """
@@ -65,15 +65,15 @@ def _file_for_curl(content: str) -> Iterator[tuple[str, int]]:
         yield file.name, file.fileno()
 
 
-def _pieces(path: str) -> Iterator[bytes]:
+def _chunks(path: str) -> Iterator[bytes]:
     with open(path, "rb") as file:
-        yield from iter(lambda: file.read(_PIECE_BYTES), b"")
+        yield from iter(lambda: file.read(_CHUNK_BYTES), b"")
 
 
 def _digest(path: str, algorithm: str = "sha256") -> bytes:
     digest = hashlib.new(algorithm, usedforsecurity=False)
-    for piece in _pieces(path):
-        digest.update(piece)
+    for chunk in _chunks(path):
+        digest.update(chunk)
     return digest.digest()
 
 
@@ -84,7 +84,7 @@ class Folder:
         self.name = path
 
     @contextlib.contextmanager
-    def _explained(self) -> Iterator[None]:
+    def _errors_as_refusal(self) -> Iterator[None]:
         try:
             yield
         except OSError as error:
@@ -92,38 +92,40 @@ class Folder:
             raise Refusal([Problem("", self.name, found, "a folder for snapshots", action, "BackupStore")]) from None
 
     def create(self) -> None:
-        """The timer does not call this, because a missing folder can mean a missing mount."""
-        with self._explained():
+        """Create the folder. The timer does not call this, because a missing folder can mean a missing mount."""
+        with self._errors_as_refusal():
             os.makedirs(self.name, mode=0o700, exist_ok=True)
 
     def paths(self) -> list[str]:
-        with self._explained():
-            found = os.listdir(self.name)
-        return found + [os.path.relpath(one, self.name) for one in glob.glob(f"{glob.escape(self.name)}/*/*")]
+        with self._errors_as_refusal():
+            names = os.listdir(self.name)
+        return names + [os.path.relpath(path, self.name) for path in glob.glob(f"{glob.escape(self.name)}/*/*")]
 
     def put(self, path: str, source: str) -> None:
         target = f"{self.name}/{path}"
-        with self._explained():
-            for left in glob.glob(f"{glob.escape(os.path.dirname(target))}/.*.part"):  # by a killed run
-                os.unlink(left)
+        with self._errors_as_refusal():
+            for partial_file in glob.glob(
+                f"{glob.escape(os.path.dirname(target))}/.*.part"
+            ):  # a killed run has left it
+                os.unlink(partial_file)
             refuse(stream.space_problems(target, os.path.getsize(source)))
             with replacing(target) as file:
-                file.writelines(_pieces(source))
+                file.writelines(_chunks(source))
 
     def get(self, path: str, sink: Sink) -> None:
-        with self._explained():
-            for piece in _pieces(f"{self.name}/{path}"):
-                sink(piece)
+        with self._errors_as_refusal():
+            for chunk in _chunks(f"{self.name}/{path}"):
+                sink(chunk)
 
     def delete(self, path: str) -> None:
-        with self._explained():
+        with self._errors_as_refusal():
             os.unlink(f"{self.name}/{path}")
-        with contextlib.suppress(OSError):  # it has others
+        with contextlib.suppress(OSError):  # the folder has other files
             os.rmdir(os.path.dirname(f"{self.name}/{path}"))
 
 
 class Bucket:
-    """The same for a prefix in a bucket."""
+    """A prefix in a bucket, with the methods of ``Folder``."""
 
     def __init__(self, s3: Mapping[str, str], environment: Mapping[str, str]) -> None:
         self._s3, self._environment = s3, environment
@@ -132,7 +134,7 @@ class Bucket:
         self._hides_deleted = False
 
     def paths(self) -> list[str]:
-        found: list[str] = []
+        paths: list[str] = []
         query = {"list-type": "2", "prefix": self._prefix}
         while True:
             answer, page = io.BytesIO(), ElementTree.Element("none")
@@ -140,11 +142,13 @@ class Bucket:
             with contextlib.suppress(ElementTree.ParseError):
                 page = ElementTree.fromstring(answer.getvalue())
             if not page.tag.endswith("ListBucketResult"):
-                raise self._refusal("an answer that is no list of objects", "Set the endpoint to that of the S3 API.")
-            found += [(key.text or "").removeprefix(self._prefix) for key in page.iterfind("{*}Contents/{*}Key")]
+                raise self._refusal(
+                    "an answer that is not a list of objects", "Set the endpoint to that of the S3 API."
+                )
+            paths += [(key.text or "").removeprefix(self._prefix) for key in page.iterfind("{*}Contents/{*}Key")]
             query["continuation-token"] = page.findtext("{*}NextContinuationToken", "")
             if not query["continuation-token"]:
-                return found
+                return paths
 
     def put(self, path: str, source: str) -> None:
         self._request("PUT", path, len, source=source)
@@ -159,7 +163,7 @@ class Bucket:
             self._hides_deleted = True
 
     def kept_versions(self) -> list[Problem]:
-        """A warning if ``delete`` has freed no space, and no known rule of the bucket will."""
+        """Return a warning if ``delete`` has freed no space, and no known rule of the bucket will."""
         if not self._hides_deleted or self._expires_versions():
             return []
         found, expected = "versioning, which only hides deleted snapshots", "a rule that removes them"
@@ -180,54 +184,64 @@ class Bucket:
     ) -> None:
         for pause in _PAUSES_SECONDS:
             try:
-                return self._attempt(method, path, sink, query, source)
+                self._attempt(method, path, sink, query, source)
+                return
             except _TemporaryRefusal:
                 time.sleep(pause)
-        return self._attempt(method, path, sink, query, source)
+        self._attempt(method, path, sink, query, source)
 
     def _attempt(self, method: str, path: str, sink: Sink, query: Mapping[str, str] | None, source: str) -> None:
         if not shutil.which("curl"):
             raise Refusal([Problem("", "curl", "none", "this program, for S3", "Install it.", "MissingPackage")])
         url = f"{self._s3['endpoint']}/{self._s3['bucket']}" + quote(f"/{self._prefix}{path}" if path else "")
-        url += f"?{urlencode(sorted(query.items()), quote_via=quote)}" if query else ""
+        if query:
+            url += f"?{urlencode(sorted(query.items()), quote_via=quote)}"
         headers = {"x-amz-content-sha256": _digest(source or os.devnull).hex()}
         if source:  # a bucket with Object Lock demands it
             headers["content-md5"] = base64.b64encode(_digest(source, "md5")).decode()
         headers = signed(method, url, headers, self._s3, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
         lines = "".join(f"{name}: {value}\n" for name, value in headers.items())
-        with _file_for_curl(lines) as (header_file, first), _file_for_curl(self._s3["ca"]) as (ca_file, second):
+        with _file_for_curl(lines) as (header_file, header_fd), _file_for_curl(self._s3["ca"]) as (ca_file, ca_fd):
             command = [
                 *("curl", "--disable", "--silent", "--show-error", "--globoff", "--write-out", "%{stderr}%{http_code}"),
                 *("--connect-timeout", "10", "--speed-limit", "1", "--speed-time", "120" if path else "20"),
                 *("--request", method, "--header", f"@{header_file}", "--url", url),
-                *(("--cacert", ca_file) if self._s3["ca"] else ()),
-                *(("--upload-file", source) if source else ()),
-                *(("--include",) if method == "DELETE" else ()),
             ]
+            if self._s3["ca"]:
+                command += ["--cacert", ca_file]
+            if source:
+                command += ["--upload-file", source]
+            if method == "DELETE":
+                command.append("--include")
             # pylint: disable-next=ansible-bad-function  # it runs without Ansible, and streams
             with subprocess.Popen(
-                command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=self._environment, pass_fds=(first, second)
+                command,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                env=self._environment,
+                pass_fds=(header_fd, ca_fd),
             ) as curl:
-                # The status comes last. An error fits into one piece, so the sink gets each piece one step late.
+                # The status comes last. An error fits into one chunk, so the sink gets each chunk one step late.
                 held_back, is_streaming = b"", False
-                while curl.stdout and (piece := curl.stdout.read(_PIECE_BYTES)):
+                while curl.stdout and (chunk := curl.stdout.read(_CHUNK_BYTES)):
                     if held_back:
                         sink(held_back)
                         is_streaming = True
-                    held_back = piece
+                    held_back = chunk
                 errors = curl.communicate()[1].decode(errors="replace")
         status = errors[-3:]
         if not curl.returncode and status.startswith("2"):
             sink(held_back)
             return
         # The rest of an error can repeat the access key.
-        code = b"".join(re.findall(rb"<Code>(\w+)</Code>", held_back)[:1]).decode() or "no code"
-        refusal = self._refusal(f"the status {status} ({code}) for {method}", _ADVICE.get(code, _OTHERWISE))
+        code_match = re.search(rb"<Code>(\w+)</Code>", held_back)
+        code = code_match[1].decode() if code_match else "no code"
+        refusal = self._refusal(f"the status {status} ({code}) for {method}", _ADVICE.get(code, _DEFAULT_ADVICE))
         if status in _TEMPORARY_STATUSES and not is_streaming:
             raise _TemporaryRefusal(refusal.problems)
         if curl.returncode:
             reason = errors.partition("\n")[0]
-            raise self._refusal(f"no answer to {method} ({reason})", _ADVICE.get(str(curl.returncode), _OTHERWISE))
+            raise self._refusal(f"no answer to {method} ({reason})", _ADVICE.get(str(curl.returncode), _DEFAULT_ADVICE))
         raise refusal
 
     def _refusal(self, found: str, action: str) -> Refusal:
@@ -244,21 +258,24 @@ def _expires_snapshots(rule: ElementTree.Element, prefix: str) -> bool:
 
 
 def signed(method: str, url: str, headers: Mapping[str, str], s3: Mapping[str, str], now: str) -> dict[str, str]:
-    """The headers with AWS Signature Version 4. S3 refuses what ``--aws-sigv4`` of curl 7.81 (Ubuntu 22.04) signs."""
+    """Return the headers with AWS Signature Version 4.
+
+    S3 refuses what ``--aws-sigv4`` of curl 7.81 (Ubuntu 22.04) signs.
+    """
     parts, scope = urlsplit(url), f"{now[:8]}/{s3['region']}/s3/aws4_request"
     headers = dict(sorted({**headers, "host": parts.netloc, "x-amz-date": now}.items()))
     names, lines = ";".join(headers), "".join(f"{name}:{value}\n" for name, value in headers.items())
-    request = "\n".join([method, parts.path, parts.query, lines, names, headers["x-amz-content-sha256"]])
+    canonical_request = "\n".join([method, parts.path, parts.query, lines, names, headers["x-amz-content-sha256"]])
     key = f"AWS4{s3['secret_key']}".encode()
-    summary = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
-    for text in (*scope.split("/"), summary):
+    string_to_sign = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical_request.encode()).hexdigest()}"
+    for text in (*scope.split("/"), string_to_sign):
         key = hmac.digest(key, text.encode(), "sha256")
-    login = f"Credential={s3['access_key']}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
-    return {**headers, "authorization": f"AWS4-HMAC-SHA256 {login}"}
+    credential = f"Credential={s3['access_key']}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
+    return {**headers, "authorization": f"AWS4-HMAC-SHA256 {credential}"}
 
 
 def of(settings: Mapping[str, Any]) -> Folder | Bucket:
-    """The store of a host. It has the same proxy with Ansible and with the timer."""
+    """Return the store of a host. It has the same proxy with Ansible and with the timer."""
     if not settings["s3"]:
         return Folder(settings["folder"])
     return Bucket(settings["s3"], {"PATH": os.environ.get("PATH", os.defpath), **settings["proxy"]})
@@ -277,4 +294,4 @@ def put_verified(store: Folder | Bucket, path: str, source: str) -> None:
         with contextlib.suppress(Refusal):
             store.delete(path)
         subject, action = f"{store.name}/{path}", "Check the storage. Delete this file if it is still there."
-        raise Refusal([Problem("", subject, "other data", "those that were sent", action, "BackupStore")])
+        raise Refusal([Problem("", subject, "other data", "the data that was sent", action, "BackupStore")])

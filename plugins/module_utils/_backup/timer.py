@@ -18,7 +18,7 @@ from .._common.files import WRITTEN
 from .._host import systemd, timers, zip_application
 from . import installed, job
 
-_SECRET = ("access_key", "secret_key")
+_CREDENTIAL_KEYS = ("access_key", "secret_key")
 _SERVICE = f"""{WRITTEN}
 [Unit]
 Description=Store a snapshot of the Kubernetes cluster, if this period has none
@@ -47,7 +47,7 @@ WantedBy=timers.target
 
 
 def provide(module: AnsibleModule) -> dict[str, Any]:
-    """Prove the settings, and install them. Those that do not work replace none, except in a repair.
+    """Prove the settings, and install them. Settings that do not work are installed only in a repair.
 
     Raises:
         job.ERRORS: they do not work.
@@ -55,12 +55,12 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
     options = module.params
     settings = json.loads(options["settings"])
     job.periods(settings["schedule"], time.time())
-    first, is_new, failure = job.Job(settings), False, None
+    backup, is_new, failure = job.Job(settings), False, None
     try:
         if not module.check_mode:
-            is_new = first.adopt(options["addresses"], options["etcd_ca_keys"], repair=options["repair"])
+            is_new = backup.adopt(options["addresses"], options["etcd_ca_keys"], repair=options["repair"])
         elif settings["s3"] and shutil.which("curl"):
-            first.store.paths()
+            backup.store.paths()
     except job.ERRORS as error:
         if not options["repair"]:
             raise
@@ -68,13 +68,14 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
         module.warn(f"{job.problem_of(error)} The repair goes on without a new backup.")
     service = _install(module, settings)
     if not module.check_mode:
-        first.report(failure)
-    last = first.record.last
-    for path in last["missing"] if is_new else ():
-        module.warn(f"{path}: found none, expected it in the snapshot [MissingFiles]. Keep a copy of it elsewhere.")
-    for problem in first.warnings() if is_new else ():
-        module.warn(str(problem))
-    snapshot = f"{first.store.name}/{last['path']}" if last else ""
+        backup.report(failure)
+    last = backup.record.last
+    if is_new:
+        for path in last["missing"]:
+            module.warn(f"{path}: found none, expected it in the snapshot [MissingFiles]. Keep a copy of it elsewhere.")
+        for problem in backup.warnings():
+            module.warn(str(problem))
+    snapshot = f"{backup.store.name}/{last['path']}" if last else ""
     return {"changed": is_new or bool(service.actions), "diff": service.diffs, "snapshot": snapshot}
 
 
@@ -84,7 +85,7 @@ def _install(module: AnsibleModule, settings: Mapping[str, Any]) -> systemd.Serv
         os.makedirs(installed.FOLDER, mode=0o700, exist_ok=True)
     zip_application.install(service, installed.PROGRAM, job, check_mode=module.check_mode)
     s3 = dict(settings["s3"])
-    credentials = {name: s3.pop(name) for name in _SECRET if name in s3}
+    credentials = {name: s3.pop(name) for name in _CREDENTIAL_KEYS if name in s3}
     service.write(installed.CREDENTIALS, json.dumps(credentials), secret=True, read_at_start=False)
     service.write(installed.SETTINGS, json.dumps({**settings, "s3": s3}, indent=2, sort_keys=True), read_at_start=False)
     service.write(f"{timers.UNITS}/{installed.SERVICE}", _SERVICE, read_at_start=False)

@@ -19,16 +19,16 @@ SETTINGS, STATUS = f"{FOLDER}/settings.json", f"{FOLDER}/status.json"
 
 
 def observe(run: systemd.Runner) -> dict[str, Any]:
-    """Return nothing without the timer. ``schedule`` is empty if it would not run."""
+    """Return the state of the timer, or nothing without one. ``schedule`` is empty if it would not run."""
     if not os.path.isdir(FOLDER):
         return {}
     timer = systemd.show(run, TIMER)
     works = timer.active and timer.enabled and os.path.exists(PROGRAM)
-    service = run(["systemctl", "show", "--value", "--property=Result", f"{NAME}.service"])[1].strip()
+    last_result = run(["systemctl", "show", "--value", "--property=Result", f"{NAME}.service"])[1].strip()
     return {
         "schedule": timers.read_json(SETTINGS).get("schedule", "") if works else "",
         "status": timers.read_json(STATUS),
-        "result": service,
+        "result": last_result,
     }
 
 

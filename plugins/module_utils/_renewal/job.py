@@ -28,7 +28,7 @@ from .._kubeadm.command import Kubeadm, alone
 from .._pki import expiry
 from . import installed, lease
 
-TURN_SECONDS = 1800
+LOCK_SECONDS = 1800
 _POD_SECONDS = 120
 # It exists from before the first new file until the last restart.
 _UNFINISHED = Path(installed.FOLDER, "unfinished")
@@ -45,24 +45,27 @@ class Commands:
     ) -> tuple[int, str, str]:
         environment = {**os.environ, **(environ_update or {})}
         # pylint: disable-next=ansible-bad-function  # there is no Ansible here
-        done = subprocess.run(argv, pass_fds=pass_fds, env=environment, capture_output=True, text=True, check=False)
-        return done.returncode, done.stdout, done.stderr
+        process = subprocess.run(argv, pass_fds=pass_fds, env=environment, capture_output=True, text=True, check=False)
+        return process.returncode, process.stdout, process.stderr
 
 
 def horizon(schedule: str) -> datetime.datetime:
-    """A run renews what the health report would warn of by its second next run. So one attempt may fail."""
+    """Return the time until which a certificate must be valid, or this run renews it.
+
+    A run renews what the health report would warn of by its second next run. So one attempt may fail.
+    """
     seconds = timers.periods(schedule, time.time(), installed.VARIABLE)[-1]
     return datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc)
 
 
 def renew(host: str, until: datetime.datetime) -> list[str]:
-    """Return kubeadm's names of the renewed certificates."""
-    if not _due(until) and not _UNFINISHED.exists():
+    """Renew the certificates that are due, restart the pods that use them, and return kubeadm's names for them."""
+    if not _due_certificates(until) and not _UNFINISHED.exists():
         return []
-    commands, turn = Commands(), lock.Lock(api_servers.own_etcd().ask, f"{lock.KEY}-certificates")
-    with turn.kept(TURN_SECONDS), lease.held(host, TURN_SECONDS), alone(check_mode=False) as descriptor:
+    commands, etcd_lock = Commands(), lock.Lock(api_servers.own_etcd().ask, f"{lock.KEY}-certificates")
+    with etcd_lock.kept(LOCK_SECONDS), lease.held(host, LOCK_SECONDS), alone(check_mode=False) as descriptor:
         _expect_no_other_work(host)
-        names = _due(until)  # a run may have renewed them meanwhile
+        names = _due_certificates(until)  # a run may have renewed them meanwhile
         _UNFINISHED.touch()
         if names:
             signing.renew(Kubeadm(commands, descriptor), names)
@@ -73,7 +76,7 @@ def renew(host: str, until: datetime.datetime) -> list[str]:
     return sorted(names.values())
 
 
-def _due(until: datetime.datetime) -> dict[str, str]:
+def _due_certificates(until: datetime.datetime) -> dict[str, str]:
     due = [certificate for certificate in certificates.find() if certificate.is_due(until)]
     return expiry.renewable_here(due, certificates.authority_keys())
 

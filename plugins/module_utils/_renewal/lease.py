@@ -20,8 +20,9 @@ from .._host import commands
 
 
 @contextlib.contextmanager
-def held(host: str, patience: float) -> Iterator[None]:
-    own = {
+def held(host: str, timeout_seconds: float) -> Iterator[None]:
+    """Wait for the lease, renew it in a thread while the block runs, and release it."""
+    holder = {
         "operation": "certificates",
         "owner": f"the timer of {host}",
         "start": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
@@ -29,33 +30,33 @@ def held(host: str, patience: float) -> Iterator[None]:
         "machine": "",
         "process": os.getpid(),
     }
-    _take(own, patience)
-    over = threading.Event()
+    _acquire(holder, timeout_seconds)
+    released = threading.Event()
 
     def renew() -> None:
-        while not over.wait(lease_file.RENEWAL_SECONDS):
-            lease_file.swap(_shell, own)
+        while not released.wait(lease_file.RENEWAL_SECONDS):
+            lease_file.swap(_shell, holder)
 
-    keeper = threading.Thread(target=renew, daemon=True)
-    keeper.start()
+    renewer = threading.Thread(target=renew, daemon=True)
+    renewer.start()
     try:
         yield
     finally:
-        over.set()
-        keeper.join()
-        lease_file.swap(_shell, own, ends=True)
+        released.set()
+        renewer.join()
+        lease_file.swap(_shell, holder, ends=True)
 
 
-def _take(own: Mapping[str, Any], patience: float) -> None:
-    """A lease that has the same text after its lifetime has expired."""
-    deadline, seen = time.monotonic() + patience, ""
+def _acquire(holder: Mapping[str, Any], timeout_seconds: float) -> None:
+    """Wait until the lease is ours. A lease that still has the same text after its lifetime has expired."""
+    deadline, last_text = time.monotonic() + timeout_seconds, ""
     while True:
-        state, seen = lease_file.swap(_shell, own, expired=seen)
+        state, last_text = lease_file.swap(_shell, holder, expired=last_text)
         if state in (lease_file.HELD, lease_file.NEW):
             return
         if time.monotonic() > deadline:
             action = f"Wait until it has ended. If there is none, check the space in {lease_file.FOLDER}."
-            raise Refusal([lease_file.problem(lease_file.parsed(seen, own), action)])
+            raise Refusal([lease_file.problem(lease_file.parsed(last_text, holder), action)])
         time.sleep(lease_file.LIFETIME_SECONDS)
 
 

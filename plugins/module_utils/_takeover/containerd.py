@@ -19,7 +19,7 @@ _PRIVATE_TABLES = ("configs", "auths", "headers", "header")
 
 
 def look(run: systemd.Runner) -> dict[str, Any]:
-    """Empty without containerd.
+    """Return containerd's settings and mirrors, or nothing on a host without containerd.
 
     Returns:
         ``settings``: those in its file that are not its defaults; None if containerd cannot read the file.
@@ -31,14 +31,15 @@ def look(run: systemd.Runner) -> dict[str, Any]:
         return {}
     withheld: list[str] = []
     try:
-        (code, dump, _error), default = run([program, "config", "dump"]), run([program, "config", "default"])[1]
+        code, dump, _error = run([program, "config", "dump"])
+        default = run([program, "config", "default"])[1]
         words = {*re.findall(r"[\w.-]+", re.sub(r"(?m)^\s*#.*", "", text))}
-        found = None if code else _named(toml.load(dump), toml.load(default), words, withheld)
+        settings = None if code else _named(toml.load(dump), toml.load(default), words, withheld)
     except ValueError:
-        found = None
+        settings = None
     return {
         "program": program,
-        "settings": found,
+        "settings": settings,
         "withheld": withheld,
         "mirrors": _mirrors(),
         "other_mirrors": sorted(filter(_has_other_mirror, glob.glob(f"{runtime_files.CONTAINERD_HOSTS}/*/hosts.toml"))),
@@ -47,23 +48,28 @@ def look(run: systemd.Runner) -> dict[str, Any]:
 
 
 def _named(table: Mapping[str, Any], default: Any, words: set[str], withheld: list[str]) -> dict[str, Any]:
-    """The dump also has an empty value for each setting that a table of the file lacks."""
-    found = {}
+    """Return the settings that differ from the defaults, and add the names of possible secrets to ``withheld``.
+
+    Only names among the ``words`` of the file count. The dump also has an empty value for each setting that a table of
+    the file lacks.
+    """
+    settings = {}
     for name, value in table.items():
-        usual = default.get(name) if isinstance(default, Mapping) else None
-        if value == usual or (usual is None and not value):
+        default_value = default.get(name) if isinstance(default, Mapping) else None
+        if value == default_value or (default_value is None and not value):
             continue
         if name in _PRIVATE_TABLES or (not isinstance(value, Mapping) and has_secret(f"{name}={str(value).lower()}")):
             withheld.append(name)
         elif isinstance(value, Mapping):
-            found.update({name: inner} if (inner := _named(value, usual, words, withheld)) else {})
+            if nested := _named(value, default_value, words, withheld):
+                settings[name] = nested
         elif name in words:
-            found[name] = value
-    return found
+            settings[name] = value
+    return settings
 
 
 def _has_other_mirror(path: str) -> bool:
-    """kubespray's default file names only Docker Hub itself."""
+    """Return whether this hosts.toml has a mirror that no run has written. kubespray's default has only Docker Hub."""
     text = read_text(path) or ""
     servers = {*re.findall(r"""(?m)^\s*(?:\[host\.|server\s*=\s*)["']([^"']+)""", text)}
     is_default = servers <= {"https://docker.io", "https://registry-1.docker.io"}
@@ -71,16 +77,19 @@ def _has_other_mirror(path: str) -> bool:
 
 
 def _mirrors() -> dict[str, list[dict[str, Any]]]:
-    found = {}
+    mirrors = {}
     for path in sorted(glob.glob(f"{runtime_files.CONTAINERD_HOSTS}/*/hosts.toml")):
         text = read_text(path) or ""
         if text.startswith(runtime_files.HEADER):  # runs leave the files of others as they are
-            found[os.path.basename(os.path.dirname(path))] = [
-                {
-                    "endpoint": url.replace("/v2/", "/", 1),
-                    **({"ca": (read_text(one["ca"]) or "").replace(runtime_files.HEADER, "")} if "ca" in one else {}),
-                    **({"skip_verify": True} if one.get("skip_verify") else {}),
-                }
-                for url, one in toml.load(text).get("host", {}).items()
-            ]
-    return found
+            registry = os.path.basename(os.path.dirname(path))
+            mirrors[registry] = [_mirror(url, table) for url, table in toml.load(text).get("host", {}).items()]
+    return mirrors
+
+
+def _mirror(url: str, table: Mapping[str, Any]) -> dict[str, Any]:
+    mirror: dict[str, Any] = {"endpoint": url.replace("/v2/", "/", 1)}
+    if "ca" in table:
+        mirror["ca"] = (read_text(table["ca"]) or "").replace(runtime_files.HEADER, "")
+    if table.get("skip_verify"):
+        mirror["skip_verify"] = True
+    return mirror

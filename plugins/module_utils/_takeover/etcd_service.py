@@ -41,8 +41,8 @@ from . import etcd_settings, kubelet
 from .etcd_settings import CODE
 
 SERVICE, ENVIRONMENT = "etcd.service", "/etc/etcd.env"
-ASIDE = f"{ENVIRONMENT}.kubespray"
-_LEAVES = {
+RENAMED_ENVIRONMENT = f"{ENVIRONMENT}.kubespray"
+_CERTIFICATES_BY_PHASE = {
     "etcd-server": "etcd/server",
     "etcd-peer": "etcd/peer",
     "etcd-healthcheck-client": "etcd/healthcheck-client",
@@ -58,11 +58,18 @@ class Service:
         RequestFailed: no API server answers.
     """
 
-    def __init__(self, kubeadm: Kubeadm, run: systemd.Runner, given: Mapping[str, Any], patience: float) -> None:
-        self._kubeadm, self._run, self._given, self._patience = kubeadm, run, given, patience
+    def __init__(
+        self, kubeadm: Kubeadm, run: systemd.Runner, user_settings: Mapping[str, Any], timeout_seconds: float
+    ) -> None:
+        self._kubeadm, self._run, self._user_settings, self._timeout_seconds = (
+            kubeadm,
+            run,
+            user_settings,
+            timeout_seconds,
+        )
         self._host, manifest = api_servers.own_name(), read_text(constants.POD_MANIFESTS[0]) or ""
-        self._flags = etcd_settings.flags_of(read_text(ENVIRONMENT) or read_text(ASIDE) or "")
-        self._of_api = static_pods.flags_of(manifest)
+        self._flags = etcd_settings.flags_of(read_text(ENVIRONMENT) or read_text(RENAMED_ENVIRONMENT) or "")
+        self._api_server_flags = static_pods.flags_of(manifest)
         self._address = static_pods.local_endpoint_of(manifest).get("advertiseAddress", "")
         self._api = api_servers.answering_api()
         self.recorded = own_node.cluster_configuration(self._api)
@@ -70,77 +77,89 @@ class Service:
         if not self.is_done and "data-dir" not in self._flags:
             expected, action = "the settings of a member of kubespray", "This etcd stays an existing etcd."
             raise Refusal([Problem(self._host, ENVIRONMENT, "none", expected, action, CODE)])
-        self._etcd = api_servers.etcd_of(self._of_api)
+        self._etcd = api_servers.etcd_of(self._api_server_flags)
 
-    def stacked(self, **more: str) -> str:
-        """The ClusterConfiguration after the move."""
+    def stacked(self, **defaults: str) -> str:
+        """Return the ClusterConfiguration after the move."""
         if self.is_done:
             return self.recorded
-        return etcd_settings.stacked(self.recorded, {**more, **etcd_settings.local(self._flags, self._given)})
+        return etcd_settings.stacked(
+            self.recorded, {**defaults, **etcd_settings.local(self._flags, self._user_settings)}
+        )
 
-    def problems(self, hosts: int) -> Iterator[Problem]:
-        listed = self._api.get(api_servers.NODES)["items"]
-        nodes = {one["metadata"]["name"]: kube_api.describe_node(one) for one in listed}
-        addresses = [one["address"] for one in nodes.values() if one["control_plane"]]
-        yield from etcd_settings.of_members(self._etcd.members(), addresses, hosts)
-        yield from self._faults(is_ready=nodes.get(self._host, {}).get("ready", False))
-        yield from etcd_settings.of_service(self._host, self._address, self._flags, self._given)
-        if "imageTag" in self._given:
-            yield from etcd_settings.of_image(self._host, str(self._given["imageTag"]), self._version())
+    def problems(self, hosts_in_run: int) -> Iterator[Problem]:
+        node_objects = self._api.get(api_servers.NODES)["items"]
+        nodes = {node["metadata"]["name"]: kube_api.describe_node(node) for node in node_objects}
+        addresses = [node["address"] for node in nodes.values() if node["control_plane"]]
+        yield from etcd_settings.check_members(self._etcd.members(), addresses, hosts_in_run)
+        yield from self._health_problems(is_ready=nodes.get(self._host, {}).get("ready", False))
+        yield from etcd_settings.check_service(self._host, self._address, self._flags, self._user_settings)
+        if "imageTag" in self._user_settings:
+            yield from etcd_settings.check_image(self._host, str(self._user_settings["imageTag"]), self._version())
         if kubelet.is_pending():
             action = "Take the cluster over with site.yml first."
             yield Problem(self._host, "kubelet.service", "the files of kubespray", "kubeadm's", action, "KubeletUnit")
-        if "etcd-servers-overrides" in self._of_api:
+        if "etcd-servers-overrides" in self._api_server_flags:
             action = "This etcd stays an existing etcd."
             yield Problem(self._host, "API server", "a second etcd for events", "one etcd", action, CODE)
-        for source, target in self._authority().items():
+        for source, target in self._ca_files().items():
             if not read_text(source):
                 action = "Copy it from the first member, with mode 0600."
-                yield Problem(self._host, source, "no file", "that of etcd's CA", action, "MissingCAKey")
+                yield Problem(self._host, source, "no file", "this file of etcd's CA", action, "MissingCAKey")
             elif read_text(target) not in (None, read_text(source)):
                 yield Problem(self._host, target, "another CA", f"none, or {source}", "Move it away.", "FileExists")
 
-    def _faults(self, *, is_ready: bool) -> Iterator[Problem]:
+    def _health_problems(self, *, is_ready: bool) -> Iterator[Problem]:
         if not (is_ready and systemd.show(self._run, "kubelet.service").active):
-            found, expected = "stopped, or not Ready", "a working one, to run the member's pod"
+            found, expected = (
+                "stopped, or not Ready",
+                "a working kubelet, to run the member's pod",
+            )
             yield Problem(self._host, "kubelet", found, expected, "Start it, and see its journal.", "NodeNotReady")
         is_moving = os.path.exists(ENVIRONMENT) and not systemd.show(self._run, SERVICE).enabled
-        if (own := self._own()) and not own.healthy and not is_moving:
-            expected = "healthy, to keep the quorum while another one moves"
+        if (member := self._own_member()) and not member.healthy and not is_moving:
+            expected = "a healthy member, to keep the quorum while another one moves"
             action = f"Start {SERVICE if os.path.exists(ENVIRONMENT) else 'its pod'}, and see its log."
             yield Problem(self._host, "etcd member", "not healthy", expected, action, "EtcdMemberUnhealthy")
 
     def by_hand(self, recorded: Mapping[str, Any]) -> Iterator[Problem]:
-        """kubeadm writes the manifests again."""
-        found = facts.control_plane()
-        changes = control_plane.added_by_hand(recorded, found) + control_plane.mounts_by_hand(recorded, found)
+        """Refuse changes by hand in the manifests, because kubeadm writes them again."""
+        observed = facts.control_plane()
+        changes = control_plane.added_by_hand(recorded, observed) + control_plane.mounts_by_hand(recorded, observed)
         if changes:
-            shown, action = some([one.setting for one in changes]), "Add them to cluster_configuration with site.yml."
+            shown, action = (
+                some([change.setting for change in changes]),
+                "Add them to cluster_configuration with site.yml.",
+            )
             yield Problem(self._host, "manifests", shown, "nothing that kubeadm-config lacks", action, "ChangedByHand")
 
-    def _authority(self) -> dict[str, str]:
+    def _ca_files(self) -> dict[str, str]:
+        """Return kubeadm's path for each of kubespray's files of etcd's CA."""
         certificate = self._flags.get("trusted-ca-file", "")
         key = f"{posixpath.dirname(certificate)}/ca-key.pem"
         return {key: str(pki.ETCD_CA.private), certificate: pki.ETCD_CA.public}
 
     def _version(self) -> str:
-        """The newest one, because this member may be stopped."""
-        return max((one.version for one in self._etcd.members()), key=static_pod.numbers)
+        """Return the newest version among the members, because this member may be stopped."""
+        return max((member.version for member in self._etcd.members()), key=static_pod.numbers)
 
     def _config(self, patches: str = "") -> str:
-        """With the running release. kubeadm-config does not get it, so that upgrades continue with kubeadm's."""
+        """Return kubeadm's configuration with the running release of etcd.
+
+        kubeadm-config does not get that release, so that upgrades continue with kubeadm's.
+        """
         return init_phase.configuration(
             self._kubeadm, self._host, self.stacked(imageTag=f"{self._version()}-0"), patches
         )
 
     def preparation(self) -> Iterator[Change]:
-        """What the pod needs, and the service does not notice."""
-        for source, target in self._authority().items():
+        """Yield the changes that the pod needs, and that the service does not notice."""
+        for source, target in self._ca_files().items():
             if not os.path.exists(target):
                 mode = 0o644 if target == pki.ETCD_CA.public else 0o600
                 content = (read_text(source) or "").encode()
                 yield Change(target, "", f"a copy of {source}", partial(write_atomic, target, content, mode))
-        for phase, name in _LEAVES.items():
+        for phase, name in _CERTIFICATES_BY_PHASE.items():
             if not os.path.exists(f"{pki.FOLDER}/{name}.crt"):
                 yield Change(f"{pki.FOLDER}/{name}.crt", "", "signed by etcd's CA", partial(self._certify, phase, name))
 
@@ -150,21 +169,30 @@ class Service:
         init_phase.run(self._kubeadm, ["certs", phase], self._config())
 
     def image(self) -> str:
-        listed = self._kubeadm.run(["config", "images", "list"], config=self._config()).split()
-        return next(one for one in listed if "/etcd:" in one)
+        images = self._kubeadm.run(["config", "images", "list"], config=self._config()).split()
+        return next(image for image in images if "/etcd:" in image)
 
     def move(self) -> Iterator[Change]:
         if os.path.exists(ENVIRONMENT):
             yield Change(SERVICE, "runs the member", "replaced by a static pod", self._switch)
-            yield Change(ENVIRONMENT, "there", f"renamed to {ASIDE}", partial(os.replace, ENVIRONMENT, ASIDE))
+            yield Change(
+                ENVIRONMENT,
+                "there",
+                f"renamed to {RENAMED_ENVIRONMENT}",
+                partial(os.replace, ENVIRONMENT, RENAMED_ENVIRONMENT),
+            )
 
-    def _own(self) -> etcd.Member | None:
-        return next((one for one in self._etcd.members() if membership.peer_url(self._address) in one.peer_urls), None)
+    def _own_member(self) -> etcd.Member | None:
+        return next(
+            (member for member in self._etcd.members() if membership.peer_url(self._address) in member.peer_urls), None
+        )
 
     def _is_healthy(self, name: str) -> bool:
-        return bool((own := self._own()) and own.healthy and own.name == name)
+        return bool((member := self._own_member()) and member.healthy and member.name == name)
 
     def _switch(self) -> None:
+        """Stop the service and start the pod. Start the service again if the pod does not become healthy."""
+
         def write() -> bool:
             with stacked_etcd.patched(self.recorded) as patches:
                 config = self._config(patches)
@@ -181,13 +209,13 @@ class Service:
             is_back = wait.until(lambda: self._is_healthy(self._flags["name"]), 0.0)
             outcome = "runs it again" if is_back else "was started again, but the member is still down"
             action = f"{SERVICE} {outcome}, and the next members stay. Correct the cause, and run again."
-            return Problem(self._host, "etcd member", found, "healthy", action, "EtcdMemberUnhealthy")
+            return Problem(self._host, "etcd member", found, "a healthy member", action, "EtcdMemberUnhealthy")
 
-        name = own.name if (own := self._own()) else ""
-        with guarded.turn(self._patience, self._etcd, api_server=False, member=name, unavoidable=False):
+        name = member.name if (member := self._own_member()) else ""
+        with guarded.turn(self._timeout_seconds, self._etcd, api_server=False, member=name, unavoidable=False):
             guarded.change(
                 "etcd",
-                self._patience,
+                self._timeout_seconds,
                 write=write,
                 works=lambda _since: stopped_pods.runs("etcd", name=self._host) and self._is_healthy(self._host),
                 put_back=self._restore,
@@ -200,7 +228,7 @@ class Service:
             os.unlink(constants.ETCD_MANIFEST)
         stopped_pods.end(self._host, ["etcd"], 60.0, name=self._host)
         systemd.control(self._run, "enable", "--now", SERVICE)
-        wait.until(lambda: self._is_healthy(self._flags["name"]), self._patience, pause=1.0)
+        wait.until(lambda: self._is_healthy(self._flags["name"]), self._timeout_seconds, pause=1.0)
 
     def record(self) -> Iterator[Change]:
         patch = {"data": {"ClusterConfiguration": self.stacked()}}

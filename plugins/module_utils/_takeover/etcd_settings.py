@@ -31,52 +31,62 @@ _REPLACED = re.compile(
 
 
 def flags_of(environment: str) -> dict[str, str]:
-    """The variables in a file of systemd, with the names of etcd's flags."""
-    found = re.findall(r"(?m)^ETCD_(\w+)=(.*)$", environment)
-    return {name.lower().replace("_", "-"): value.strip().strip("\"'") for name, value in found}
+    """Return the variables in an environment file of systemd, with the names of etcd's flags."""
+    variables = re.findall(r"(?m)^ETCD_(\w+)=(.*)$", environment)
+    return {name.lower().replace("_", "-"): value.strip().strip("\"'") for name, value in variables}
 
 
-def local(flags: Mapping[str, str], given: Mapping[str, Any]) -> dict[str, Any]:
-    """kubeadm's ``etcd.local``. The user's settings have precedence, but the data stay where they are."""
+def local(flags: Mapping[str, str], user_settings: Mapping[str, Any]) -> dict[str, Any]:
+    """Return kubeadm's ``etcd.local``. The user's settings have precedence, but the data stay where they are."""
     kept = {name: flags[name] for name in _KEPT if name in flags}
-    return {**given, "dataDir": flags["data-dir"], "extraArgs": kept | dict(arguments(given.get("extraArgs")))}
+    return {
+        **user_settings,
+        "dataDir": flags["data-dir"],
+        "extraArgs": kept | dict(arguments(user_settings.get("extraArgs"))),
+    }
 
 
 def stacked(configuration: str, settings: Mapping[str, Any]) -> str:
-    """The text of a ClusterConfiguration with this ``etcd.local``, in the form in which runs find it."""
+    """Return the text of a ClusterConfiguration with this ``etcd.local``, in the form in which runs find it."""
     flags: Any = settings["extraArgs"]
     if "kubeadm.k8s.io/v1beta4" in configuration:
         flags = [{"name": name, "value": value} for name, value in flags.items()]
-    lines = "".join(f"    {name}: {json.dumps(one)}\n" for name, one in {**settings, "extraArgs": flags}.items())
-    return _SECTION.sub(lambda _found: f"etcd:\n  local:\n{lines}", configuration, count=1)
+    lines = "".join(f"    {name}: {json.dumps(value)}\n" for name, value in {**settings, "extraArgs": flags}.items())
+    return _SECTION.sub(lambda _match: f"etcd:\n  local:\n{lines}", configuration, count=1)
 
 
-def of_service(host: str, address: str, flags: Mapping[str, str], given: Mapping[str, Any]) -> Iterator[Problem]:
-    """What a member of kubeadm would do otherwise than this service."""
+def check_service(
+    host: str, address: str, flags: Mapping[str, str], user_settings: Mapping[str, Any]
+) -> Iterator[Problem]:
+    """Find what a member of kubeadm would do differently from this service."""
     for name, port in (("advertise-client-urls", 2379), ("initial-advertise-peer-urls", 2380)):
         if flags.get(name) != url(address, port):
             action = "A stacked member has the address of its API server. This etcd stays an existing etcd."
             yield Problem(host, f"etcd's --{name}", flags.get(name, "none"), url(address, port), action, CODE)
-    known = local({**flags, "data-dir": ""}, given)["extraArgs"]
+    known = local({**flags, "data-dir": ""}, user_settings)["extraArgs"]
     if lost := sorted(name for name in flags if name not in known and not _REPLACED.fullmatch(name)):
         action = "Add them to etcd.local.extraArgs in cluster_configuration, or delete them from /etc/etcd.env."
-        yield Problem(host, "flags of etcd", f"{some(lost)} only in its service", "none to lose", action, CODE)
+        yield Problem(
+            host, "flags of etcd", f"{some(lost)} only in its service", "none that the pod would lack", action, CODE
+        )
 
 
-def of_members(members: Collection[Member], addresses: Collection[str], hosts: int) -> Iterator[Problem]:
-    """Each control plane needs one member, and all of them have to be in the run."""
-    peers = sorted(one for each in members for one in each.peer_urls)
+def check_members(members: Collection[Member], addresses: Collection[str], hosts_in_run: int) -> Iterator[Problem]:
+    """Check that each control plane has one member, and that all of them are in the run."""
+    peers = sorted(peer_url for member in members for peer_url in member.peer_urls)
     wanted = sorted(map(membership.peer_url, addresses))
-    if peers != wanted or len(members) < 3 or any(one.learner for one in members):
+    if peers != wanted or len(members) < 3 or any(member.learner for member in members):
         expected = f"three or more voters, one on each control plane ({some(wanted)})"
         yield Problem(CLUSTER, "members of etcd", some(peers), expected, "This etcd stays an existing etcd.", CODE)
-    elif hosts != len(members):
+    elif hosts_in_run != len(members):
         action = "Run without --limit, with all control planes in the inventory."
-        yield Problem(CLUSTER, "control planes", f"{hosts} in this run", str(len(members)), action, "HostLeftOut")
+        yield Problem(
+            CLUSTER, "control planes", f"{hosts_in_run} in this run", str(len(members)), action, "HostLeftOut"
+        )
 
 
-def of_image(host: str, tag: str, running: str) -> Iterator[Problem]:
-    """The service has to be able to start again with the data, if the pod fails."""
+def check_image(host: str, tag: str, running: str) -> Iterator[Problem]:
+    """Refuse another minor version. The service has to be able to start again with the data, if the pod fails."""
     if re.findall(r"\d+", tag)[:2] != running.split(".")[:2]:
         expected, action = f"the minor version of {running}", "Correct it, or remove it."
         yield Problem(host, "etcd.local.imageTag", tag, expected, action, "InvalidVariable")

@@ -24,10 +24,10 @@ UNIT = "/etc/systemd/system/kubelet.service"
 DROP_IN = f"{UNIT}.d/10-kubeadm.conf"
 TIMER = "k8s-certs-renew.timer"
 
-_OF_THE_DROP_IN = ("--bootstrap-kubeconfig=", "--kubeconfig=", "--config=")
+_FLAGS_IN_DROP_IN = ("--bootstrap-kubeconfig=", "--kubeconfig=", "--config=")
 _SOCKET = re.compile(r"--container-runtime-endpoint=[^\s\"]+")
 _CONFIGURED_SOCKET = re.compile(r"""(?m)^containerRuntimeEndpoint *: *["']?([\w:/.@-]+)""")
-_USUAL = {"config": constants.KUBESPRAY_KUBELET, "kubeconfig": constants.KUBELET_CONF}
+_KUBESPRAY_FLAGS = {"config": constants.KUBESPRAY_KUBELET, "kubeconfig": constants.KUBELET_CONF}
 
 
 def is_pending() -> bool:
@@ -35,18 +35,18 @@ def is_pending() -> bool:
 
 
 def flags_file(arguments: Sequence[str], former: str, configuration: str = "") -> str:
-    """kubeadm's file with the arguments of the running kubelet. kubeadm finds the runtime's socket in it.
+    """Return kubeadm's file with the arguments of the running kubelet. kubeadm finds the runtime's socket in it.
 
     That flag overrides the kubelet's ``configuration``, so it gets the value from there.
 
     Raises:
         Refusal: systemd would read another value from it.
     """
-    kept = [one for one in arguments if not one.startswith(_OF_THE_DROP_IN)]
-    for one in kept:
-        if re.search(r"""[\s"'\\$`]""", one):
+    kept = [argument for argument in arguments if not argument.startswith(_FLAGS_IN_DROP_IN)]
+    for argument in kept:
+        if re.search(r"""[\s"'\\$`]""", argument):
             action = "Move it to the kubelet's configuration with kubespray first."
-            found, expected = f"spaces or quotes in {one.partition('=')[0]}", "flags without them"
+            found, expected = f"spaces or quotes in {argument.partition('=')[0]}", "flags without them"
             raise Refusal([Problem(own_node.identity() or "", "kubelet", found, expected, action, "KubeletUnit")])
     socket = [] if _SOCKET.search(" ".join(kept)) else _SOCKET.findall(former)[:1]
     if socket and (configured := _CONFIGURED_SOCKET.search(configuration)):
@@ -54,32 +54,33 @@ def flags_file(arguments: Sequence[str], former: str, configuration: str = "") -
     return f'KUBELET_KUBEADM_ARGS="{" ".join([*socket, *kept])}"\n'
 
 
-def _arguments() -> list[str]:
+def _running_arguments() -> list[str]:
     for pid, flags in static_pods.processes("kubelet"):
-        if _USUAL.items() <= flags.items():
+        if _KUBESPRAY_FLAGS.items() <= flags.items():
             return (read_text(f"/proc/{pid}/cmdline") or "").split("\0")[1:-1]
-    expected = f"a process that reads {' and '.join(_USUAL.values())}"
+    expected = f"a process that reads {' and '.join(_KUBESPRAY_FLAGS.values())}"
     raise Refusal([Problem(own_node.identity() or "", "kubelet", "none", expected, "Start it.", "KubeletUnit")])
 
 
 def switch(run: systemd.Runner, drop_in: str, unit: str | None, *, check_mode: bool) -> Iterator[Change]:
-    """Without a new unit, that of kubespray stays."""
+    """Yield the changes from kubespray's files to kubeadm's. Without a new unit, that of kubespray stays."""
     if check_mode and os.path.exists(constants.KUBESPRAY_UNIT):
         return  # a real run restores the kubelet first
     configuration = read_text(constants.KUBESPRAY_KUBELET) or ""
-    flags = flags_file(_arguments(), read_text(programs.FLAGS_FILE) or "", configuration)
+    flags = flags_file(_running_arguments(), read_text(programs.FLAGS_FILE) or "", configuration)
     yield from file_change(
         constants.KUBESPRAY_UNIT, read_text(constants.KUBESPRAY_UNIT) or read_text(UNIT) or "", 0o600
     )
     yield from file_change(constants.KUBELET_CONFIGURATION, configuration, 0o644)
     yield from file_change(programs.FLAGS_FILE, flags, 0o644)
     yield from file_change(DROP_IN, drop_in, 0o644)
-    yield from file_change(UNIT, unit, 0o644) if unit else ()
+    if unit:
+        yield from file_change(UNIT, unit, 0o644)
     yield Change("kubelet.service", "kubespray's files", "kubeadm's files", partial(_restart, run))
 
 
 def restore(run: systemd.Runner) -> Iterator[Change]:
-    """The files in /var/lib/kubelet stay, because kubespray's kubelet does not read them."""
+    """Yield the changes back to kubespray's files. Those in /var/lib/kubelet stay: its kubelet does not read them."""
     copy = read_text(constants.KUBESPRAY_UNIT)
     if not copy:
         return
@@ -91,6 +92,7 @@ def restore(run: systemd.Runner) -> Iterator[Change]:
 
 
 def finish(run: systemd.Runner) -> Iterator[Change]:
+    """Yield the changes that stop kubespray's timer for certificates, and put its configuration aside."""
     timer, path = systemd.show(run, TIMER), constants.KUBESPRAY_KUBELET
     if timer.active or timer.enabled:
         yield Change(TIMER, "enabled", "disabled", partial(systemd.control, run, "disable", "--now", TIMER))

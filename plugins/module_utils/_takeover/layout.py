@@ -17,21 +17,24 @@ from .._pki import files as pki
 
 
 def link() -> Iterator[Change]:
-    """kubeadm-config and kubelet-config name kubespray's folder. kubeadm join and this collection use kubeadm's."""
-    theirs = constants.KUBESPRAY_CERTIFICATES
-    folder, name = (pki.FOLDER, theirs) if os.path.isdir(pki.FOLDER) else (theirs, pki.FOLDER)
+    """Link the two folders of certificates.
 
-    def make() -> None:
+    kubeadm-config and kubelet-config name kubespray's folder. kubeadm join and this collection use kubeadm's.
+    """
+    kubespray_folder = constants.KUBESPRAY_CERTIFICATES
+    folder, link_path = (pki.FOLDER, kubespray_folder) if os.path.isdir(pki.FOLDER) else (kubespray_folder, pki.FOLDER)
+
+    def create_link() -> None:
         os.makedirs(folder, 0o755, exist_ok=True)
-        os.symlink(folder, name)
+        os.symlink(folder, link_path)
 
-    if not os.path.lexists(name):
-        yield Change(name, "", f"a link to {folder}", make)
+    if not os.path.lexists(link_path):
+        yield Change(link_path, "", f"a link to {folder}", create_link)
 
 
-def users_of_proxy(patience: float) -> list[str]:
-    """What still uses it after this time. A pod that the run has just replaced can take a while to end."""
-    wait.until(lambda: not kubespray_proxy.own().get("users"), patience)
+def users_of_proxy(timeout_seconds: float) -> list[str]:
+    """Return what still uses the proxy after this time. A pod that was just replaced can take a while to end."""
+    wait.until(lambda: not kubespray_proxy.own().get("users"), timeout_seconds)
     return [*kubespray_proxy.own().get("users", ())]
 
 

@@ -50,9 +50,9 @@ _SERVICES = ("etcd.service", "etcd-events.service", "k8s-certs-renew.timer", "ha
 
 
 def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
-    """Everything about this host. Flags and configurations are as they are, so the result must not be logged."""
+    """Return all about this host. Flags and configurations are as they are, so the result must not be logged."""
     installed, present = programs.collect(), own_node.kubeadm_files()
-    releases = (versions.find(one["version"]) for one in installed["programs"].values())
+    releases = (versions.find(program["version"]) for program in installed["programs"].values())
     version = next(filter(None, releases), None) or versions.parse(f"1.{versions.NEWEST_MINOR}.0")
     is_control_plane = constants.POD_MANIFESTS[0] in present
     api = cluster_facts.api_state(version, timeout) if is_control_plane and constants.ADMIN_CONF in present else None
@@ -62,7 +62,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "hostname": socket.gethostname().lower(),
         "identity": own_node.identity(),
         "ca": facts.kubelet_ca(),
-        "api": api and {**api, **(_objects(timeout) if api["answers"] else {})},
+        "api": api and {**api, **(_cluster_objects(timeout) if api["answers"] else {})},
         "control_plane": facts.control_plane() if is_control_plane else None,
         "files": _files() if is_control_plane else {},
         "etcd": facts.etcd_files(),
@@ -70,16 +70,16 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "kubelet": facts.kubelet(),
         "kubelet_flags": next((flags for _pid, flags in static_pods.processes("kubelet")), {}),
         "cri_socket": own_node.cri_socket(version),
-        "patches": {os.path.basename(path): _public(path) for path in sorted(glob.glob(f"{patches.FOLDER}/*"))},
+        "patches": {os.path.basename(path): _read_if_public(path) for path in sorted(glob.glob(f"{patches.FOLDER}/*"))},
         "containerd": containerd.look(run),
         "containerd_release": runtime_releases.number(runtime_releases.selected()),
         "security": node.recorded(),
-        "encryption": _provider(),
+        "encryption": _encryption_provider(),
         "local_proxy": bool(local_proxy.installed()),
         "kubespray_proxy": kubespray_proxy.own().get("manifest", ""),
-        "haproxy": _own(constants.HAPROXY),
-        "keepalived": _own(constants.KEEPALIVED),
-        "kube_vip": _own(f"{constants.MANIFESTS}/kube-vip.yaml"),
+        "haproxy": _read_if_ours(constants.HAPROXY),
+        "keepalived": _read_if_ours(constants.KEEPALIVED),
+        "kube_vip": _read_if_ours(f"{constants.MANIFESTS}/kube-vip.yaml"),
         "static_pods": sorted(pods - {f"{name}.yaml" for name in static_pods.NAMES}),
         "services": [name for name in _SERVICES if systemd.show(run, name).active and not _is_idle(name)],
         "cni": sorted(map(os.path.basename, glob.glob(f"{constants.CNI_CONFIGURATIONS}/*.conf*"))),
@@ -92,56 +92,61 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
 
 
 def _is_idle(service: str) -> bool:
-    """Debian starts HAProxy with its package, also on a node that needs only the program."""
+    """Return whether it is an HAProxy that listens nowhere.
+
+    Debian starts HAProxy with its package, also on a node that needs only the program.
+    """
     configuration = read_text(constants.HAPROXY) if service == "haproxy.service" else None
     return bool(configuration) and "bind" not in str(configuration)
 
 
-def _objects(timeout: float) -> dict[str, Any]:
-    """The workloads in kube-system, the users of ``cluster_users``, CoreDNS, and the names of manifests."""
-    found: dict[str, Any] = {"workloads": [], "users": []}
+def _cluster_objects(timeout: float) -> dict[str, Any]:
+    """Return the workloads in kube-system, the users of ``cluster_users``, CoreDNS, and the names of manifests."""
+    observed: dict[str, Any] = {"workloads": [], "users": []}
     with contextlib.suppress(RequestFailed):
         api = kube_api.local_admin(timeout)
-        found["coredns"] = coredns.observe(api)
-        found["manifests"] = sorted(manifest_record.observe(api).get("digests", ()))
+        observed["coredns"] = coredns.observe(api)
+        observed["manifests"] = sorted(manifest_record.observe(api).get("digests", ()))
         for kind in ("DaemonSet", "Deployment", "StatefulSet"):
-            listed = api.get(f"/apis/apps/v1/namespaces/kube-system/{kind.lower()}s")["items"]
-            found["workloads"] += [f"{kind} {one['metadata']['name']}" for one in listed]
+            objects = api.get(f"/apis/apps/v1/namespaces/kube-system/{kind.lower()}s")["items"]
+            observed["workloads"] += [f"{kind} {workload['metadata']['name']}" for workload in objects]
         for kind in ("clusterrolebindings", "rolebindings"):
-            listed = api.get(f"{users.RBAC_PATH}/{kind}?labelSelector={users.LABEL}")["items"]
-            found["users"] += [subject["name"] for one in listed for subject in one.get("subjects", ())]
-        found["dns_cache"] = _has_plain_dns_cache(api)
-    return found
+            objects = api.get(f"{users.RBAC_PATH}/{kind}?labelSelector={users.LABEL}")["items"]
+            observed["users"] += [subject["name"] for binding in objects for subject in binding.get("subjects", ())]
+        observed["dns_cache"] = _has_plain_dns_cache(api)
+    return observed
 
 
 def _has_plain_dns_cache(api: kube_api.KubeApi) -> bool:
-    """The variable alone would take back the values that an entry of ``cluster_charts`` has added."""
+    """Return whether the DNS cache has only the values of the preset.
+
+    The variable alone would take back the values that an entry of ``cluster_charts`` has added.
+    """
     metadata = helm_releases.last_secrets(api, "kube-system").get(f"kube-system/{preset_objects.DNS_CACHE}")
     release = helm_releases.stored(api, metadata) if metadata else {}
-    return preset_objects.is_own_cache(release.get("manifest", "")) and set(release.get("config") or ()) == {
-        "addresses",
-        "domain",
-    }
+    if not preset_objects.is_own_cache(release.get("manifest", "")):
+        return False
+    return set(release.get("config") or ()) == {"addresses", "domain"}
 
 
 def _files() -> dict[str, dict[str, Any]]:
-    """By path, the files that the control plane mounts: ``digest``, ``is_private``, and ``content`` or None."""
-    found = {}
-    for one in files.listed():
-        is_private, content = not one["mode"] & stat.S_IROTH, _public(one["path"])
-        is_declared_public = not one["keep"] and not is_private  # secret: false in cluster_control_plane_files
-        is_shown = is_declared_public or (one["keep"] and _PUBLIC_KINDS.search(content or ""))
-        if files.is_below(one["path"], [constants.OWN_FILES]):
-            content = read_text(one["path"]) if is_declared_public else None  # the collection has written it
-        found[one["path"]] = {
-            "digest": one["digest"],
+    """Return by path the files that the control plane mounts: ``digest``, ``is_private``, and ``content`` or None."""
+    by_path = {}
+    for file in files.listed():
+        is_private, content = not file["mode"] & stat.S_IROTH, _read_if_public(file["path"])
+        is_declared_public = not file["keep"] and not is_private  # secret: false in cluster_control_plane_files
+        is_shown = is_declared_public or (file["keep"] and _PUBLIC_KINDS.search(content or ""))
+        if files.is_below(file["path"], [constants.OWN_FILES]):
+            content = read_text(file["path"]) if is_declared_public else None  # the collection has written it
+        by_path[file["path"]] = {
+            "digest": file["digest"],
             "is_private": is_private,
             "content": content if is_shown else None,
         }
-    return found
+    return by_path
 
 
-def _public(path: str) -> str | None:
+def _read_if_public(path: str) -> str | None:
     try:
         with open(path, encoding="utf-8", newline="") as file:
             text = file.read(files.LARGEST)
@@ -150,11 +155,11 @@ def _public(path: str) -> str | None:
     return None if has_secret(text) else text
 
 
-def _own(path: str) -> str:
+def _read_if_ours(path: str) -> str:
     text = read_text(path) or ""
     return text if WRITTEN in text[:100] else ""
 
 
-def _provider() -> str:
-    found = re.search(r"\b(secretbox|aescbc)\b", read_text(constants.ENCRYPTION_FILE) or "")
-    return found[1] if found else ""
+def _encryption_provider() -> str:
+    match = re.search(r"\b(secretbox|aescbc)\b", read_text(constants.ENCRYPTION_FILE) or "")
+    return match[1] if match else ""

@@ -126,12 +126,12 @@ def as_json(value: Any) -> Any:
     The form in which a time was written is lost, so that stays an error.
     """
     if isinstance(value, Mapping):
-        converted = {as_json(name): as_json(inner) for name, inner in value.items()}
+        converted = {as_json(name): as_json(child) for name, child in value.items()}
         with contextlib.suppress(TypeError):
             sorted(converted)
             return converted  # the digest of a release depends on the order of numbers
         return {
-            json.dumps(name) if isinstance(name, (int, float)) else name: inner for name, inner in converted.items()
+            json.dumps(name) if isinstance(name, (int, float)) else name: child for name, child in converted.items()
         }
     if isinstance(value, list):
         return [*map(as_json, value)]

@@ -63,8 +63,8 @@ def _templates(value: Any) -> Iterator[str]:
     """Yield the templates in a value, also those in its keys."""
     if isinstance(value, (Mapping, list, tuple, set)):
         children = (*value, *value.values()) if isinstance(value, Mapping) else value
-        for inner in children:
-            yield from _templates(inner)
+        for child in children:
+            yield from _templates(child)
     elif isinstance(value, str):
         if "{" in value:
             yield value

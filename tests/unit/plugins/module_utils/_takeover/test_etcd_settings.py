@@ -31,7 +31,7 @@ def test_configuration_keeps_data_settings_and_all_other_fields(api):
 
 def test_another_address_and_an_unknown_flag_are_refused():
     def found(address=ADDRESSES[0], given=(), **more):
-        return len([*etcd_settings.of_service("cp1", address, FLAGS | more, {"extraArgs": dict(given)})])
+        return len([*etcd_settings.check_service("cp1", address, FLAGS | more, {"extraArgs": dict(given)})])
 
     assert (found(), found("192.0.2.99"), found(own="1"), found(own="1", given={"own": "1"})) == (0, 2, 1, 0)
 
@@ -47,8 +47,8 @@ def test_another_address_and_an_unknown_flag_are_refused():
 )
 def test_each_control_plane_needs_one_of_three_members(of_members, of_nodes, hosts, codes):
     members = [Member(one, one, (f"https://{one}:2380",), (), learner=False) for one in of_members]
-    assert [one.code for one in etcd_settings.of_members(members, of_nodes, hosts)] == codes
+    assert [one.code for one in etcd_settings.check_members(members, of_nodes, hosts)] == codes
 
 
 def test_image_keeps_the_minor_version():
-    assert [len([*etcd_settings.of_image("cp1", tag, "3.5.26")]) for tag in ("v3.5.30", "3.6.5-0")] == [0, 1]
+    assert [len([*etcd_settings.check_image("cp1", tag, "3.5.26")]) for tag in ("v3.5.30", "3.6.5-0")] == [0, 1]
