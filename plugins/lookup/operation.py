@@ -34,11 +34,21 @@ from ansible.plugins.lookup import LookupBase
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
 
+_NO_HOSTS = "all:!all"
+
 
 class LookupModule(LookupBase):
     """See DOCUMENTATION."""
 
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[Any]:
         if part := kwargs.get("turns"):
-            return [[*run_notes.read("turns").get(part, ())] or ([1] if part == "sizes" else ["all:!all"])]
-        return [OPERATIONS[name].widened(run_notes.read().get("widened", False)).hosts for name in terms]
+            return [_from_drain_order(part)]
+        is_widened = run_notes.current().get("widened", False)
+        return [OPERATIONS[name].widened(is_widened).hosts for name in terms]
+
+
+def _from_drain_order(part: str) -> list[Any]:
+    """Return a value for ``hosts`` or ``serial`` of a play. It is never empty, which Ansible refuses for ``hosts``."""
+    if values := list(run_notes.read(run_notes.DRAIN_ORDER).get(part, ())):
+        return values
+    return [1] if part == "sizes" else [_NO_HOSTS]

@@ -26,7 +26,7 @@ class Step:
 
     Attributes:
         subject: a host, an etcd member, or ``CLUSTER``.
-        action: for people.
+        action: what happens to it, in words for people.
         rebuilds: it creates or destroys the subject. No other approved step of the subject covers it.
         is_routine: each run has it, so it is no sign that the cluster has changed.
     """
@@ -37,21 +37,35 @@ class Step:
     is_routine: bool = False
 
 
-def _short(value: object) -> str:
+def _short_hash(value: object) -> str:
     return hashlib.sha256(json.dumps(value).encode()).hexdigest()[:10]
 
 
 def digest(goal: object, context: object, steps: Collection[Step]) -> str:
-    """``context`` has what the steps do not show, such as the cluster's ID."""
+    """Return the digest of a plan. ``context`` has what the steps do not show, such as the cluster's ID."""
     # The goal depends on passwords. Guessing them from the digest is no faster than from a file of ansible-vault.
-    slow = hashlib.pbkdf2_hmac("sha256", json.dumps(goal, sort_keys=True).encode(), b"kubeadm.ha", 30_000)
-    return f"{slow.hex()[:10]}-{_short([slow.hex(), context, sorted({(one.subject, one.action) for one in steps})])}"
+    goal_hash = hashlib.pbkdf2_hmac("sha256", json.dumps(goal, sort_keys=True).encode(), b"kubeadm.ha", 30_000).hex()
+    actions = sorted({(step.subject, step.action) for step in steps})
+    return f"{goal_hash[:10]}-{_short_hash([goal_hash, context, actions])}"
 
 
-def record(approved: str, steps: Collection[Step]) -> dict[str, Any]:
-    """What the control planes store until a run has finished the plan."""
-    covered = {(CLUSTER, False)} | {(one.subject, kind) for one in steps for kind in (False, one.rebuilds)}
-    return {"digest": approved, "covers": sorted(map(_short, covered))}
+def _goal_half(plan_digest: str) -> str:
+    return plan_digest.partition("-")[0]
+
+
+def _permission(subject: str, *, rebuilds: bool) -> str:
+    """Return the stored form of the permission to change a subject, or to create or destroy it."""
+    return _short_hash((subject, rebuilds))
+
+
+def record(approved_digest: str, steps: Collection[Step]) -> dict[str, Any]:
+    """Return what the control planes store until a run has finished the plan."""
+    permissions = {_permission(CLUSTER, rebuilds=False)}
+    for step in steps:
+        permissions.add(_permission(step.subject, rebuilds=False))
+        if step.rebuilds:
+            permissions.add(_permission(step.subject, rebuilds=True))
+    return {"digest": approved_digest, "covers": sorted(permissions)}
 
 
 def lines(steps: Collection[Step]) -> list[str]:
@@ -62,16 +76,28 @@ def lines(steps: Collection[Step]) -> list[str]:
     return [f"Step for {listed(names)}: {action}" for action, names in subjects.items()]
 
 
-def check(approved: str, present: str, steps: Collection[Step], stored: Mapping[str, Any]) -> list[Problem]:
-    """Why a run with the digest ``present`` may not begin."""
-    covers = {*stored.get("covers", ())} if stored.get("digest") == approved else set()
-    changes = [step for step in steps if not step.is_routine]
-    others = [one for one in changes if not covers & {_short((one.subject, one.rebuilds)), _short((CLUSTER, True))}]
-    if approved.partition("-")[0] != present.partition("-")[0]:
-        why = "The approval is for another playbook, another inventory or other options."
-    elif approved != present and others:
-        why = f"The cluster has changed. Not approved: {some([f'{one.subject}: {one.action}' for one in others])}."
-    else:
+def check(approved_digest: str, plan_digest: str, steps: Collection[Step], stored: Mapping[str, Any]) -> list[Problem]:
+    """Check that a plan is the approved one, or its rest. ``stored`` is the ``record`` of an interrupted run."""
+    if plan_digest == approved_digest:
         return []
-    action = f"{why} Read the plan again, and approve its digest."
-    return [Problem(CLUSTER, VARIABLE, approved, f"{present}, the digest of this plan", action, "PlanNotApproved")]
+    if _goal_half(plan_digest) != _goal_half(approved_digest):
+        reason = "The approval is for another playbook, another inventory or other options."
+    else:
+        permissions = stored.get("covers", ()) if stored.get("digest") == approved_digest else ()
+        unapproved = [f"{step.subject}: {step.action}" for step in _not_permitted(steps, set(permissions))]
+        if not unapproved:
+            return []
+        reason = f"The cluster has changed. Not approved: {some(unapproved)}."
+    expected = f"{plan_digest}, the digest of this plan"
+    action = f"{reason} Read the plan again, and approve its digest."
+    return [Problem(CLUSTER, VARIABLE, approved_digest, expected, action, "PlanNotApproved")]
+
+
+def _not_permitted(steps: Collection[Step], permissions: Collection[str]) -> list[Step]:
+    if _permission(CLUSTER, rebuilds=True) in permissions:
+        return []  # the approval of a restore covers all that follows from it
+    return [
+        step
+        for step in steps
+        if not step.is_routine and _permission(step.subject, rebuilds=step.rebuilds) not in permissions
+    ]

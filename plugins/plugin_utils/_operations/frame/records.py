@@ -15,9 +15,14 @@ from ..._input.inventory import GROUPS
 from ..._state.unfinished import RESTORE
 
 DEAD = "cluster_dead"
-PLANES, WITH_KUBELET = ("control_plane",), ("etcd", "control_plane", "workers")
+# Values of ``Operation.groups``
+CONTROL_PLANES = ("control_plane",)
+WITH_KUBELET = ("etcd", "control_plane", "workers")
+# Values of ``Operation.limit``
 ANY, ALL_HOSTS, REFUSED = "allowed", "needs all its hosts", "refused"
+# A value of ``Operation.planned_on``
 ANYWHERE = "localhost:all"  # --limit can leave out localhost, and the run still returns a result
+# Values of ``Operation.changes``
 NEVER, ALWAYS = (), ("always",)
 
 
@@ -58,10 +63,12 @@ class Operation:
     widened_by: str = ""
 
     def widened(self, is_on: bool) -> Operation:
+        """Return the rules for a run in which the variable ``widened_by`` is on or off."""
         return replace(self, groups=GROUPS) if is_on else self
 
     @property
     def hosts(self) -> str:
+        """The host pattern of the play that makes the plan."""
         return self.planned_on or ":".join([*self.groups, f"!{DEAD}"])
 
 
@@ -84,11 +91,11 @@ OPERATIONS = {
         widened_by="reboot_include_load_balancers",
     ),
     "remove_node": Operation(
-        PLANES,
-        "localhost",
-        ALWAYS,
-        "remove_node_planned",
-        REFUSED,
+        CONTROL_PLANES,
+        planned_on="localhost",
+        changes=ALWAYS,
+        result="remove_node_planned",
+        limit=REFUSED,
         uses_endpoint=True,
         options=("name", "least_voters"),
     ),
@@ -108,13 +115,25 @@ OPERATIONS = {
         uses_endpoint=True,
         options=("days", "rotate_ca"),
     ),
-    "encryption": Operation(PLANES, changes=("encryption_action",), result="__encryption_made", options=("action",)),
-    "etcd_maintenance": Operation(PLANES, changes=ALWAYS, result="__etcd_maintenance_look", options=("force",)),
+    "encryption": Operation(
+        CONTROL_PLANES, changes=("encryption_action",), result="__encryption_made", options=("action",)
+    ),
+    "etcd_maintenance": Operation(CONTROL_PLANES, changes=ALWAYS, result="__etcd_maintenance_look", options=("force",)),
     "take_over_etcd": Operation(
-        PLANES, changes=ALWAYS, result="__take_over_etcd", limit=ALL_HOSTS, needs_answers=True, refuses_dead=True
+        CONTROL_PLANES,
+        changes=ALWAYS,
+        result="__take_over_etcd",
+        limit=ALL_HOSTS,
+        needs_answers=True,
+        refuses_dead=True,
     ),
     "self_hosting": Operation(
-        PLANES, changes=ALWAYS, result="__self_hosting_look", limit=ALL_HOSTS, needs_answers=True, options=("state",)
+        CONTROL_PLANES,
+        changes=ALWAYS,
+        result="__self_hosting_look",
+        limit=ALL_HOSTS,
+        needs_answers=True,
+        options=("state",),
     ),
     "reset": Operation(
         changes=ALWAYS,
@@ -124,10 +143,10 @@ OPERATIONS = {
         options=("packages", "keep_snapshots"),
     ),
     "health": Operation(),
-    "snapshot": Operation(PLANES),
-    "rehearse_restore": Operation((), ANYWHERE),
-    "open_snapshot": Operation((), ANYWHERE),
-    "export": Operation((), "all:!bastion", names_misspelt=False),  # kubespray's jump host
+    "snapshot": Operation(CONTROL_PLANES),
+    "rehearse_restore": Operation(groups=(), planned_on=ANYWHERE),
+    "open_snapshot": Operation(groups=(), planned_on=ANYWHERE),
+    "export": Operation(groups=(), planned_on="all:!bastion", names_misspelt=False),  # kubespray's jump host
     # They contact no host. A dead one needs its files when it is back.
     "artifacts": Operation(planned_on=":".join(GROUPS)),
     "bundle": Operation(planned_on=":".join(GROUPS)),
@@ -137,7 +156,7 @@ OPERATIONS = {
 def check(
     operation: Operation, groups: Mapping[str, Collection[str]], limit: Collection[str] | None, tags: Collection[str]
 ) -> Iterator[Problem]:
-    """Why a run cannot begin. ``limit`` has the hosts that ``--limit`` selects."""
+    """Check the groups and the command line. ``limit`` has the hosts that ``--limit`` selects."""
     if not {"all", "untagged"} & {*tags}:
         action = "Remove them. Each step needs the steps before it. To choose hosts, use --limit."
         yield Problem(CLUSTER, "--tags", ", ".join(tags), "no tags", action, "TasksLeftOut")
@@ -146,24 +165,29 @@ def check(
             action = "Name the hosts of the cluster with -i."
             yield Problem(CLUSTER, "inventory", "no host", "at least one", action, "MissingHosts")
         return
-    dead, own = {*groups.get(DEAD, ())}, {host for name in operation.groups for host in groups.get(name, ())}
-    alive = own - dead
-    if not alive or (operation.needs_control_plane and not {*groups.get("control_plane", ())} - dead):
+    dead = set(groups.get(DEAD, ()))
+    hosts = {host for name in operation.groups for host in groups.get(name, ())}
+    alive = hosts - dead
+    alive_control_planes = set(groups.get("control_plane", ())) - dead
+    if not alive or (operation.needs_control_plane and not alive_control_planes):
         yield from cluster_input.no_control_plane(groups)
-    if operation.refuses_dead and own & dead:
+    if operation.refuses_dead and hosts & dead:
         action = "All members have to work while one moves. Repair the host, and take it out of this group."
-        yield Problem(CLUSTER, f"group {DEAD}", listed(sorted(own & dead)), "no control plane", action, "HostLeftOut")
-    if limit is None:
-        return
+        yield Problem(CLUSTER, f"group {DEAD}", listed(sorted(hosts & dead)), "no control plane", action, "HostLeftOut")
+    if limit is not None:
+        yield from _check_limit(operation, set(limit), alive, has_dead_hosts=bool(dead))
+
+
+def _check_limit(operation: Operation, limit: set[str], alive: set[str], *, has_dead_hosts: bool) -> Iterator[Problem]:
+    """Check ``--limit`` against the hosts of the operation that are not dead."""
     if operation.limit == REFUSED:
         action = "Set the host to remove with -e remove_node_name=NAME only."
         yield Problem(CLUSTER, "--limit", listed(sorted(limit)), "no limit", action, "HostLeftOut")
-    elif not alive & {*limit}:
+    elif not alive & limit:
         found = "no host of the cluster" if operation.groups == GROUPS else f"no host of {', '.join(operation.groups)}"
-        action = f"Correct it, or the group {DEAD}." if dead else "Correct it."
+        action = f"Correct it, or the group {DEAD}." if has_dead_hosts else "Correct it."
         yield Problem(CLUSTER, "--limit", found, "at least one", action, "MissingHosts")
-    elif operation.limit == ALL_HOSTS and (missing := sorted(alive - {*limit})):
-        expected = "all control planes" if operation.groups == PLANES else "all hosts"
-        yield Problem(
-            CLUSTER, "--limit", f"{listed(missing)} left out", expected, "Run without --limit.", "HostLeftOut"
-        )
+    elif operation.limit == ALL_HOSTS and alive - limit:
+        found = f"{listed(sorted(alive - limit))} left out"
+        expected = "all control planes" if operation.groups == CONTROL_PLANES else "all hosts"
+        yield Problem(CLUSTER, "--limit", found, expected, "Run without --limit.", "HostLeftOut")

@@ -34,9 +34,10 @@ def warnings(operation: str, inventory: Inventory) -> list[Problem]:
     checks_all = operation in ("site", "plan")
     problems: list[Problem] = []
     has_all_hosts = inventory.hosts == set(inventory.scope)  # later runs can have another --limit
-    for checked in records.OPERATIONS if checks_all and has_all_hosts else [operation]:
-        problems += options.misplaced(checked, inventory)
-        problems += _null_limit(checked, inventory)
+    operations = list(records.OPERATIONS) if checks_all and has_all_hosts else [operation]
+    for name in operations:
+        problems += options.misplaced(name, inventory)
+        problems += _null_limit(name, inventory)
     if checks_all or operation in LIMITS:
         problems += unread_variables.unread({host: inventory.given(host) for host in inventory.hosts}, inventory.groups)
     if checks_all:
@@ -46,20 +47,24 @@ def warnings(operation: str, inventory: Inventory) -> list[Problem]:
 
 
 def _misspelt(safeguard: str, inventory: Inventory) -> Iterator[Problem]:
+    """Find the unknown variables with which the user has probably meant this safeguard."""
     values = (inventory.given(host).get(safeguard) for host in inventory.scope)
     if any(isinstance(value, str) and "{" in value for value in values):
         return  # its template can read the other name
     for name in inventory.given_names - variables.all_names():
-        if _meant_by(name, inventory) != safeguard:
+        if _intended_safeguard(name, inventory) != safeguard:
             continue
         action = f"{advice.rename(name, safeguard)} If it is your own variable, give it another name."
         for host in inventory.scope:
-            if name in inventory.given(host) and _can_replace(safeguard, name, inventory.value(host, name)):
+            if name in inventory.given(host) and _is_meant_as(safeguard, name, inventory.value(host, name)):
                 yield Problem(host, f"variable {name}", "an unknown name", safeguard, action, "UnknownVariable")
 
 
-def _can_replace(safeguard: str, name: str, value: object) -> bool:
-    """A similar name with another kind of value is the user's own variable, such as ``plan_approver: alice``."""
+def _is_meant_as(safeguard: str, name: str, value: object) -> bool:
+    """Return whether a variable with a similar name is an attempt to set the safeguard.
+
+    With another kind of value, it is the user's own variable, such as ``plan_approver: alice``.
+    """
     if misspelt_names.misspelt(name, frozenset({safeguard})) or name.startswith("cluster_") or safeguard in _HOOKS:
         return True
     if safeguard == APPROVAL:
@@ -67,7 +72,8 @@ def _can_replace(safeguard: str, name: str, value: object) -> bool:
     return str(value).removesuffix("%").isdigit()
 
 
-def _meant_by(name: str, inventory: Inventory) -> str | None:
+def _intended_safeguard(name: str, inventory: Inventory) -> str | None:
+    """Return the safeguard that an unknown name resembles. An extra variable with a digest is meant as the approval."""
     if name.startswith(("_", "ansible_")):
         return None
     if APPROVAL not in inventory.given_names and variables.DIGEST.accepts(inventory.extra_variables.get(name)):
@@ -76,22 +82,23 @@ def _meant_by(name: str, inventory: Inventory) -> str | None:
 
 
 def _unread_approval(inventory: Inventory) -> Iterator[Problem]:
-    """A run reads the approval from the control planes."""
+    """Find an approval that is invalid, empty, or not set for the control planes, from which a run reads it."""
     reading_hosts = sorted(inventory.groups["control_plane"]) or inventory.scope
-    owners = [host for host in {*reading_hosts, *inventory.scope} if APPROVAL in inventory.given(host)]
-    blank = [host for host in owners if inventory.value(host, APPROVAL) is None]
+    hosts_with_value = [host for host in {*reading_hosts, *inventory.scope} if APPROVAL in inventory.given(host)]
+    empty_hosts = [host for host in hosts_with_value if inventory.value(host, APPROVAL) is None]
     if invalid := inventory.problems_of(APPROVAL):
         yield from invalid
         return
     action = "Give the digest that --check prints. To apply any plan, leave the variable out."
-    for host in blank:
+    for host in empty_hosts:
         yield Problem(host, APPROVAL, "an empty value", "a digest", action, "InvalidVariable")
-    if owners and not blank:
-        reading_host = next((host for host in reading_hosts if host in owners), reading_hosts[0])
+    if hosts_with_value and not empty_hosts:
+        reading_host = next((host for host in reading_hosts if host in hosts_with_value), reading_hosts[0])
         yield from options.ignored(APPROVAL, reading_host, inventory)
 
 
 def _unread_limits(operation: str, inventory: Inventory) -> Iterator[Problem]:
+    """Find the limits and batch sizes that the run would not read."""
     limit, batch = LIMITS[operation], f"{operation}_batch"
     reading_host = options.reader(operation, inventory)
     if reading_host is None:
@@ -110,7 +117,7 @@ def _unread_limits(operation: str, inventory: Inventory) -> Iterator[Problem]:
 
 
 def _null_limit(operation: str, inventory: Inventory) -> Iterator[Problem]:
-    """An empty text is the default of these variables, and the blank answer to a survey."""
+    """Warn of a limit that is null. An empty text passes: it is the default, and the blank answer to a survey."""
     name = f"{operation}_max_nodes"
     if name not in variables.all_names():
         return

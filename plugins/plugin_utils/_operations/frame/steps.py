@@ -1,11 +1,11 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps of each operation in one form, from the result of its plan. Pure."""
+"""Translates the plan of each operation into the steps that a run prints, and that its digest covers. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER
@@ -16,10 +16,12 @@ from .. import recover
 from ..site import build
 from .approval import Step
 
-Made = Mapping[str, Any]
+PlanResult = Mapping[str, Any]
+"""What the task that makes a plan has registered."""
 
+# By group into which the plan of site.yml puts hosts, what happens to them or to the cluster.
 # The other groups of site.yml only complete these steps, or have hosts in each run.
-_OF_HOSTS = {
+_HOST_ACTIONS = {
     "plan_kubespray": "take over the kubelet",
     "plan_kubespray_proxy": "stop the proxy of kubespray",
     "plan_interrupted_packages": "complete the installation of packages",
@@ -40,7 +42,7 @@ _OF_HOSTS = {
     "plan_former_proxy": "remove the node's proxy",
     "plan_labels": "change labels or taints",
 }
-_OF_CLUSTER = {
+_CLUSTER_ACTIONS = {
     "plan_cluster_endpoint": "change the endpoint",
     "plan_cluster_proxy_mode": "change the mode of kube-proxy",
     "plan_dns": "spread cluster DNS",
@@ -53,16 +55,17 @@ _OF_CLUSTER = {
 }
 
 
-def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
-    """A repair does not prepare the hosts in ``kept``."""
-    unprepared = {(host, "plan_prepare") for host in kept}
+def of_site(plan: build.Plan, unprepared_hosts: Collection[str] = ()) -> Iterator[Step]:
+    """Yield the steps of site.yml. A repair names the hosts that it does not prepare."""
     for host, groups in sorted(plan.groups.items()):
-        yield from (
-            Step(host, text) for name, text in _OF_HOSTS.items() if name in groups and (host, name) not in unprepared
-        )
-        if (step := plan.steps[host]).action != phases.NOTHING and step.role != build.LOAD_BALANCER:
-            yield Step(host, str(step), rebuilds=True)
-        yield from (Step(CLUSTER, text) for name, text in _OF_CLUSTER.items() if name in groups)
+        for group, action in _HOST_ACTIONS.items():
+            is_skipped = group == "plan_prepare" and host in unprepared_hosts
+            if group in groups and not is_skipped:
+                yield Step(host, action)
+        kubeadm_step = plan.steps[host]
+        if kubeadm_step.action != phases.NOTHING and kubeadm_step.role != build.LOAD_BALANCER:
+            yield Step(host, str(kubeadm_step), rebuilds=True)
+        yield from (Step(CLUSTER, action) for group, action in _CLUSTER_ACTIONS.items() if group in groups)
     yield from (Step(host, change) for host, change in sorted(plan.backup_changes.items()))
     yield from (Step(host, change) for host, change in sorted(plan.renewal_changes.items()))
     if plan.has_network_objects and any("plan_network" in groups for groups in plan.groups.values()):
@@ -70,79 +73,121 @@ def of_site(plan: build.Plan, kept: Iterable[str] = ()) -> Iterator[Step]:
         is_routine = bool(plan.network) and "applied" not in plan.network
         yield Step(CLUSTER, "apply the objects of the pod network where they differ", is_routine=is_routine)
     yield from (Step(CLUSTER, line) for line in (*plan.settings.lines(), *plan.coredns))
-    yield from (Step(CLUSTER, "{action} the chart {namespace}/{name} {version}".format(**one)) for one in plan.charts)
+    yield from _charts_and_manifests(plan)
+
+
+def _charts_and_manifests(plan: build.Plan) -> Iterator[Step]:
+    for chart in plan.charts:
+        yield Step(CLUSTER, "{action} the chart {namespace}/{name} {version}".format(**chart))
     if plan.manifests.get("changes_charts"):
         yield Step(CLUSTER, "record which charts are installed only once")
     for manifest in plan.manifests.get("steps", ()):
         yield Step(CLUSTER, "{action} the manifest {name}".format(**manifest), is_routine=manifest["action"] == COMPARE)
 
 
-def of_repair(made: recover.Recovery) -> Iterator[Step]:
-    for one in made.actions:
-        if one.kind not in (recover.BUILD, recover.SNAPSHOT):
-            subject = CLUSTER if one.kind == recover.RESTORE else one.title.partition(" ")[0]
-            yield Step(one.on if one.subject == one.on and subject != CLUSTER else subject, str(one), rebuilds=True)
-    yield from of_site(made.after or build.Plan(), made.kept)
+def of_repair(recovery: recover.Recovery) -> Iterator[Step]:
+    """Yield the steps of recover.yml, and then those of the run of site.yml with which it ends."""
+    for action in recovery.actions:
+        if action.kind not in (recover.BUILD, recover.SNAPSHOT):
+            yield Step(_subject_of_repair(action), str(action), rebuilds=True)
+    yield from of_site(recovery.after or build.Plan(), recovery.kept)
 
 
-def _uncordons(made: Made) -> list[Step]:
-    return [Step(CLUSTER, f"uncordon the node {name}") for name in made["cordoned"]]
+def _subject_of_repair(action: recover.Action) -> str:
+    if action.kind == recover.RESTORE:
+        return CLUSTER
+    first_word = action.title.partition(" ")[0]
+    if action.subject == action.on and first_word != CLUSTER:
+        return action.on
+    return first_word
 
 
-def _open_hooks(made: Made) -> Iterator[Step]:
-    for host, resumed in made["turns"]["resumed"].items():
+def _uncordons(plan: PlanResult) -> list[Step]:
+    return [Step(CLUSTER, f"uncordon the node {name}") for name in plan["cordoned"]]
+
+
+def _open_hooks(plan: PlanResult) -> Iterator[Step]:
+    for host, resumed in plan["turns"]["resumed"].items():
         yield from (Step(CLUSTER, f"repeat the hook {hook} on {host}") for hook in resumed["hooks"])
 
 
-def _reboot(made: Made) -> Iterator[Step]:
-    yield from _open_hooks(made)
-    yield from _uncordons(made)
-    for host, updates in made["updates"].items():
+def _reboot(plan: PlanResult) -> Iterator[Step]:
+    yield from _open_hooks(plan)
+    yield from _uncordons(plan)
+    for host, updates in plan["updates"].items():
         yield Step(host, f"update {', '.join(sorted(updates))}, and reboot" if updates else "reboot")
 
 
-def _upgrade(made: Made) -> Iterator[Step]:
-    yield from _open_hooks(made)
-    for host, paths in made.get("obsolete_snapshots", {}).items():
+def _upgrade(plan: PlanResult) -> Iterator[Step]:
+    yield from _open_hooks(plan)
+    for host, paths in plan.get("obsolete_snapshots", {}).items():
         yield from (Step(CLUSTER, f"delete the snapshot {path} on {host}") for path in paths)
-    for host, change in made.get("kube_vip", {}).items():
+    for host, change in plan.get("kube_vip", {}).items():
         lease = " and the default Lease" if change["default_times"] else ""
         yield Step(host, f"restart kube-vip with {change['image']}{lease}")
-    if made.get("network"):
-        yield Step("pod network", made["network"]["action"])
-    yield from (Step(host, f"restart etcd with {image}") for host, image in made["etcd_images"].items())
-    yield from (Step(host, "upgrade etcd and the kubelet") for host in made["etcd_hosts"])
-    yield from (Step(CLUSTER, f"upgrade the control planes to {version}") for version in made["path"])
-    yield from (Step(host, f"upgrade the container runtime to {new}") for host, new in made["runtimes"].items())
-    yield from (Step(host, f"drain the node, and upgrade the kubelet {old}") for host, old in made["kubelets"].items())
-    yield from _uncordons(made)
+    if plan.get("network"):
+        yield Step("pod network", plan["network"]["action"])
+    for host, image in plan["etcd_images"].items():
+        yield Step(host, f"restart etcd with {image}")
+    for host in plan["etcd_hosts"]:
+        yield Step(host, "upgrade etcd and the kubelet")
+    for version in plan["path"]:
+        yield Step(CLUSTER, f"upgrade the control planes to {version}")
+    for host, new_release in plan["runtimes"].items():
+        yield Step(host, f"upgrade the container runtime to {new_release}")
+    for host, old_version in plan["kubelets"].items():
+        yield Step(host, f"drain the node, and upgrade the kubelet {old_version}")
+    yield from _uncordons(plan)
 
 
-def _certificates(made: Made) -> Iterator[Step]:
-    if made["rotates"]:
-        yield Step(f"stage {made['stage']} of the CA rotation", f"change {', '.join(sorted(made['hosts']))}")
-    for host, one in () if made["rotates"] else made["hosts"].items():
-        if due := sorted(one["kubeadm"] + one["requests"] + one["kubelet"]):
+def _certificates(plan: PlanResult) -> Iterator[Step]:
+    if plan["rotates"]:
+        yield Step(f"stage {plan['stage']} of the CA rotation", f"change {', '.join(sorted(plan['hosts']))}")
+        return
+    for host, renewal in plan["hosts"].items():
+        if due := sorted(renewal["kubeadm"] + renewal["requests"] + renewal["kubelet"]):
             yield Step(host, f"renew {', '.join(due)}")
-        if "certificates_pods" in one["groups"]:
+        if "certificates_pods" in renewal["groups"]:
             yield Step(host, "restart the pods that use former certificates")
 
 
-def _encryption(made: Made) -> Iterator[Step]:
-    key = made["options"]["target"].partition("-")[0]  # the rest of a new key's name is random
-    return (Step(f"key {key}", stage) for stage in made["stages"])
+def _encryption(plan: PlanResult) -> list[Step]:
+    key = plan["options"]["target"].partition("-")[0]  # the rest of a new key's name is random
+    return [Step(f"key {key}", stage) for stage in plan["stages"]]
 
 
-OF_RESULT: Mapping[str, Callable[[Made], Iterable[Step]]] = {
+def _remove_node(plan: PlanResult) -> list[Step]:
+    return [Step(plan["node"], action) for action in plan["steps"]]
+
+
+def _etcd_maintenance(plan: PlanResult) -> list[Step]:
+    return [Step(member, "defragment") for member in plan["results"][-1]["defragmented"]]
+
+
+def _reset(plan: PlanResult) -> list[Step]:
+    return [Step(host, "reset the host") for host, host_plan in plan["hosts"].items() if host_plan["removed"]]
+
+
+def _self_hosting(host_plan: PlanResult) -> list[str]:
+    return list(host_plan["steps"])
+
+
+def _take_over_etcd(host_plan: PlanResult) -> list[str]:
+    return ["move etcd to a static pod"] if "stacked" in host_plan else []
+
+
+FROM_RESULT: Mapping[str, Callable[[PlanResult], Iterable[Step]]] = {
     "upgrade": _upgrade,
     "reboot": _reboot,
     "certificates": _certificates,
     "encryption": _encryption,
-    "remove_node": lambda made: (Step(made["node"], step) for step in made["steps"]),
-    "etcd_maintenance": lambda made: (Step(name, "defragment") for name in made["results"][-1]["defragmented"]),
-    "reset": lambda made: (Step(host, "reset the host") for host, one in made["hosts"].items() if one["removed"]),
+    "remove_node": _remove_node,
+    "etcd_maintenance": _etcd_maintenance,
+    "reset": _reset,
 }
-OF_EACH_HOST: Mapping[str, Callable[[Made], Iterable[str]]] = {
-    "self_hosting": lambda made: made["steps"],
-    "take_over_etcd": lambda made: ["move etcd to a static pod"] * ("stacked" in made),
+"""By operation that registers one plan for all hosts, the function that returns its steps."""
+FROM_RESULT_OF_HOST: Mapping[str, Callable[[PlanResult], Iterable[str]]] = {
+    "self_hosting": _self_hosting,
+    "take_over_etcd": _take_over_etcd,
 }
+"""By operation that registers a plan on each host, the function that returns the actions for this host."""

@@ -9,7 +9,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 
 def check(name: str) -> list[Problem]:
-    """Mitogen keeps one process for all modules of a host, and a forked process cannot use its connections."""
+    """Refuse Mitogen.
+
+    It keeps one process for all modules of a host, and a forked process cannot use its connections.
+    """
     if "mitogen" not in name:
         return []
     action = (

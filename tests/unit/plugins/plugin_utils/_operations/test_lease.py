@@ -27,7 +27,7 @@ def file(tmp_path, monkeypatch):
 
 
 def run(operation="upgrade", **more):
-    return lease.of_this_run(operation, "ann's $(job)") | {"process": os.getpid(), **more}
+    return lease.new(operation, "ann's $(job)") | {"process": os.getpid(), **more}
 
 
 def never(_other, _is_alive):
@@ -44,7 +44,7 @@ def test_it_is_renewed_while_the_run_lives_and_deleted_after_a_kill(file):
     with subprocess.Popen(["sleep", "60"]) as process:
         first = run(process=process.pid)
         lease.take(shell, first, never)
-        lease.keep(shell, first)
+        lease.start_renewer(shell, first)
         state, other = lease.take(shell, run("reboot"), lambda _other, is_alive: not is_alive)
         process.kill()
     assert state == lease.OTHER
@@ -107,25 +107,25 @@ def test_host_without_an_answer_is_skipped():
 
 def test_host_that_answers_late_gets_the_lease_and_a_loss_is_not_forgotten(file):
     own = run()
-    lease.keep(shell, own, had=False)
+    lease.start_renewer(shell, own, holds=False)
     assert wait.until(lambda: lease.is_held(own), 30)
     assert not lease.is_lost(own)
     shell(f"flock {file.parent} rm {file}")  # as another run does at its end
     assert wait.until(lambda: lease.is_lost(own), 30)
-    lease.order(own, approval="")
+    lease.store_approval(own, "")
     assert lease.is_lost(own)
-    lease.order(own, ends=True)
+    lease.release(own)
 
 
 def test_approval_outlives_the_run_and_a_lost_lease_is_noticed(file):
     first, second = run(), run()
     lease.take(shell, first, never)
-    lease.keep(shell, first)
-    lease.order(first, approval='{"digest": "a"}')
+    lease.start_renewer(shell, first)
+    lease.store_approval(first, '{"digest": "a"}')
     assert wait.until(file.with_name("kubeadm.ha.approval").exists, 30)
     assert not lease.is_lost(first)
     assert wait.until(lambda: file.write_text(json.dumps(second)) and lease.is_lost(first), 30)
-    lease.order(first, ends=True)
+    lease.release(first)
     assert lease.take(shell, second, never) == (lease.HELD, {"digest": "a"})
 
 
@@ -134,11 +134,11 @@ def test_lease_that_no_host_renews_is_reported(monkeypatch, broken):
     monkeypatch.setattr(lease, "LIFETIME_SECONDS", 0.5)
     own = run()
     lease.take(shell, own, never)
-    lease.keep(broken, own)
+    lease.start_renewer(broken, own)
     assert wait.result(lambda: lease.check_renewal(own), 30).code == "LeaseExpired"
-    lease.keep(shell, own, had=False)
+    lease.start_renewer(shell, own, holds=False)
     assert wait.until(lambda: not lease.check_renewal(own), 30)
-    lease.order(own, ends=True)
+    lease.release(own)
 
 
 def test_mitogen_is_refused():
