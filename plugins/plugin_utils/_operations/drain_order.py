@@ -1,15 +1,23 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The order in which a run takes hosts down: batches, zones, an early end, and hooks that are still open. Pure."""
+"""The order in which an upgrade or a reboot takes hosts down. Pure.
+
+Servers (control planes, etcd hosts, and nodes that are also load balancers) go first, then the workers, and then the
+other load balancers. Only workers go down in batches, and a batch never spans two zones. ``*_max_nodes`` leaves the end
+of this order for the next run.
+
+An interrupted run can leave a node drained, or with an open hook: a task file of the user that has not succeeded, as
+an annotation of the node says. The next run deals with such a node before it takes another one down.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
-from typing import Any
+from typing import Any, NamedTuple
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 
@@ -18,19 +26,23 @@ from .._input.hooks import AFTER, BEFORE
 from .._state import unfinished
 from .._state.observation import Observation
 
-_SERVERS, _WORKERS, _BALANCERS = KINDS = ("servers", "workers", "load_balancers")
+_SERVERS, _WORKERS, _BALANCERS = "servers", "workers", "load_balancers"
+KINDS = (_SERVERS, _WORKERS, _BALANCERS)
+"""The kinds of hosts, in the order in which they go down."""
 
 
 @dataclass
 class Turns:
-    """All hosts are inventory names.
+    """The order of one run. All hosts are inventory names.
 
     Attributes:
-        batches: by kind of host, those that go down together, in their order.
+        batches: by kind of host, the lists of hosts that go down together, in their order.
         size: how many workers may be in one batch.
         later: the hosts that wait for the next run.
-        resumed: hosts that an earlier run has left unfinished, with its operation and the hooks that they get first.
-        begun: hosts that are down already, so that the hook before the drain does not run again.
+        resumed: the hosts that an earlier run has left unfinished, and that this run finishes before its first batch.
+            Each has the ``operation`` of that run, and the ``hooks`` to repeat.
+        begun: the hosts that continue in their batch, and whose hook before the drain has already succeeded. That hook
+            does not run again.
     """
 
     batches: dict[str, list[list[str]]] = field(default_factory=lambda: {kind: [] for kind in KINDS})
@@ -42,89 +54,224 @@ class Turns:
     warnings: list[Problem] = field(default_factory=list)
 
     def lines(self) -> list[str]:
-        """Of the printed plan."""
-        found = [
-            f"  First, {host} repeats {', '.join(one['hooks'])}." for host, one in self.resumed.items() if one["hooks"]
-        ]
+        """Return the lines that describe this order in the printed plan."""
+        lines = []
+        for host, resumption in self.resumed.items():
+            if resumption["hooks"]:
+                lines.append(f"  First, {host} repeats {', '.join(resumption['hooks'])}.")
         if self.size > 1 and self.batches[_WORKERS]:
-            found.append(
-                f"  Batches, each in one zone: {some([f'[{some(batch)}]' for batch in self.batches[_WORKERS]])}"
-            )
-        return found + [f"  Left for the next run: {some(self.later)}"] * bool(self.later)
+            batches = [f"[{some(batch)}]" for batch in self.batches[_WORKERS]]
+            lines.append(f"  Batches, each in one zone: {some(batches)}")
+        if self.later:
+            lines.append(f"  Left for the next run: {some(self.later)}")
+        return lines
 
-    def answer(self, names: Mapping[str, str]) -> dict[str, Any]:
-        """For the next plays. ``names`` are those of the nodes."""
-        every = [batch for kind in KINDS for batch in self.batches[kind]]
+    def answer(self, node_names: Mapping[str, str]) -> dict[str, Any]:
+        """Return the order as the next plays read it. ``node_names`` has the name of each host that is a node."""
+        hosts_by_kind = {kind: [host for batch in self.batches[kind] for host in batch] for kind in KINDS}
+        all_batches = [batch for kind in KINDS for batch in self.batches[kind]]
         return {
-            **{kind: [host for batch in self.batches[kind] for host in batch] for kind in KINDS},
-            "sizes": [*map(len, self.batches[_WORKERS])] or [1],
-            "drains": [[names[host] for host in batch] for batch in every if batch[0] in names],
+            **hosts_by_kind,
+            "sizes": [len(batch) for batch in self.batches[_WORKERS]] or [1],
+            "drains": [[node_names[host] for host in batch] for batch in all_batches if batch[0] in node_names],
             "later": self.later,
             "resumed": self.resumed,
             "begun": self.begun,
         }
 
 
-def check(operation: str, batch: str, most: str) -> list[Problem]:
-    """What is wrong with the number of workers in a batch, and with the number of hosts in a run."""
-    forms = (
-        ("batch", batch, r"[1-9][0-9]*|([1-9][0-9]?|100)%", "a number from 1 on, or a percentage such as 20%"),
-        ("max_nodes", most, r"([1-9][0-9]*)?", "a number from 1 on"),
-    )
-    return [
-        Problem(CLUSTER, f"{operation}_{name}", repr(value), expected, "Correct it.", "InvalidVariable")
-        for name, value, form, expected in forms
-        if not re.fullmatch(form, value)
-    ]
+def check(operation: str, batch: str, max_nodes: str) -> list[Problem]:
+    """Check the number of workers in a batch, and the number of hosts in a run."""
+
+    def invalid(name: str, value: str, expected: str) -> Problem:
+        return Problem(CLUSTER, f"{operation}_{name}", repr(value), expected, "Correct it.", "InvalidVariable")
+
+    problems = []
+    if not re.fullmatch(r"[1-9][0-9]*|([1-9][0-9]?|100)%", batch):
+        problems.append(invalid("batch", batch, "a number from 1 on, or a percentage such as 20%"))
+    if not re.fullmatch(r"([1-9][0-9]*)?", max_nodes):
+        problems.append(invalid("max_nodes", max_nodes, "a number from 1 on"))
+    return problems
 
 
 def without_file(
-    cluster: Observation | None, names: Mapping[str, str], files: Mapping[str, Collection[str]]
+    cluster: Observation | None, node_names: Mapping[str, str], configured_hooks: Mapping[str, Collection[str]]
 ) -> list[Problem]:
-    """Open hooks that this run lacks, for example because they were extra variables. ``names`` are by host."""
-    hosts, problems = {name: host for host, name in names.items()}, []
-    for name, (operation, hook) in unfinished.open_hooks(cluster).items() if cluster else ():
-        given = files.get(hosts.get(name, ""), ())
-        if name in hosts and ((hook == BEFORE and not given) or (hook == AFTER and AFTER not in given)):
-            problem = unfinished.open_hook(name, operation, hook)
+    """Find the open hooks for which this run has no task file, for example because it was an extra variable.
+
+    Args:
+        cluster: the state of a control plane whose API server shows the nodes.
+        node_names: by host of this run, the name of its node.
+        configured_hooks: by host, the hooks for which it has a task file.
+    """
+    if not cluster:
+        return []
+    hosts_by_node = {node: host for host, node in node_names.items()}
+    problems = []
+    for node, (operation, hook) in unfinished.open_hooks(cluster).items():
+        if node in hosts_by_node and _lacks_file(hook, configured_hooks.get(hosts_by_node[node], ())):
+            problem = unfinished.open_hook(node, operation, hook)
             problems.append(replace(problem, action=f"Set cluster_hook_{hook} as in that run. {problem.action}"))
     return problems
 
 
-def decide(state: State, hosts: Collection[str], batch: str, most: str, *, begins_here: bool = True) -> Turns:
-    """Order these hosts. Without ``begins_here``, the run has other steps before them."""
-    wanted, hooks = state.wanted, {state.host_of(name): one for name, one in unfinished.open_hooks(state.api).items()}
-    nodes = {state.host_of(name): {**node, "name": name} for name, node in state.api.nodes.items()}
-    down = {host for host, node in nodes.items() if node.get("drained") or (host in hooks and not node["ready"])}
-    begun = down | {host for host, (_operation, hook) in hooks.items() if hook == BEFORE}
+def _lacks_file(open_hook: str, configured_hooks: Collection[str]) -> bool:
+    if open_hook == BEFORE:
+        return not configured_hooks
+    return open_hook == AFTER and AFTER not in configured_hooks
 
-    def rank(host: str) -> tuple[int, bool, bool, tuple[str, ...]]:
-        """Hosts with different ranks are never in one batch."""
-        is_worker = host in wanted.workers and host not in wanted.load_balancers
-        kind = _WORKERS if is_worker else _SERVERS if host in nodes or host in wanted.etcd else _BALANCERS
-        has_address = bool(state.looks[host].virtual_ip.get("has_address"))
-        return KINDS.index(kind), host not in begun, has_address, state.zones_of(host) * is_worker
 
-    order, count = sorted(sorted(hosts), key=rank), int(most or len(hosts))
-    size = max(int(batch[:-1]) * len(wanted.workers & {*hosts}) // 100, 1) if batch.endswith("%") else int(batch)
-    made = Turns(size=size, later=order[count:])
-    for (kind, *_rest), alike in ((key, [*group]) for key, group in groupby(order[:count], rank)):
-        step = size if KINDS[kind] == _WORKERS else 1
-        made.batches[KINDS[kind]] += (alike[start : start + step] for start in range(0, len(alike), step))
-    continued = {host for host in order[:count] if begins_here and host in begun and rank(host)[0] == rank(order[0])[0]}
-    made.begun = sorted(host for host in continued & hooks.keys() if hooks[host][1] != BEFORE)
-    for host in sorted({*hooks, *down - {*order}}):
-        operation, hook = hooks.get(host, ("", ""))
-        # The hooks of a removal can destroy what a node that stays still needs.
-        if host in wanted.scope and host in state.looks and operation != "remove_node":
+class _OpenHook(NamedTuple):
+    """The operation that has stopped at a node, and the hook that it would have run next."""
+
+    operation: str = ""
+    hook: str = ""
+
+
+class _Leftovers:
+    """What interrupted runs have left on the nodes, by host.
+
+    Attributes:
+        nodes: all nodes of the cluster, each with its ``name``.
+        open_hooks: the hooks that have not succeeded.
+        down: the hosts that are drained, or that have an open hook and are not Ready.
+        in_progress: the same hosts, and those at which a run has stopped before the drain.
+    """
+
+    def __init__(self, state: State) -> None:
+        self.open_hooks = {
+            state.host_of(name): _OpenHook(operation, hook)
+            for name, (operation, hook) in unfinished.open_hooks(state.api).items()
+        }
+        self.nodes = {state.host_of(name): {**node, "name": name} for name, node in state.api.nodes.items()}
+        self.down = {
+            host
+            for host, node in self.nodes.items()
+            if node.get("drained") or (host in self.open_hooks and not node["ready"])
+        }
+        before_drain = {host for host, open_hook in self.open_hooks.items() if open_hook.hook == BEFORE}
+        self.in_progress = self.down | before_drain
+
+
+class _Position(NamedTuple):
+    """The place of a host in the order. Hosts with different positions are never in one batch.
+
+    The fields are compared from first to last, and False comes before True.
+
+    Attributes:
+        kind_index: the index of the host's kind in ``KINDS``.
+        is_untouched: False for a host that an interrupted run has begun with, so that it comes first.
+        has_virtual_ip: the holder of the virtual IP comes last, so that the address moves only once.
+        zones: the zones of a worker. They are empty for other hosts.
+    """
+
+    kind_index: int
+    is_untouched: bool
+    has_virtual_ip: bool
+    zones: tuple[str, ...]
+
+    @property
+    def kind(self) -> str:
+        return KINDS[self.kind_index]
+
+
+def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, begins_here: bool = True) -> Turns:
+    """Put these hosts in order, and decide what happens to the leftovers of interrupted runs.
+
+    Args:
+        state: the cluster and the inventory.
+        hosts: the hosts that have to go down.
+        batch: the size of a batch of workers, as a number or a percentage.
+        max_nodes: how many hosts one run may take down. An empty text means all.
+        begins_here: False if the run has other steps before the first of these hosts.
+    """
+    leftovers = _Leftovers(state)
+    positions = {host: _position(host, state, leftovers) for host in sorted(hosts)}
+    ordered = sorted(positions, key=lambda host: positions[host])  # the sort is stable, so names break ties
+    count = int(max_nodes) if max_nodes else len(hosts)
+    this_run, later = ordered[:count], ordered[count:]
+    size = _batch_size(batch, len(state.wanted.workers & set(hosts)))
+    turns = Turns(batches=_batches(this_run, positions, size), size=size, later=later)
+
+    # A half-done host can wait for its batch only if that is the first thing that the run does.
+    continued = set()
+    if begins_here and this_run:
+        first_kind = positions[this_run[0]].kind
+        continued = {host for host in this_run if host in leftovers.in_progress and positions[host].kind == first_kind}
+    turns.begun = sorted(
+        host for host, open_hook in leftovers.open_hooks.items() if host in continued and open_hook.hook != BEFORE
+    )
+    _handle_leftovers(turns, state, leftovers, set(hosts), continued)
+    return turns
+
+
+def _handle_leftovers(turns: Turns, state: State, leftovers: _Leftovers, hosts: set[str], continued: set[str]) -> None:
+    """Resume the unfinished hosts that do not continue in their batch, and report hooks that the run cannot repeat.
+
+    Such a hook stops a run that has ``hosts`` to take down, unless the inventory no longer has its node.
+    """
+    for host in sorted(leftovers.open_hooks.keys() | (leftovers.down - hosts)):
+        open_hook = leftovers.open_hooks.get(host, _OpenHook())
+        if _can_resume(host, open_hook, state):
             if host not in continued:
-                made.resumed[host] = {
-                    "operation": operation,
-                    "hooks": [BEFORE] * (hook == BEFORE) + [AFTER] * bool(hook),
-                }
-        elif operation:
-            waits = order and (host in wanted.workers or host in wanted.control_plane)
-            (made.refusals if waits else made.warnings).append(
-                unfinished.open_hook(nodes[host]["name"], operation, hook)
-            )
-    return made
+                turns.resumed[host] = {"operation": open_hook.operation, "hooks": _hooks_to_repeat(open_hook)}
+        elif open_hook.operation:
+            problem = unfinished.open_hook(leftovers.nodes[host]["name"], open_hook.operation, open_hook.hook)
+            is_in_inventory = host in state.wanted.workers or host in state.wanted.control_plane
+            if hosts and is_in_inventory:
+                turns.refusals.append(problem)
+            else:
+                turns.warnings.append(problem)
+
+
+def _kind(host: str, state: State, leftovers: _Leftovers) -> str:
+    if host in state.wanted.workers and host not in state.wanted.load_balancers:
+        return _WORKERS
+    if host in leftovers.nodes or host in state.wanted.etcd:
+        return _SERVERS
+    return _BALANCERS
+
+
+def _position(host: str, state: State, leftovers: _Leftovers) -> _Position:
+    kind = _kind(host, state, leftovers)
+    return _Position(
+        kind_index=KINDS.index(kind),
+        is_untouched=host not in leftovers.in_progress,
+        has_virtual_ip=bool(state.looks[host].virtual_ip.get("has_address")),
+        zones=state.zones_of(host) if kind == _WORKERS else (),
+    )
+
+
+def _batch_size(batch: str, worker_count: int) -> int:
+    """Return the number of workers in a batch. A percentage is rounded down, but to at least one worker."""
+    if batch.endswith("%"):
+        return max(int(batch[:-1]) * worker_count // 100, 1)
+    return int(batch)
+
+
+def _batches(
+    ordered: Sequence[str], positions: Mapping[str, _Position], workers_per_batch: int
+) -> dict[str, list[list[str]]]:
+    """Cut the ordered hosts into batches, by kind. Hosts other than workers go down alone."""
+    batches: dict[str, list[list[str]]] = {kind: [] for kind in KINDS}
+    for position, group in groupby(ordered, key=lambda host: positions[host]):
+        hosts = list(group)
+        size = workers_per_batch if position.kind == _WORKERS else 1
+        for start in range(0, len(hosts), size):
+            batches[position.kind].append(hosts[start : start + size])
+    return batches
+
+
+def _can_resume(host: str, open_hook: _OpenHook, state: State) -> bool:
+    """Return whether this run may finish what an earlier one has left on this host."""
+    if open_hook.operation == "remove_node":
+        return False  # the hooks of a removal can destroy what a node that stays still needs
+    return host in state.wanted.scope and host in state.looks
+
+
+def _hooks_to_repeat(open_hook: _OpenHook) -> list[str]:
+    if not open_hook.hook:
+        return []
+    if open_hook.hook == BEFORE:
+        return [BEFORE, AFTER]
+    return [AFTER]
