@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
@@ -20,7 +21,7 @@ class ActionModule(Delivering):
 
     def deliver(self) -> dict[str, Any]:
         arguments = dict(self._task.args)
-        paths = {os.path.basename(path).removesuffix(".tar"): path for path in arguments.pop("files", None) or ()}
+        paths = {_key(path): path for path in arguments.pop("files", None) or ()}
         if not paths:
             return self.call("bundle_images", arguments)
         store = self.store
@@ -28,14 +29,32 @@ class ActionModule(Delivering):
             action = "Set cluster_bundle, and use the paths in its index."
             raise Refusal([Problem(CLUSTER, "files", "other paths", "images of a bundle", action, MISSING)])
         images = {key: {"key": key, "names": store.files[path]["names"]} for key, path in paths.items()}
-        result = self.call("bundle_images", {**arguments, "images": [*images.values()]})
-        lacking, batch, size = [*result.get("lacking", ())], [], 0
-        while lacking and not result.get("failed"):
-            path = paths[key := lacking.pop(0)]
-            entry = store.files[path]
-            batch.append({**images[key], "archive": self.send(store.place(path)), "sha256": entry["sha256"]})
-            size += entry["size"]
-            if size > _BATCH_BYTES or not lacking:
-                done = self.call("bundle_images", {**arguments, "images": batch, "exclusive": False})
-                result, batch, size = {**done, "diff": [*result["diff"], *done.get("diff", ())]}, [], 0
+        # The first call has no archives, and only asks which images the host lacks.
+        result = self.call("bundle_images", {**arguments, "images": list(images.values())})
+        for batch in self._batches([paths[key] for key in result.get("lacking", ())]):
+            if result.get("failed"):
+                break
+            archives = [
+                {**images[_key(path)], "archive": self.send(store.place(path)), "sha256": store.files[path]["sha256"]}
+                for path in batch
+            ]
+            imported = self.call("bundle_images", {**arguments, "images": archives, "exclusive": False})
+            result = {**imported, "diff": [*result["diff"], *imported.get("diff", ())]}
         return result
+
+    def _batches(self, paths: list[str]) -> Iterator[list[str]]:
+        """Group the archives. A batch ends with the one that takes it over ``_BATCH_BYTES``."""
+        batch, size = [], 0
+        for path in paths:
+            batch.append(path)
+            size += self.store.files[path]["size"]
+            if size > _BATCH_BYTES:
+                yield batch
+                batch, size = [], 0
+        if batch:
+            yield batch
+
+
+def _key(path: str) -> str:
+    """Return the name by which the module knows the archive of an image."""
+    return os.path.basename(path).removesuffix(".tar")

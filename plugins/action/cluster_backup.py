@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 
 
@@ -20,7 +20,7 @@ class ActionModule(Delivering):
     def deliver(self) -> dict[str, Any]:
         host = self.variables["inventory_hostname"]
         inventory = Inventory.of_run([host], self.variables, self._templar)
-        wanted = settings.of(inventory)
+        settings = backup_settings.read(inventory)
         environment = proxy.environment(inventory.value(host, "cluster_proxy") or {})
-        text = json.dumps({**wanted, "proxy": environment}) if wanted else ""
-        return self.call("cluster_backup", {**self._task.args, "settings": text})
+        settings_json = json.dumps({**settings, "proxy": environment}) if settings else ""
+        return self.call("cluster_backup", {**self._task.args, "settings": settings_json})

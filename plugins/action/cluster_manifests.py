@@ -21,17 +21,17 @@ class ActionModule(Delivering):
 
     def deliver(self) -> dict[str, Any]:
         spec = {"planned": {"type": "dict", "required": True}, "early": {"type": "bool", "default": False}}
-        options = self.validate_argument_spec(spec)[1]
+        _validated, options = self.validate_argument_spec(spec)
         steps = [step for step in options["planned"]["steps"] if step["early"] == options["early"]]
         host = self._task.delegate_to or self.variables["inventory_hostname"]
         inventory = Inventory.of_run([host], self.variables, self._templar)
-        digests = {step["name"]: step["digest"] for step in steps}
+        planned_digests = {step["name"]: step["digest"] for step in steps}
         manifests = [
             reading.read(entry, inventory.reader(), self.store.manifest)
             for entry in inventory.manifests
-            if entry.name in digests
+            if entry.name in planned_digests
         ]
-        if {manifest.name: manifest.digest for manifest in manifests} != digests:
+        if {manifest.name: manifest.digest for manifest in manifests} != planned_digests:
             action = "Run again. Templates must give the same result each time, so they cannot use random values."
             raise Refusal([Problem(CLUSTER, "cluster_manifests", "other objects", "those of the plan", action, CODE)])
         packed = base64.b64encode(json.dumps([vars(manifest) for manifest in manifests]).encode()).decode()

@@ -27,18 +27,29 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         options = dict(self._task.args)
-        wanted = (options.get("host") or {}).get("receives")
-        if options.get("step") == "clear" and wanted and not self._task.check_mode:
+        paths = (options.get("host") or {}).get("receives")
+        if options.get("step") == "clear" and paths and not self._task.check_mode:
+            # The host returns a public key, so that only it can open the files in the arguments of the module.
             request = self._execute_module(
                 "kubeadm.ha.control_plane_files", {"state": "requested"}, task_vars=task_vars
             )
             if request.get("failed"):
                 return {**result, **request}
-            try:
-                passphrase = encrypted.passphrase_in(task_vars or {}, self._templar)
-                files = encrypted.files_of(options["snapshot"], options["private_key"], passphrase)
-            except (Refusal, ValueError, OSError) as error:
-                raise AnsibleActionFail(str(error)) from None
-            texts = {path: json.dumps([files[path][0], base64.b64encode(files[path][1]).decode()]) for path in wanted}
-            options["envelope"] = sealing.seal(texts, request["public_key"], steps.PURPOSE)
+            files = self._files_from_snapshot(options, paths, task_vars or {})
+            options["envelope"] = sealing.seal(files, request["public_key"], steps.PURPOSE)
         return {**result, **self._execute_module(module_args=options, task_vars=task_vars)}
+
+    def _files_from_snapshot(
+        self, options: dict[str, Any], paths: list[str], task_vars: dict[str, Any]
+    ) -> dict[str, str]:
+        """Decrypt the snapshot. Return each of these files as JSON, with its mode and its content in Base64."""
+        try:
+            passphrase = encrypted.passphrase_in(task_vars, self._templar)
+            files = encrypted.files_of(options["snapshot"], options["private_key"], passphrase)
+        except (Refusal, ValueError, OSError) as error:
+            raise AnsibleActionFail(str(error)) from None
+        encoded = {}
+        for path in paths:
+            mode, content = files[path]
+            encoded[path] = json.dumps([mode, base64.b64encode(content).decode()])
+        return encoded

@@ -28,12 +28,12 @@ class ActionModule(ActionBase):
             return {**result, **self._execute_module(task_vars=task_vars)}
         inventory = Inventory.of_run([task_vars["inventory_hostname"]], task_vars, self._templar)
         refuse(inventory.problems_of_profile())
-        listed = inventory.profile.all_files()
-        secret = {file.path: file.content.encode() for file in listed if file.secret}
-        result |= {"changed": False, "files": [*map(entry, listed)]}
-        if secret and not self._task.check_mode:
+        profile_files = inventory.profile.all_files()
+        secret_files = {file.path: file.content.encode() for file in profile_files if file.secret}
+        result |= {"changed": False, "files": [entry(file) for file in profile_files]}
+        if secret_files and not self._task.check_mode:
             request = self._execute_module(task_vars=task_vars)
             if request.get("failed"):
                 return {**result, **request}
-            result["envelope"] = files.seal(secret, request["public_key"])
+            result["envelope"] = files.seal(secret_files, request["public_key"])
         return result

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from ansible.utils.display import Display
@@ -31,36 +31,46 @@ class ActionModule(action.PlanAction):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         # Ansible's own message would name the option, and not the user's variable.
-        if (given := self._task.args.get("action", key_rotation.SHOW)) not in key_rotation.ACTIONS:
+        if (requested := self._task.args.get("action", key_rotation.SHOW)) not in key_rotation.ACTIONS:
             expected = f"one of {', '.join(key_rotation.ACTIONS[:-1])}"
             action.refuse(
-                [Problem(CLUSTER, "encryption_action", show(given), expected, "Correct it.", "InvalidVariable")]
+                [Problem(CLUSTER, "encryption_action", show(requested), expected, "Correct it.", "InvalidVariable")]
             )
         return super().run(tmp, task_vars)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        inventory, what = Inventory.of_run(options["scope"], task_vars, self._templar), options["action"]
+        inventory = Inventory.of_run(options["scope"], task_vars, self._templar)
+        requested = options["action"]
         results = action.registered(options, task_vars)
         action.refuse(inventory.problems_of_profile() + action.module_errors(results, "encryption_keys", "state"))
         action.refuse_self_hosted(results.values())
-        looks = {host: look for host, look in results.items() if "state" in look}
-        rings = {host: Keyring(**look["state"]) for host, look in looks.items()}
-        nodes = sorted(look["node"] for look in looks.values())
-        absent = {name for look in looks.values() for name in look["others"] or ()} - {*nodes}
-        absent |= {host for host in results.keys() - looks.keys() if not absent}
-        used = next((look["secrets"] for look in looks.values() if look["secrets"] is not None), None)
+
+        answers = {host: result for host, result in results.items() if "state" in result}
+        keyrings = {host: Keyring(**answer["state"]) for host, answer in answers.items()}
+        nodes = sorted(answer["node"] for answer in answers.values())
+        absent = _absent_control_planes(results.keys(), answers)
+        secrets_by_key = next((answer["secrets"] for answer in answers.values() if answer["secrets"] is not None), None)
         provider = inventory.profile.on.get(ENCRYPTION, key_rotation.NONE)
-        made = key_rotation.decide(what, provider, rings, used or (), absent, secrets.token_hex(4))
-        if not looks or (used is None and what not in (key_rotation.SHOW, key_rotation.SHARE)):
+        plan = key_rotation.decide(requested, provider, keyrings, secrets_by_key or (), absent, secrets.token_hex(4))
+        needs_etcd = requested not in (key_rotation.SHOW, key_rotation.SHARE)
+        if not answers or (needs_etcd and secrets_by_key is None):
             advice = "Start the control planes and etcd. recover.yml can help."
-            made.refusals.append(Problem(CLUSTER, "etcd", "no answer", "its Secrets", advice, "EtcdUnreachable"))
-        if what == key_rotation.SHOW:
-            made.stages = []
-        Display().display(key_rotation.text(made, rings, used, absent))
-        if what == key_rotation.SHOW and looks:
-            for line in [*report(made.refusals), *key_rotation.advice(provider, rings)]:
+            plan.refusals.append(Problem(CLUSTER, "etcd", "no answer", "its Secrets", advice, "EtcdUnreachable"))
+
+        if requested == key_rotation.SHOW:
+            plan.stages = []
+        Display().display(key_rotation.text(plan, keyrings, secrets_by_key, absent))
+        if requested == key_rotation.SHOW and answers:
+            for line in [*report(plan.refusals), *key_rotation.advice(provider, keyrings)]:
                 Display().display(line)
         else:
-            action.refuse(made.refusals)
-        passed = {"target": made.target, "needed": made.needed, "known": made.known, "nodes": nodes}
-        return {"stages": made.stages, "options": passed, "secrets": used}
+            action.refuse(plan.refusals)
+        stage_options = {"target": plan.target, "needed": plan.needed, "known": plan.known, "nodes": nodes}
+        return {"stages": plan.stages, "options": stage_options, "secrets": secrets_by_key}
+
+
+def _absent_control_planes(hosts: Collection[str], answers: Mapping[str, Mapping[str, Any]]) -> set[str]:
+    """Return the control planes that the cluster knows but that have not answered, or else the silent hosts."""
+    known_nodes = {name for answer in answers.values() for name in answer["others"] or ()}
+    answering_nodes = {answer["node"] for answer in answers.values()}
+    return (known_nodes - answering_nodes) or (set(hosts) - answers.keys())

@@ -23,8 +23,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import PlanAction, module_errors, refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import export, hosts, writing
 
-_CONNECTION = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAPPING.values())
-_OF_PLUGINS = re.compile(r"ansible_(ssh|sudo|su|become|paramiko)_")
+_CONNECTION_VARIABLES = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAPPING.values())
+_PLUGIN_VARIABLE = re.compile(r"ansible_(ssh|sudo|su|become|paramiko)_")
 
 
 class ActionModule(PlanAction):
@@ -47,47 +47,58 @@ class ActionModule(PlanAction):
         try:
             if folder.exists() and not (folder / writing.HOSTS).exists() and any(folder.iterdir()):
                 refuse([_exists(folder, "other files")])
-            if options["observation"] is None:
+            if options["observation"] is None:  # the playbook checks its options before it asks the hosts
                 return {}
-            made = export.make(self._sources(options, task_vars))
-            files = {folder / name: text.encode() for name, text in writing.files(made).items()}
-            other = [path for path, content in files.items() if path.exists() and path.read_bytes() != content]
-            if other:
-                refuse([_exists(folder, f"another {some([str(path.relative_to(folder)) for path in other])}")])
-            new = {path: content for path, content in files.items() if not path.exists()}
-            for path, content in () if self._task.check_mode else new.items():
-                path.parent.mkdir(parents=True, exist_ok=True)
-                write_atomic(str(path), content, 0o644)
+            exported = export.make(self._sources(options, task_vars))
+            files = {folder / name: text.encode() for name, text in writing.files(exported).items()}
+            new_files = self._write_new_files(folder, files)
         except Refusal as refusal:
             refuse(refusal.problems)
         except OSError as error:
             found, advice = f"{folder} ({error.strerror})", "Choose another folder."
             problem = Problem(CLUSTER, "export_path", found, "a folder to write to", advice, "InvalidVariable")
             raise AnsibleActionFail(str(problem)) from None
-        end = f"A run without --check writes {folder}." if self._task.check_mode else f"The inventory is in {folder}."
-        Display().display(f"{writing.report(made)}\n{end}")
+        if self._task.check_mode:
+            last_line = f"A run without --check writes {folder}."
+        else:
+            last_line = f"The inventory is in {folder}."
+        Display().display(f"{writing.report(exported)}\n{last_line}")
         return {
-            "changed": bool(new),
-            "diff": [difference(str(path), "", content.decode()) for path, content in new.items()],
-            "paths": [*map(str, files)],
-            "notes": made.lines(),
+            "changed": bool(new_files),
+            "diff": [difference(str(path), "", content.decode()) for path, content in new_files.items()],
+            "paths": [str(path) for path in files],
+            "notes": exported.lines(),
         }
 
+    def _write_new_files(self, folder: Path, files: Mapping[Path, bytes]) -> dict[Path, bytes]:
+        """Write the files that do not exist yet, and return them. Refuse if one exists with another content."""
+        differing = [path for path, content in files.items() if path.exists() and path.read_bytes() != content]
+        if differing:
+            refuse([_exists(folder, f"another {some([str(path.relative_to(folder)) for path in differing])}")])
+        new_files = {path: content for path, content in files.items() if not path.exists()}
+        if not self._task.check_mode:
+            for path, content in new_files.items():
+                path.parent.mkdir(parents=True, exist_ok=True)
+                write_atomic(str(path), content, 0o644)
+        return new_files
+
     def _sources(self, options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, hosts.Source]:
-        inventory, sources = Inventory.of_groups(options["scope"], task_vars, self._templar), {}
+        """Return for each host how Ansible reaches it, without passwords, and what ``export_info`` has read there."""
+        inventory = Inventory.of_groups(options["scope"], task_vars, self._templar)
+        sources = {}
         for host in sorted(options["scope"]):
-            given = task_vars["hostvars"].raw_get(host)
-            result = given.get(options["observation"]) or {}
-            names = [name for name in given if name in _CONNECTION or _OF_PLUGINS.match(name)]
-            passwords = [name for name in names if hosts.PASSWORD.search(name)]
-            variables = inventory.values(host, {*names, *hosts.IDENTIFYING, *hosts.KEPT} - {*passwords})
+            host_vars = task_vars["hostvars"].raw_get(host)
+            result = host_vars.get(options["observation"]) or {}
+            connection = [name for name in host_vars if name in _CONNECTION_VARIABLES or _PLUGIN_VARIABLE.match(name)]
+            passwords = [name for name in connection if hosts.PASSWORD.search(name)]
+            variables = inventory.values(host, {*connection, *hosts.IDENTIFYING, *hosts.KEPT} - set(passwords))
             if self._task.become:  # as with --become, which users of kubespray pass
                 variables.setdefault("ansible_become", True)
             errors = module_errors({host: result}, "export_info", "found")
             sources[host] = hosts.Source(
-                variables=json.loads(json.dumps(variables)),
+                variables=json.loads(json.dumps(variables)),  # plain values, without Ansible's own types
                 passwords=passwords,
-                groups=[*given.get("group_names", ())],
+                groups=list(host_vars.get("group_names", ())),
                 found=json.loads(result["found"]) if "found" in result else None,
                 error=errors[0].found if errors else "no answer",
             )

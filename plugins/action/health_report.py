@@ -38,11 +38,15 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import codes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, known_faults, run_notes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
+    action,
+    backup_settings,
+    known_faults,
+    run_notes,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
 
-_OTHER_STEPS = ("__health_started", "__health_ended")
+_PROBE_STEP_VARIABLES = ("__health_started", "__health_ended")
 """Variables of the role health, with the results of the steps of ``pod_probe`` that run on one control plane."""
 
 
@@ -70,43 +74,68 @@ class ActionModule(action.PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         action.refuse(action.input_problems(inventory, first=False))
         seconds = time.time() - (options["looked_since"] or time.time())
-        state = State(
-            action.wanted_of(options, inventory),
-            action.gather(options, task_vars),
-            seconds,
-        )
-        failed = action.module_errors(action.registered(options, task_vars))
-        findings = [*checks.run(state), *each(UNKNOWN, failed)]
-        findings += [*known_faults.findings(state, findings)]
-        pod_probes: list[Mapping[str, Any]] = []
-        if options["probes"]:
-            results = action.registered({**options, "observation": options["probes"]}, task_vars)
-            findings += pod_checks.of_probes(state, results, options["probes_end"])
-            pod_probes = [*results.values(), *(task_vars.get(name, {}) for name in _OTHER_STEPS)]
-        findings += attempts.findings(state, pod_probes)
-        backup = settings.of(inventory).get("digest", "")
-        timers = {host: look.backup for host, look in state.looks.items() if host in state.wanted.control_plane}
-        findings += backups.findings(backup, timers, time.time())
-        findings += restorable.of_hosts({host: observed.backup for host, observed in state.looks.items()})
-        findings += restorable.of_disks(state)
-        findings += _bucket(settings.of(inventory), backups.newest_status(timers))
-        findings += [] if backup else _snapshots(options["snapshot_directory"], state)
+        state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
+        module_errors = action.module_errors(action.registered(options, task_vars))
+
+        findings = [*checks.run(state), *each(UNKNOWN, module_errors)]
+        findings += list(known_faults.findings(state, findings))
+        findings += _probe_findings(state, options, task_vars)
+        findings += _backup_findings(state, backup_settings.read(inventory), options["snapshot_directory"])
+
         now = datetime.datetime.now(datetime.timezone.utc)
-        made = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
-        Display().display(formats.text(made))
-        for problem in (one.problem for one in findings if one.problem.subject == "probe pods"):
-            Display().display(f"Probe pods: {problem.found}")
-        for problem in codes.unknown_waivers(options["waivers"]):
-            Display().warning(str(problem))
-        waived = causes.with_inherited(options["waivers"])
-        wrong = [one.problem for one in findings if one.status in (FAIL, WARN) and one.problem.code not in waived]
-        command = advice.after("health", wrong, [*state.unfinished.values()])
-        run_notes.add(status="done", next=command and vars(command))
+        health = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
+        _print_report(health, findings, options["waivers"])
+        _note_next_command(state, findings, options["waivers"])
         paths = []
         if options["directory"] and not self._task.check_mode:
-            paths = _write(options["directory"], formats.files(made, warnings_fail=options["fail_on"] == "warn"))
+            paths = _write(options["directory"], formats.files(health, warnings_fail=options["fail_on"] == "warn"))
             Display().display(f"The report is in {os.path.dirname(paths[0])}.")
-        return {"report": made, "paths": paths, "fails": made["status"] in report.FAILS_ON[options["fail_on"]]}
+        return {"report": health, "paths": paths, "fails": health["status"] in report.FAILS_ON[options["fail_on"]]}
+
+
+def _probe_findings(state: State, options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> list[Finding]:
+    """Return the findings of the probe pods, and those for requests that had to be repeated."""
+    findings: list[Finding] = []
+    probe_results: list[Mapping[str, Any]] = []
+    if options["probes"]:
+        results = action.registered({**options, "observation": options["probes"]}, task_vars)
+        findings += pod_checks.of_probes(state, results, options["probes_end"])
+        probe_results = [*results.values(), *(task_vars.get(name, {}) for name in _PROBE_STEP_VARIABLES)]
+    findings += attempts.findings(state, probe_results)
+    return findings
+
+
+def _backup_findings(state: State, settings: Mapping[str, Any], snapshot_directory: str | None) -> list[Finding]:
+    """Check the scheduled backups or, in an inventory without them, the snapshots on the controller."""
+    settings_digest = settings.get("digest", "")
+    status_by_host = {host: observation.backup for host, observation in state.looks.items()}
+    timers = {host: status for host, status in status_by_host.items() if host in state.wanted.control_plane}
+    findings = list(backups.findings(settings_digest, timers, time.time()))
+    findings += restorable.of_hosts(status_by_host)
+    findings += restorable.of_disks(state)
+    findings += _bucket(settings, backups.newest_status(timers))
+    if not settings_digest:
+        findings += _snapshots(snapshot_directory, state)
+    return findings
+
+
+def _print_report(health: Mapping[str, Any], findings: list[Finding], waivers: Mapping[str, Any]) -> None:
+    Display().display(formats.text(health))
+    for finding in findings:
+        if finding.problem.subject == "probe pods":
+            Display().display(f"Probe pods: {finding.problem.found}")
+    for problem in codes.unknown_waivers(waivers):
+        Display().warning(str(problem))
+
+
+def _note_next_command(state: State, findings: list[Finding], waivers: Mapping[str, Any]) -> None:
+    """Note the command for ``operation_result`` that repairs the findings which the user has not waived."""
+    waived = causes.with_inherited(waivers)
+    problems = [
+        finding.problem for finding in findings if finding.status in (FAIL, WARN) and finding.problem.code not in waived
+    ]
+    command = advice.after("health", problems, list(state.unfinished.values()))
+    run_notes.add(status="done", next=vars(command) if command else None)
 
 
 def _bucket(backup: Mapping[str, Any], status: Mapping[str, Any]) -> list[Finding]:
@@ -121,11 +150,12 @@ def _bucket(backup: Mapping[str, Any], status: Mapping[str, Any]) -> list[Findin
 
 
 def _snapshots(folder: str | None, state: State) -> list[Finding]:
-    """Without this folder, the user has another way to keep backups, or none."""
+    """Check the age of the newest snapshot. Without this folder, the user keeps backups in another way, or none."""
     if not folder or not os.path.isdir(folder) or not report.cluster_id(state):
         return []
-    newest = archive.stored(folder, report.cluster_id(state))[:1]
-    return [report.snapshot(folder, (time.time() - os.path.getmtime(newest[0])) / 86400 if newest else None)]
+    newest_first = archive.stored(folder, report.cluster_id(state))
+    age_in_days = (time.time() - os.path.getmtime(newest_first[0])) / 86400 if newest_first else None
+    return [report.snapshot(folder, age_in_days)]
 
 
 def _write(folder: str, files: Mapping[str, str]) -> list[str]:
@@ -138,4 +168,4 @@ def _write(folder: str, files: Mapping[str, str]) -> list[str]:
         found, advice = f"{folder} ({error.strerror})", "Choose another folder."
         problem = Problem(CLUSTER, "health_directory", found, "a folder to write to", advice, "InvalidVariable")
         raise AnsibleActionFail(str(problem)) from error
-    return [*paths]
+    return list(paths)

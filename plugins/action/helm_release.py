@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import PAUSED_DIGEST
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import presets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import ABSENT
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import ABSENT, Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
@@ -36,10 +36,7 @@ class ActionModule(Delivering):
             return self.call("helm_release", self._task.args)
         host = self._task.delegate_to or self.variables["inventory_hostname"]
         inventory = Inventory.of_run([host], self.variables, self._templar)
-        release = next(one for one in inventory.charts if one.key == f"{step['namespace']}/{step['name']}")
-        release = presets.with_version(release, step["version"]) if release.follows else release
-        release = replace(release, defaults=step.get("defaults", release.defaults))
-        release = replace(release, wait=release.wait and step.get("wait", True))
+        release = _planned_release(inventory, step)
         digest = step["digest"]
         if step.get("paused"):
             release, digest = rollout.paused_cilium(release), PAUSED_DIGEST + digest
@@ -47,9 +44,9 @@ class ActionModule(Delivering):
         if self._task.check_mode and step["is_new_cluster"]:
             objects = helm.objects(release, inventory.cluster["cluster_kubernetes_version"], hooks=False)
             return {"changed": True, "action": "installed", "diff": rendered.differences([], objects, release.values)}
-        program = self._helm(inventory, host)
-        if program.get("failed"):
-            return program
+        installation = self._install_helm(inventory, host)
+        if installation.get("failed"):
+            return installation
         options = {name: getattr(release, name) for name in ("name", "namespace", "state", "adopt", "timeout_seconds")}
         if release.state != ABSENT:
             options |= {
@@ -62,18 +59,18 @@ class ActionModule(Delivering):
                 "digest": digest,
                 "namespace_labels": release.namespace_labels,
             }
-        return self.call("helm_release", {**options, "helm": program["path"]})
+        return self.call("helm_release", {**options, "helm": installation["path"]})
 
-    def _helm(self, inventory: Inventory, host: str) -> dict[str, Any]:
+    def _install_helm(self, inventory: Inventory, host: str) -> dict[str, Any]:
         """Install Helm, and return its ``path``. Check mode uses a temporary one."""
-        wanted = artifacts.helm(inventory.cluster, ARCHITECTURE)
+        artifact = artifacts.helm(inventory.cluster, ARCHITECTURE)
         binary: Mapping[str, Any] = {
-            "url": wanted.source,
+            "url": artifact.source,
             "sha256": (inventory.value(host, "cluster_checksums") or {}).get("helm"),
             "checksum_suffix": ".sha256sum",
             "dest": FOLDER,
             "members": ["helm"],
-            "version": wanted.version,
+            "version": artifact.version,
             "version_command": ["version", "--short"],
         }
         result = self.install({"binaries": [binary]})
@@ -81,3 +78,13 @@ class ActionModule(Delivering):
             binary = {**binary, "dest": posixpath.join(self.folder(), "program")}
             result = self.install({"binaries": [binary]}, check_mode=False)
         return {**result, "path": f"{binary['dest']}/helm"}
+
+
+def _planned_release(inventory: Inventory, step: Mapping[str, Any]) -> Release:
+    """Return the release from the inventory, with what the plan has decided for it."""
+    key = f"{step['namespace']}/{step['name']}"
+    release = next(release for release in inventory.charts if release.key == key)
+    if release.follows:
+        release = presets.with_version(release, step["version"])
+    defaults = step.get("defaults", release.defaults)
+    return replace(release, defaults=defaults, wait=release.wait and step.get("wait", True))

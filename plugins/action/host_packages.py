@@ -16,11 +16,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.apt import LOCKED
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import PACKAGE, Artifact
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 
-PATIENCE_SECONDS = 600
+LOCK_TIMEOUT_SECONDS = 600
 _PAUSE_SECONDS = 5
-_APT = {"cache_valid_time": 86400, "fail_on_autoremove": True, "lock_timeout": PATIENCE_SECONDS}
+_APT_OPTIONS = {"cache_valid_time": 86400, "fail_on_autoremove": True, "lock_timeout": LOCK_TIMEOUT_SECONDS}
 # Errors of the module apt that an update of the lists can end. A real run installs python3-apt itself.
-_UNKNOWN = re.compile(r"No package matching|no available installation candidate|must be installed to use check mode")
+_UNKNOWN_PACKAGE = re.compile(
+    r"No package matching|no available installation candidate|must be installed to use check mode"
+)
 
 
 class ActionModule(Delivering):
@@ -35,38 +37,39 @@ class ActionModule(Delivering):
             }
         )
         if options["failure"]:
-            return self._explained(options["name"], options["failure"])
+            return self._explain_failure(options["name"], options["failure"])
         manager = options["use"]
         if manager in ("apt", "auto") and self.bundle:
-            found = self.call("bundle_packages", {"name": options["name"]})
-            if found.get("failed") or found["system"]:
-                return {**(self._from_bundle(found) if found.get("lacking") else found), "package_manager": "apt"}
+            query = self.call("bundle_packages", {"name": options["name"]})
+            if query.get("failed") or query["system"]:  # the system is empty on a host without apt
+                result = self._install_from_bundle(query) if query.get("lacking") else query
+                return {**result, "package_manager": "apt"}
         if manager == "auto":
             manager = self._templar.template(self.variables.get("ansible_package_use") or "")
         if not manager:
-            found = self._call("setup", filter="ansible_pkg_mgr", gather_subset="!all")
-            if found.get("failed"):
-                return found
-            manager = found["ansible_facts"]["ansible_pkg_mgr"]
+            setup = self._call("setup", filter="ansible_pkg_mgr", gather_subset="!all")
+            if setup.get("failed"):
+                return setup
+            manager = setup["ansible_facts"]["ansible_pkg_mgr"]
         result = self._with_apt(options["name"]) if manager == "apt" else self._call(manager, name=options["name"])
         if result.get("failed"):
             result.pop("exception", None)  # Ansible would print it as the error
-            result |= self._explained(options["name"], result)
+            result |= self._explain_failure(options["name"], result)
         return {**result, "package_manager": manager}
 
-    def _explained(self, names: list[str], failure: dict[str, Any]) -> dict[str, Any]:
-        """The host explains the error, because the files of its sources can have passwords."""
+    def _explain_failure(self, names: list[str], failure: dict[str, Any]) -> dict[str, Any]:
+        """Let the host explain the error, because the files of its sources can have passwords."""
         parts = [failure.get(key) for key in ("stdout", "module_stderr", "msg", "stderr")]
         output = without_secrets("\n".join(str(part) for part in [*parts, *failure.get("failures", ())] if part))
         result = self.call("host_packages", {"name": names, "failure": {"msg": output}})
         has_crashed = "module_stderr" in result
         return {"failed": True, "msg": output if has_crashed else result["msg"]}
 
-    def _from_bundle(self, found: dict[str, Any]) -> dict[str, Any]:
-        """apt on the host chooses the files from the index. Then the host gets these."""
-        wanted = (Artifact(PACKAGE, name, "", found["architecture"], found["system"]) for name in found["lacking"])
-        (index,) = {self.store.file(one) for one in wanted}
-        arguments = {"name": found["lacking"], "folder": os.path.dirname(self.send(index))}
+    def _install_from_bundle(self, query: dict[str, Any]) -> dict[str, Any]:
+        """Send the host the index of packages, from which its apt chooses the files. Then send these, and install."""
+        packages = [Artifact(PACKAGE, name, "", query["architecture"], query["system"]) for name in query["lacking"]]
+        (index,) = {self.store.file(package) for package in packages}  # all packages of a platform have the same one
+        arguments = {"name": query["lacking"], "folder": os.path.dirname(self.send(index))}
         result = self.call("bundle_packages", arguments)
         if result.get("failed") or result["changed"]:
             return result
@@ -75,8 +78,9 @@ class ActionModule(Delivering):
         return self.call("bundle_packages", arguments)
 
     def _with_apt(self, names: list[str]) -> dict[str, Any]:
+        """Install the packages. If apt does not know one of them, update its lists and try again."""
         result = self._apt(names)
-        if not (result.get("failed") and _UNKNOWN.search(result.get("msg", ""))):
+        if not _has_failed_with(result, _UNKNOWN_PACKAGE):
             return result
         if self._task.check_mode:
             return {"changed": True, "diff": difference("packages", "not in the lists of apt", " ".join(names))}
@@ -84,14 +88,18 @@ class ActionModule(Delivering):
         return self._apt(names, cache_valid_time=0, update_cache=True)
 
     def _apt(self, names: list[str], **options: Any) -> dict[str, Any]:
-        """Run the module apt. It does not wait for every lock."""
-        deadline = time.monotonic() + PATIENCE_SECONDS
+        """Run the module apt, and repeat it while apt is locked. The module itself does not wait for every lock."""
+        deadline = time.monotonic() + LOCK_TIMEOUT_SECONDS
         while True:
-            result = self._call("apt", name=names, **{**_APT, **options})
-            if not (result.get("failed") and LOCKED.search(result.get("msg", ""))) or time.monotonic() > deadline:
+            result = self._call("apt", name=names, **{**_APT_OPTIONS, **options})
+            if not _has_failed_with(result, LOCKED) or time.monotonic() > deadline:
                 return result
             time.sleep(_PAUSE_SECONDS)
 
     def _call(self, module: str, **arguments: Any) -> dict[str, Any]:
         name = module if "." in module else f"ansible.legacy.{module}"
         return dict(self._execute_module(module_name=name, module_args=arguments, task_vars=self.variables))
+
+
+def _has_failed_with(result: dict[str, Any], message: re.Pattern[str]) -> bool:
+    return bool(result.get("failed") and message.search(result.get("msg", "")))

@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._backup import stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import partial, replacing
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings as settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import latest
 
@@ -31,58 +31,71 @@ class ActionModule(Delivering):
         try:
             if options.get("step") == "choose":
                 return self._choose(Inventory.of_run([host], self.variables, self._templar), options)
-            return self._fetch(options) if options.get("step") == "fetch" else self._look(host, options)
+            if options.get("step") == "fetch":
+                return self._fetch(options)
+            return self._list_snapshots(host, options)
         except Refusal as refusal:
-            raise Refusal(replace(one, host=one.host or "controller") for one in refusal.problems) from None
+            raise Refusal(replace(problem, host=problem.host or "controller") for problem in refusal.problems) from None
         except OSError as error:
             found, action = f"an error ({error})", "Free some space, or choose another folder."
             problem = Problem("controller", "snapshot_directory", found, "a folder to write to", action, "BackupStore")
             raise AnsibleActionFail(str(problem)) from None
 
-    def _look(self, host: str, options: Mapping[str, Any]) -> dict[str, Any]:
+    def _list_snapshots(self, host: str, options: Mapping[str, Any]) -> dict[str, Any]:
+        """List the snapshots in the backup folder of a control plane."""
         if host not in self.variables["groups"].get("control_plane", ()):
             return {"changed": False}
         if self.variables.get("__cluster_plan_observation", {}).get("unreachable"):  # do not wait for it again
             return {"changed": False}
-        folder = settings.of(Inventory.of_run([host], self.variables, self._templar)).get("folder")
+        folder = backup_settings.read(Inventory.of_run([host], self.variables, self._templar)).get("folder")
         return self.call("latest_snapshot", {**options, "src": folder or ""})
 
     def _choose(self, inventory: Inventory, options: Mapping[str, Any]) -> dict[str, Any]:
-        wanted, directory = settings.of(inventory), options["directory"]
-        looks = {host: look for host, look in options.get("looks", {}).items() if "paths" in look}
-        folder = wanted.get("folder", directory)
-        store = stores.Folder(folder) if folder else stores.Bucket(wanted["s3"], os.environ)
-        holders = {path: host for host, look in looks.items() for path in look["paths"]}
+        """Choose the newest snapshot. Download it if it is in a bucket; the step ``fetch`` gets one from a host."""
+        settings = backup_settings.read(inventory)
+        directory = options["directory"]
+        listings = {host: listing for host, listing in options.get("looks", {}).items() if "paths" in listing}
+        folder = settings.get("folder", directory)
+        store = stores.Folder(folder) if folder else stores.Bucket(settings["s3"], os.environ)
+        # By path, the host that has the snapshot. It is empty if the controller can read the snapshot itself.
+        holders = {path: host for host, listing in listings.items() for path in listing["paths"]}
         if not folder:
             holders = dict.fromkeys(store.paths(), "")
         elif os.access(folder, os.R_OK):
             holders |= {path: "" for path in store.paths() if os.access(f"{folder}/{path}", os.R_OK)}
-        name = inventory.value(inventory.scope[0], "cluster_name") or ""
-        one = latest.choose(store.name, holders, options.get("cluster_id") or "", name, [*looks.values()])
-        host, src = holders[one.path], f"{store.name}/{one.path}"
-        Display().display(f"The latest snapshot is {src}{f' on {host}' if host else ''}.")
+
+        cluster_name = inventory.value(inventory.scope[0], "cluster_name") or ""
+        cluster_id = options.get("cluster_id") or ""
+        snapshot = latest.choose(store.name, holders, cluster_id, cluster_name, list(listings.values()))
+        host = holders[snapshot.path]
+        src = f"{store.name}/{snapshot.path}"
+        location = f"{src} on {host}" if host else src
+        Display().display(f"The latest snapshot is {location}.")
         if folder and not host:
             return {"changed": False, "host": "", "src": src, "path": src}
-        path = Path(directory, ".latest", one.cluster or one.cluster_id, os.path.basename(one.path))
+        path = Path(directory, ".latest", snapshot.cluster or snapshot.cluster_id, os.path.basename(snapshot.path))
         if not host:
             with replacing(str(path)) as file:
-                store.get(one.path, file.write)
-            _delete_others(path)
+                store.get(snapshot.path, file.write)
+            _delete_earlier_downloads(path)
         return {"changed": False, "host": host, "src": src, "path": str(path)}
 
     def _fetch(self, options: Mapping[str, Any]) -> dict[str, Any]:
-        """Ansible's fetch does nothing in check mode, and with sudo it loads the whole file into memory."""
-        copy, path = os.path.join(self.folder(), "snapshot"), options["dest"]
-        result = self.call("latest_snapshot", {**options, "dest": copy})
+        """Copy a snapshot from the host to the controller.
+
+        Ansible's fetch does nothing in check mode, and with sudo it loads the whole file into memory.
+        """
+        remote_copy, path = os.path.join(self.folder(), "snapshot"), options["dest"]
+        result = self.call("latest_snapshot", {**options, "dest": remote_copy})
         if not result.get("failed"):
             with replacing(path):
-                self._connection.fetch_file(copy, partial(path))
-            _delete_others(Path(path))
+                self._connection.fetch_file(remote_copy, partial(path))
+            _delete_earlier_downloads(Path(path))
         return result
 
 
-def _delete_others(path: Path) -> None:
-    """Earlier downloads for the same cluster, also interrupted ones."""
+def _delete_earlier_downloads(path: Path) -> None:
+    """Delete the other downloads for the same cluster, also interrupted ones."""
     if path.parent.parent.name == ".latest":
-        for other in {*path.parent.iterdir()} - {path}:
-            other.unlink(missing_ok=True)
+        for download in set(path.parent.iterdir()) - {path}:
+            download.unlink(missing_ok=True)

@@ -25,8 +25,13 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparati
 CHECK = "__cluster_plan_check_in"
 """A variable of the role's task. It names the variable with the result of the check. Other tasks do not have it."""
 
-_OF_HOST = ("node_name", "address", "etcd_data_dir", "etcd_client_port", "virtual_ip_interface")
-_VARIABLES = {"node_name": "cluster_node_name", "address": "cluster_node_address"}
+_VARIABLES_BY_OPTION = {
+    "node_name": "cluster_node_name",
+    "address": "cluster_node_address",
+    "etcd_data_dir": "cluster_etcd_data_dir",
+    "etcd_client_port": "cluster_etcd_client_port",
+    "virtual_ip_interface": "cluster_virtual_ip_interface",
+}
 _SUDO_RS = "If the host has sudo-rs, as Ubuntu 26.04 does, set `ansible_become_exe: sudo.ws`."
 
 host_settings.read_roles()
@@ -36,29 +41,14 @@ class ActionModule(Normal):
     """See plugins/modules/node_info.py for options and return values."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        given = task_vars or {}
-        if CHECK not in given:
+        variables = task_vars or {}
+        if CHECK not in variables:
             return dict(super().run(tmp, task_vars))
-
-        def value(name: str) -> Any:
-            return self._templar.template(given[name]) if name in given else None
-
-        check, host = given[given[CHECK]], given["inventory_hostname"]
-        own = {option: value(_VARIABLES.get(option, f"cluster_{option}")) for option in _OF_HOST}
-        rolling = value("__cluster_plan_rolling") is not False
-        if rolling and host in check["look"]["control_plane"] and (patches := value("cluster_patches")):
-            own["patches"] = json.dumps(patches, default=str)
-        self._task.args = {
-            **{option: one for option, one in own.items() if one},
-            **options(check, host),
-            "rolling": rolling,
-            "health": rolling,
-            "bundle": bool(value("cluster_bundle")),
-            "settings": host_settings.collect([check["collection"]], given, self._templar),
-            **self._task.args,
-        }
+        check = variables[variables[CHECK]]
+        host = variables["inventory_hostname"]
+        self._task.args = {**self._default_options(check, host, variables), **self._task.args}
         # For package repositories. Ansible would take braces in a password for a template.
-        environment = _literal(proxy.environment(value("cluster_proxy") or {}))
+        environment = _literal(proxy.environment(self._value("cluster_proxy", variables) or {}))
         self._task.environment = [*(self._task.environment or ()), environment]
         try:
             result = dict(super().run(tmp, task_vars))
@@ -70,23 +60,44 @@ class ActionModule(Normal):
             result["preparation"] = preparation.shortened(result["preparation"])
         return result
 
+    def _value(self, name: str, variables: Mapping[str, Any]) -> Any:
+        return self._templar.template(variables[name]) if name in variables else None
+
+    def _default_options(self, check: Mapping[str, Any], host: str, variables: dict[str, Any]) -> dict[str, Any]:
+        """Return the options that follow from the variables of the host, and from the check of the inventory."""
+        from_variables = {option: self._value(name, variables) for option, name in _VARIABLES_BY_OPTION.items()}
+        rolling = self._value("__cluster_plan_rolling", variables) is not False
+        is_control_plane = host in check["look"]["control_plane"]
+        if rolling and is_control_plane and (patches := self._value("cluster_patches", variables)):
+            from_variables["patches"] = json.dumps(patches, default=str)
+        return {
+            **{option: value for option, value in from_variables.items() if value},
+            **_options_from_check(check, host),
+            "rolling": rolling,
+            "health": rolling,
+            "bundle": bool(self._value("cluster_bundle", variables)),
+            "settings": host_settings.collect([check["collection"]], variables, self._templar),
+        }
+
 
 def _literal(environment: Mapping[str, str]) -> Any:
-    """From 2.19 on, Ansible takes only marked texts for templates, and plans to remove unsafe_proxy."""
+    """Return the environment in a form that Ansible does not render.
+
+    From 2.19 on, Ansible takes only marked texts for templates, and plans to remove unsafe_proxy.
+    """
     if not ansible_version.startswith("2.18."):
         return {name: value.encode().decode() for name, value in environment.items()}  # a copy has no mark
     return importlib.import_module("ansible.utils.unsafe_proxy").wrap_var(environment)
 
 
-def options(check: Mapping[str, Any], host: str) -> dict[str, Any]:
-    """The options for a host that follow from the result of the check."""
-    look = check["look"]
-    found = {name: check[name] for name in ("endpoint", "local_proxy", "releases")}
-    found |= {"version": look["version"], **check["downloads"][host]}
-    if host in look["control_plane"]:
-        found |= {name: check[name] for name in ("external_etcd", "flags", "security")}
-    if host in look["etcd"] and "prefix" in check["external_etcd"]:
-        found["etcd_prefix"] = check["external_etcd"]["prefix"]
-    if virtual := check["virtual_ip_hosts"].get(host):
-        found |= {"virtual_ip": virtual["address"], "virtual_router_id": virtual["router_id"]}
-    return found
+def _options_from_check(check: Mapping[str, Any], host: str) -> dict[str, Any]:
+    """Return the options for a host that follow from the result of the check."""
+    options = {name: check[name] for name in ("endpoint", "local_proxy", "releases")}
+    options |= {"version": check["look"]["version"], **check["downloads"][host]}
+    if host in check["look"]["control_plane"]:
+        options |= {name: check[name] for name in ("external_etcd", "flags", "security")}
+    if host in check["look"]["etcd"] and "prefix" in check["external_etcd"]:
+        options["etcd_prefix"] = check["external_etcd"]["prefix"]
+    if virtual_ip := check["virtual_ip_hosts"].get(host):
+        options |= {"virtual_ip": virtual_ip["address"], "virtual_router_id": virtual_ip["router_id"]}
+    return options

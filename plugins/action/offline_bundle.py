@@ -39,6 +39,9 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifa
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.registries import Registries
 
+_Step = tuple[str, Callable[[], object]]
+"""The name of a download or a push, and the function that does it."""
+
 
 class ActionModule(action.PlanAction):
     """See plugins/modules/offline_bundle.py for options and return values."""
@@ -59,37 +62,39 @@ class ActionModule(action.PlanAction):
         hosts = sorted({host for group in GROUPS for host in task_vars["groups"].get(group, ())})
         inventory = Inventory.of_groups(hosts, task_vars, self._templar)
         action.refuse(action.input_problems(inventory))
-        cluster, downloads = inventory.cluster, options["state"] == "present"
-        problems = [*bundle_options.check(options, versions.parse(cluster["cluster_kubernetes_version"]))]
-        action.refuse(problems + [*_lacking(inventory, options, task_vars)] * downloads)
+        bundle_path = inventory.cluster["cluster_bundle"]
+        makes_bundle = options["state"] == "present"
+        problems = list(bundle_options.check(options, versions.parse(inventory.cluster["cluster_kubernetes_version"])))
+        bundle_problems = list(_check_bundle_input(inventory, options, task_vars))
+        if makes_bundle:
+            problems += bundle_problems
+        action.refuse(problems)
         options = {**options, "systems": options["systems"] or ["debian-12"]}
-        writes = downloads and not self._task.check_mode
+
+        # Even the list needs downloads, such as charts. A run that does not write the bundle keeps them in the cache.
+        writes_bundle = makes_bundle and not self._task.check_mode
         try:
-            folder = store.Store(
-                cluster["cluster_bundle"] if writes else store.cache(), online=True, announce=_announce
-            )
-            listed = needs.collect(
-                inventory, bundle_options.ask(inventory, options, partial(_newest, inventory, folder)), folder
-            )
-            if listed.problems:
-                raise Refusal(listed.problems)
-            everything = listed.all()
-            if downloads:
-                return self._bundle(
-                    inventory,
-                    options,
-                    listed,
-                    folder if writes else store.Store(cluster["cluster_bundle"], online=True),
-                )
-            Display().display(bundle_options.text(everything))
-            records = bundle_options.as_records(everything)
-            return {"changed": self._write(options["dest"], records), "artifacts": records}
+            folder = store.Store(bundle_path if writes_bundle else store.cache(), online=True, announce=_announce)
+            request = bundle_options.ask(inventory, options, partial(_newest_release, inventory, folder))
+            needed = needs.collect(inventory, request, folder)
+            if needed.problems:
+                raise Refusal(needed.problems)
+            if not makes_bundle:
+                return self._list(needed.all(), options["dest"])
+            bundle = folder if writes_bundle else store.Store(bundle_path, online=True)
+            return self._make_bundle(inventory, options, needed, bundle)
         except Refusal as refusal:
             raise AnsibleActionFail(
                 "\n".join(["The result is incomplete. Run again to continue.", *report((), refusal.problems)])
             ) from None
 
-    def _write(self, path: str | None, records: list[dict[str, str]]) -> bool:
+    def _list(self, artifacts: Sequence[Artifact], dest: str | None) -> dict[str, Any]:
+        Display().display(bundle_options.text(artifacts))
+        records = bundle_options.as_records(artifacts)
+        return {"changed": self._write_list(dest, records), "artifacts": records}
+
+    def _write_list(self, path: str | None, records: list[dict[str, str]]) -> bool:
+        """Write the list as JSON if the user has named a file, and return whether that changes the file."""
         text = json.dumps({"artifacts": records}, indent=2) + "\n"
         try:
             if not path or read_text(path) == text:
@@ -102,71 +107,99 @@ class ActionModule(action.PlanAction):
             action.refuse([Problem(CLUSTER, "bundle_list", found, "a file to write", "Correct it.", "InvalidVariable")])
         return True
 
-    def _bundle(
-        self, inventory: Inventory, options: Mapping[str, Any], needed: needs.Needs, folder: store.Store
+    def _make_bundle(
+        self, inventory: Inventory, options: Mapping[str, Any], needed: needs.Needs, bundle: store.Store
     ) -> dict[str, Any]:
-        access, listed, optional = tools.Access.of(inventory.cluster), needed.all(), _advice_by_image(needed)
-        images: dict[str, list[str]] = {}
-        for one in (one for one in listed if one.kind == IMAGE):
-            images.setdefault(one.name, []).append(one.path)
-        action.refuse([*_without_mirror(images.keys() - optional, access)] * options["push"])
-        for system in sorted({*options["systems"]} - {*debs.SUITES}):
-            found, advice = (
-                f"{system}, whose packages a bundle cannot have",
-                "Its hosts need their own repositories, or must have the packages.",
-            )
-            Display().warning(
-                str(Problem(CLUSTER, "bundle_systems", found, "a system with apt", advice, store.MISSING))
-            )
-        wanted = [one for one in listed if one.kind != PACKAGE or one.system in debs.SUITES]
-        lacking = [one for one in wanted if not folder.has(one)]
-        pushed: list[str] = []
+        """Download what the bundle lacks, and push its images to the mirrors if the user asks for it."""
+        access = tools.Access.of(inventory.cluster)
+        artifacts = needed.all()
+        optional_images = _advice_by_optional_image(needed)
+        paths_by_image: dict[str, list[str]] = {}
+        for artifact in artifacts:
+            if artifact.kind == IMAGE:
+                paths_by_image.setdefault(artifact.name, []).append(artifact.path)
+        missing_mirrors = list(_without_mirror(paths_by_image.keys() - optional_images, access))
+        if options["push"]:
+            action.refuse(missing_mirrors)
+        _warn_of_systems_without_apt(options["systems"])
+
+        supported = [artifact for artifact in artifacts if artifact.kind != PACKAGE or artifact.system in debs.SUITES]
+        lacking = [artifact for artifact in supported if not bundle.has(artifact)]
         if self._task.check_mode:
             Display().display(bundle_options.text(lacking))
         else:
-            downloads = _downloads(wanted, lacking, folder, Registries(access, folder), options["sources"])
-            failed = _each([*downloads], {str(one): optional[one.name] for one in lacking if one.name in optional})
-            for one in [one for one in lacking if str(one) in failed]:
-                lacking.remove(one)
-                images[one.name].remove(one.path)
+            downloads = list(_downloads(supported, lacking, bundle, Registries(access, bundle), options["sources"]))
+            unavailable_images = _run_downloads(downloads, lacking, optional_images)
+            for image in unavailable_images:
+                lacking.remove(image)
+                paths_by_image[image.name].remove(image.path)
+        pushed = self._push(paths_by_image, lacking, optional_images, access, bundle) if options["push"] else []
+
+        megabytes = sum(entry["size"] for entry in bundle.files.values()) // 1_000_000
+        changes = f"{len(bundle.fetched)} of them new"
         if options["push"]:
-            registries, absent = Registries(access, folder), {one.name for one in lacking if self._task.check_mode}
-
-            def push(name: str) -> None:
-                if problems := [*_without_mirror([name], access)]:
-                    raise Refusal(problems)
-                if name in absent or registries.push(name, images[name], check_mode=self._task.check_mode):
-                    pushed.append(name)
-
-            pushes = [(f"push {name}", partial(push, name)) for name, paths in images.items() if paths]
-            _each(pushes, {f"push {name}": advice for name, advice in optional.items()})
-        size = sum(entry["size"] for entry in folder.files.values()) // 1_000_000
-        done = f"{len(folder.fetched)} of them new" + f", {len(pushed)} images pushed" * options["push"]
-        Display().display(f"The bundle {folder.folder} has {len(folder.files)} files with {size} MB, {done}.")
+            changes += f", {len(pushed)} images pushed"
+        Display().display(f"The bundle {bundle.folder} has {len(bundle.files)} files with {megabytes} MB, {changes}.")
         return {
-            "changed": bool(lacking or folder.fetched or pushed),
-            "artifacts": bundle_options.as_records(listed),
-            "fetched": folder.fetched,
+            "changed": bool(lacking or bundle.fetched or pushed),
+            "artifacts": bundle_options.as_records(artifacts),
+            "fetched": bundle.fetched,
             "pushed": pushed,
         }
+
+    def _push(
+        self,
+        paths_by_image: Mapping[str, list[str]],
+        lacking: Sequence[Artifact],
+        optional_images: Mapping[str, str],
+        access: tools.Access,
+        bundle: store.Store,
+    ) -> list[str]:
+        """Copy the images to the mirrors, and return the names of those that a mirror did not have."""
+        registries = Registries(access, bundle)
+        # Check mode has not downloaded these, so it cannot compare them with the mirror.
+        not_downloaded = {artifact.name for artifact in lacking} if self._task.check_mode else set()
+        pushed = []
+
+        def push(name: str) -> None:
+            if problems := list(_without_mirror([name], access)):
+                raise Refusal(problems)
+            if name in not_downloaded or registries.push(name, paths_by_image[name], check_mode=self._task.check_mode):
+                pushed.append(name)
+
+        pushes = [(f"push {name}", partial(push, name)) for name, paths in paths_by_image.items() if paths]
+        _run_steps(pushes, {f"push {name}": advice for name, advice in optional_images.items()})
+        return pushed
+
+
+def _warn_of_systems_without_apt(systems: Iterable[str]) -> None:
+    advice = "Its hosts need their own repositories, or must have the packages."
+    for system in sorted(set(systems) - set(debs.SUITES)):
+        found = f"{system}, whose packages a bundle cannot have"
+        Display().warning(str(Problem(CLUSTER, "bundle_systems", found, "a system with apt", advice, store.MISSING)))
 
 
 def _announce(name: str) -> None:
     Display().vv(f"Downloading {name}")
 
 
-def _newest(inventory: Inventory, folder: store.Store, minor: int) -> str:
-    """The release of a minor version that the bundle has already, or the last one."""
+def _newest_release(inventory: Inventory, folder: store.Store, minor: int) -> str:
+    """Return the release of a minor version that the bundle has already, or else the last one."""
     with contextlib.suppress(Refusal):
         server = software.setting(
             inventory, inventory.with_kubelet[0], "kubernetes_packages_release_url", "cluster_release_url"
         )
-        known = [str(one) for one in folder.releases() if one.minor == minor and folder.folder != store.cache()]
-        return known[0] if known else store.text_at(f"{server}/stable-1.{minor}.txt")
+        for release in folder.releases():
+            if release.minor == minor and folder.folder != store.cache():
+                return str(release)
+        return store.text_at(f"{server}/stable-1.{minor}.txt")
     return ""
 
 
-def _lacking(inventory: Inventory, options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Iterator[Problem]:
+def _check_bundle_input(
+    inventory: Inventory, options: Mapping[str, Any], task_vars: Mapping[str, Any]
+) -> Iterator[Problem]:
+    """Check the variables that a bundle needs, and a list does not."""
     folder = inventory.cluster["cluster_bundle"]
     if not folder:
         yield Problem(
@@ -178,42 +211,58 @@ def _lacking(inventory: Inventory, options: Mapping[str, Any], task_vars: Mappin
             CLUSTER, "bundle_systems", "none", expected, "Set it. This run contacts no host.", "MissingVariable"
         )
     path = Path(folder or "/").expanduser().resolve()
-    for source in (Path(one).resolve() for one in task_vars.get("ansible_inventory_sources", ())):
+    for source in (Path(name).resolve() for name in task_vars.get("ansible_inventory_sources", ())):
         if path.is_relative_to(source) and not any(part.startswith(".") for part in path.relative_to(source).parts):
             advice = "Choose another folder. Ansible would read each file as an inventory."
             yield Problem(CLUSTER, "cluster_bundle", f"a folder in {source}", "one outside", advice, "InvalidVariable")
-    yield from () if options["push"] else verification.conflicts(inventory)
+    if not options["push"]:
+        yield from verification.conflicts(inventory)
 
 
 def _without_mirror(images: Iterable[str], access: tools.Access) -> Iterator[Problem]:
-    for registry in sorted({Reference.parse(name).registry for name in images} - {*access.mirrors}):
+    for registry in sorted({Reference.parse(name).registry for name in images} - set(access.mirrors)):
         found, expected = f"no mirror for {registry}", "one to which bundle_push can copy its images"
         yield Problem(CLUSTER, "cluster_registry_mirrors", found, expected, "Add your registry.", "MissingVariable")
 
 
 def _downloads(
-    wanted: Sequence[Artifact],
+    artifacts: Sequence[Artifact],
     lacking: Sequence[Artifact],
-    folder: store.Store,
+    bundle: store.Store,
     registries: Registries,
     sources: Mapping[str, list[str]],
-) -> Iterator[tuple[str, Callable[[], object]]]:
-    for one in lacking:
-        if one.kind != PACKAGE:
-            yield str(one), partial(registries.fetch if one.kind == IMAGE else folder.file, one)
-    for platform in sorted({Platform(one.system, one.architecture) for one in lacking if one.kind == PACKAGE}):
-        names = {one.name for one in wanted if one.path == platform.packages and not one.source}
+) -> Iterator[_Step]:
+    """Yield a step for each lacking file or image, and one for all packages of each platform that lacks any."""
+    for artifact in lacking:
+        if artifact.kind == IMAGE:
+            yield str(artifact), partial(registries.fetch, artifact)
+        elif artifact.kind != PACKAGE:
+            yield str(artifact), partial(bundle.file, artifact)
+    platforms = {Platform(artifact.system, artifact.architecture) for artifact in lacking if artifact.kind == PACKAGE}
+    for platform in sorted(platforms):
+        names = {artifact.name for artifact in artifacts if artifact.path == platform.packages and not artifact.source}
         lines = sources.get(platform.system) or debs.sources(platform)
-        yield f"packages {' '.join(platform)}", partial(debs.fetch, folder, platform, names, lines)
+        yield f"packages {' '.join(platform)}", partial(debs.fetch, bundle, platform, names, lines)
 
 
-def _advice_by_image(needed: needs.Needs) -> dict[str, str]:
-    """For the warning if an optional image is not available."""
+def _run_downloads(
+    downloads: Sequence[_Step], lacking: Sequence[Artifact], optional_images: Mapping[str, str]
+) -> list[Artifact]:
+    """Run the downloads, and return the optional images that were not available."""
+    advice_by_step = {
+        str(artifact): optional_images[artifact.name] for artifact in lacking if artifact.name in optional_images
+    }
+    failed_steps = _run_steps(downloads, advice_by_step)
+    return [artifact for artifact in lacking if str(artifact) in failed_steps]
+
+
+def _advice_by_optional_image(needed: needs.Needs) -> dict[str, str]:
+    """Return the images without which the run goes on, each with the advice for its warning."""
     advice = dict.fromkeys(needed.optional, "If no pod uses this image, add it to cluster_bundle_skip_images.")
     return advice | dict.fromkeys(needed.for_restores, "Without this image, etcd cannot be restored.")
 
 
-def _each(steps: Sequence[tuple[str, Callable[[], object]]], optional: Mapping[str, str]) -> set[str]:
+def _run_steps(steps: Sequence[_Step], advice_by_optional_step: Mapping[str, str]) -> set[str]:
     """Do all that is possible, and report the errors together. Return the optional steps that have failed."""
     problems, failed = [], set()
     for number, (name, step) in enumerate(steps, start=1):
@@ -221,11 +270,11 @@ def _each(steps: Sequence[tuple[str, Callable[[], object]]], optional: Mapping[s
         try:
             step()
         except Refusal as refusal:
-            if name in optional:
+            if name in advice_by_optional_step:
                 failed.add(name)
-                for one in refusal.problems:
-                    advice = f"{one.action} {optional[name]}"
-                    Display().warning(str(replace(one, action=advice)))
+                for problem in refusal.problems:
+                    advice = f"{problem.action} {advice_by_optional_step[name]}"
+                    Display().warning(str(replace(problem, action=advice)))
             else:
                 problems += refusal.problems
     if problems:

@@ -44,9 +44,10 @@ class ActionModule(ActionBase):
         try:
             manifest, key = encrypted.look(path, options["private_key"], options["cluster_id"], options["passphrase"])
             envelope = decryption.header_for(receiver, path, key) if receiver else ""
-            old = format1.read_header(path)
+            old_header = format1.read_header(path)
         except (age.AgeError, Refusal) as error:
             raise AnsibleActionFail(str(error)) from None
         except OSError as error:
             raise AnsibleActionFail(unreadable(error)) from None
-        return {**result, "changed": False, "envelope": envelope, "header": format1.shown(old) if old else manifest}
+        header = format1.shown(old_header) if old_header else manifest
+        return {**result, "changed": False, "envelope": envelope, "header": header}

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import gzip
 import io
+import itertools
 import json
 import os
 import posixpath
@@ -71,8 +72,8 @@ class ActionModule(ActionBase):
         parts = Parts(Path(constants.DEFAULT_LOCAL_TMP, "health-bundle"))  # pylint: disable=no-member
         scope = list(variables["ansible_play_hosts_all"])
         if step == "start":
-            everyone = {host for group in GROUPS for host in variables["groups"].get(group, ())}
-            hosts, left_out = choose(options["report"], scope, everyone, variables["groups"].get("workers", ()))
+            all_hosts = {host for group in GROUPS for host in variables["groups"].get(group, ())}
+            hosts, left_out = choose(options["report"], scope, all_hosts, variables["groups"].get("workers", ()))
             parts.start(hosts, left_out)
             return {**result, "hosts": hosts}
         if not parts.started():
@@ -97,16 +98,18 @@ class ActionModule(ActionBase):
         if limit := parts.exhausted():
             parts.add(host, {}, {"": f"missing: over the {limit} limit of the bundle"})
             return
-        known = [*options["passwords"], *self._passwords(host, variables)]
-        arguments = {"step": "collect", "passwords": known, "api": options["api"] and not parts.state()["api"]}
+        known_passwords = [*options["passwords"], *self._passwords(host, variables)]
+        reads_api = options["api"] and not parts.state()["api"]  # only until one host has sent the cluster's objects
+        arguments = {"step": "collect", "passwords": known_passwords, "api": reads_api}
         try:
-            found = self._execute_module("kubeadm.ha.support_bundle", arguments, task_vars=variables)
+            result = self._execute_module("kubeadm.ha.support_bundle", arguments, task_vars=variables)
         except AnsibleError as error:
-            found = {"msg": str(error)}
-        if "files" in found:
-            parts.add(host, found["files"], found["notes"])
+            result = {"msg": str(error)}
+        if "files" in result:
+            parts.add(host, result["files"], result["notes"])
         else:
-            parts.add(host, {}, {"": f"missing: {Scrubber(known).text(str(found.get('msg')))[:500]}"})
+            reason = Scrubber(known_passwords).text(str(result.get("msg")))[:500]
+            parts.add(host, {}, {"": f"missing: {reason}"})
 
 
 def _refusal(subject: str, found: str, expected: str, advice: str) -> Exception:
@@ -115,37 +118,52 @@ def _refusal(subject: str, found: str, expected: str, advice: str) -> Exception:
 
 
 def passwords(values: Mapping[str, Any]) -> list[str]:
-    """The passwords in the variables of a host."""
-    found = []
+    """Return the passwords in the variables of a host. A variable is a password, or has credentials by registry."""
+    candidates = []
     for value in values.values():
         if isinstance(value, Mapping):
-            found += [one.get("password") for one in value.values() if isinstance(one, Mapping)]
+            candidates += [login.get("password") for login in value.values() if isinstance(login, Mapping)]
         else:
-            found.append(value)
-    return [str(one) for one in found if one]
+            candidates.append(value)
+    return [str(password) for password in candidates if password]
 
 
 def choose(
-    report: Mapping[str, Any], scope: Collection[str], everyone: Collection[str], workers: Collection[str]
+    report: Mapping[str, Any], scope: Collection[str], all_hosts: Collection[str], workers: Collection[str]
 ) -> tuple[list[str], dict[str, str]]:
-    """The hosts to read, and why the others are missing. The limits take the healthy workers first."""
-    troubled = {one["host"] for one in report["findings"] if one["status"] != "pass"}
-    dead = {one["host"] for one in report["findings"] if one["code"] == "Unreachable" and one["status"] != "pass"}
-    left_out = dict.fromkeys(set(everyone) - set(scope), "missing: not in this run")
-    left_out |= dict.fromkeys(dead & set(scope), "missing: unreachable")
-    last = set(workers)
-    return sorted(set(scope) - dead, key=lambda host: (host in last, host not in troubled, host)), left_out
+    """Return the hosts to read, and why the others are missing.
+
+    Healthy workers come last, so that they are the first to be dropped at the limits of time and size.
+    """
+    faults = [finding for finding in report["findings"] if finding["status"] != "pass"]
+    troubled = {finding["host"] for finding in faults}
+    unreachable = {finding["host"] for finding in faults if finding["code"] == "Unreachable"}
+    left_out = dict.fromkeys(set(all_hosts) - set(scope), "missing: not in this run")
+    left_out |= dict.fromkeys(unreachable & set(scope), "missing: unreachable")
+    worker_set = set(workers)
+    hosts = sorted(set(scope) - unreachable, key=lambda host: (host in worker_set, host not in troubled, host))
+    return hosts, left_out
 
 
 def scrubbed(report: Mapping[str, Any], scrubber: Scrubber) -> dict[str, Any]:
-    """Findings quote logs and flags."""
-    texts = ("subject", "found", "expected", "action")
-    findings = [{**one, **{key: scrubber.document(one[key]) for key in texts}} for one in report["findings"]]
+    """Return the report without secrets, because its findings quote logs and flags."""
+    findings = []
+    for finding in report["findings"]:
+        texts = {key: scrubber.document(finding[key]) for key in ("subject", "found", "expected", "action")}
+        findings.append({**finding, **texts})
     return {**report, "findings": findings}
 
 
 class Parts:
-    """What the hosts have sent so far, in a private folder."""
+    """What the hosts have sent so far, in a private folder.
+
+    The folder has one compressed file for each host, and the file ``state`` with these keys:
+
+    * ``deadline``: the time after which no further host is read.
+    * ``bytes``: how many bytes the bundle can still take.
+    * ``api``: the host that has sent the objects of the cluster, or an empty text.
+    * ``absent``: by host that has sent nothing, the reason.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -154,7 +172,7 @@ class Parts:
         shutil.rmtree(self._folder, ignore_errors=True)
         self._folder.mkdir(mode=0o700)
         absent = {**dict.fromkeys(hosts, "missing: no answer in time"), **left_out}
-        self._keep({"deadline": time.time() + ALL_SECONDS, "bytes": ALL_BYTES, "api": "", "absent": absent})
+        self._save_state({"deadline": time.time() + ALL_SECONDS, "bytes": ALL_BYTES, "api": "", "absent": absent})
 
     def started(self) -> bool:
         return self._folder.exists()
@@ -162,15 +180,20 @@ class Parts:
     def state(self) -> dict[str, Any]:
         return dict(json.loads((self._folder / "state").read_bytes()))
 
-    def _keep(self, state: Mapping[str, Any]) -> None:
+    def _save_state(self, state: Mapping[str, Any]) -> None:
         write_atomic(str(self._folder / "state"), json.dumps(state).encode(), 0o600)
 
     def exhausted(self) -> str:
-        """The limit that is reached, if any."""
+        """Return the limit that is reached, or an empty text."""
         state = self.state()
-        return "size" if state["bytes"] <= 0 else "time" if time.time() > state["deadline"] else ""
+        if state["bytes"] <= 0:
+            return "size"
+        if time.time() > state["deadline"]:
+            return "time"
+        return ""
 
     def add(self, host: str, files: Mapping[str, str], notes: Mapping[str, str]) -> None:
+        """Store the files of a host, and the notes for the index. The note without a name is for the whole host."""
         state = self.state()
         size = sum(len(text.encode()) for text in files.values())
         state["bytes"] -= size
@@ -181,17 +204,18 @@ class Parts:
         part = gzip.compress(json.dumps([host, files, notes]).encode(), 1)
         write_atomic(str(self._folder / f"{quote(host, safe='')}.gz"), part, 0o600)
         state["absent"].pop(host, None)
-        self._keep(state)
+        self._save_state(state)
 
     def _members(self) -> Iterator[tuple[str, str]]:
+        """Yield the path and the text of each file of the hosts, and then the index."""
         state = self.state()
         index = {f"hosts/{host}": note for host, note in state["absent"].items()}
         if not state["api"]:
             index["api"] = "missing: no API server of this run has answered"
         for path in sorted(self._folder.glob("*.gz")):
             host, files, notes = json.loads(gzip.decompress(path.read_bytes()))
-            yield from ((_place(host, name, state["api"]), text) for name, text in files.items())
-            index |= {_place(host, name, state["api"]): note for name, note in notes.items()}
+            yield from ((_archive_path(host, name, state["api"]), text) for name, text in files.items())
+            index |= {_archive_path(host, name, state["api"]): note for name, note in notes.items()}
         yield "index.json", json.dumps({"api_server": state["api"], "notes": index}, indent=1, sort_keys=True) + "\n"
 
     def write(self, directory: str, report: Mapping[str, str]) -> str:
@@ -202,11 +226,8 @@ class Parts:
         handle, temporary = tempfile.mkstemp(dir=path.parent, prefix=f".{name}.")  # with mode 0600
         try:
             with os.fdopen(handle, "wb") as file, tarfile.open(fileobj=file, mode="w:gz", compresslevel=6) as archive:
-                for members in (report.items(), self._members()):
-                    for place, text in members:
-                        data, member = text.encode(), tarfile.TarInfo(f"{name}/{place}")
-                        member.size, member.mode, member.mtime = len(data), 0o600, int(time.time())
-                        archive.addfile(member, io.BytesIO(data))
+                for member_path, text in itertools.chain(report.items(), self._members()):
+                    _add_member(archive, f"{name}/{member_path}", text.encode())
             Path(temporary).replace(path)
         finally:
             Path(temporary).unlink(missing_ok=True)
@@ -214,7 +235,17 @@ class Parts:
         return str(path)
 
 
-def _place(host: str, name: str, api: str) -> str:
-    """The path in the archive. No name from a host leads out of its folder."""
-    below = posixpath.normpath(f"/{name.lstrip('/')}").rstrip("/")
-    return below[1:] if host == api and below.startswith("/api/") else f"hosts/{quote(host, safe=':')}{below}"
+def _add_member(archive: tarfile.TarFile, path: str, content: bytes) -> None:
+    member = tarfile.TarInfo(path)
+    member.size = len(content)
+    member.mode = 0o600
+    member.mtime = int(time.time())
+    archive.addfile(member, io.BytesIO(content))
+
+
+def _archive_path(host: str, name: str, api_host: str) -> str:
+    """Return the path in the archive for a file of a host. No name from a host leads out of its folder."""
+    path = posixpath.normpath(f"/{name.lstrip('/')}").rstrip("/")
+    if host == api_host and path.startswith("/api/"):
+        return path[1:]
+    return f"hosts/{quote(host, safe=':')}{path}"

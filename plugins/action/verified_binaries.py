@@ -14,6 +14,8 @@ class ActionModule(Delivering):
     """See plugins/modules/verified_binaries.py for the options and results."""
 
     def deliver(self) -> dict[str, Any]:
-        if self.bundle and self._task.args.get("download_only"):
+        if not self.bundle:
+            return self.call("verified_binaries", self._task.args)
+        if self._task.args.get("download_only"):
             return {"changed": False, "installed": []}  # the controller has the files already
-        return self.install(self._task.args) if self.bundle else self.call("verified_binaries", self._task.args)
+        return self.install(self._task.args)

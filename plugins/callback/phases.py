@@ -38,18 +38,20 @@ class CallbackModule(CallbackBase):
 
     def __init__(self) -> None:
         super().__init__()
-        self._waiting: list[tuple[str, float]] = []
+        # Each play is its name and its start. It counts only after a task has begun, because it can lack hosts.
+        self._pending_play: tuple[str, float] | None = None
         self._starts: list[tuple[str, float]] = []
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         self._display.warning(old_names.warning("callback phases", "stdout_callback = kubeadm.ha.compact"))
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        self._waiting = [(play.get_name().strip(), time.monotonic())]
+        self._pending_play = (play.get_name().strip(), time.monotonic())
 
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
-        self._starts += self._waiting
-        self._waiting = []
+        if self._pending_play:
+            self._starts.append(self._pending_play)
+            self._pending_play = None
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         if self._starts:

@@ -47,11 +47,11 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[str]:
         self.set_options(var_options=variables, direct=kwargs)
-        given = variables or {}
-        values = {name: self._templar.template(given[name]) for name in local_proxy.VARIABLES if name in given}
-        found = local_proxy.external(values) if self.get_option("external") else local_proxy.endpoint(values)
-        if found is None:
+        variables = variables or {}
+        values = {name: self._templar.template(variables[name]) for name in local_proxy.VARIABLES if name in variables}
+        endpoint = local_proxy.external(values) if self.get_option("external") else local_proxy.endpoint(values)
+        if endpoint is None:
             raise AnsibleLookupError(
                 f"{local_proxy.ENDPOINT}: found nothing, expected host:port [MissingVariable]. Set it in the inventory."
             )
-        return [found]
+        return [endpoint]

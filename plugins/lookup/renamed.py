@@ -70,9 +70,12 @@ class LookupModule(LookupBase):
         if name not in VARIABLES:
             known = ", ".join([*VARIABLES, *ROLES])
             raise AnsibleLookupError(f"renamed: found {name}, expected one of {known} [UnknownVariable]. Correct it.")
-        old, default = VARIABLES[name]
+        old_name, default = VARIABLES[name]
         value = self._templar.template(variables.get(name, default))
-        if value != default or (old_value := self._templar.template(variables.get(old, default))) == default:
+        if value != default:
             return value
-        Display().warning(old_names.warning(f"variable {old}", name))
+        old_value = self._templar.template(variables.get(old_name, default))
+        if old_value == default:
+            return value
+        Display().warning(old_names.warning(f"variable {old_name}", name))
         return old_value

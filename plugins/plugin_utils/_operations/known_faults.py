@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from .._health.finding import FAIL, PASS, WARN, Finding, State
 from .site import site
 
-# They compare the inventory with the cluster, or say why one run cannot begin. The cluster itself can be sound.
+# These codes compare the inventory with the cluster, or say why one run cannot begin. The cluster itself can be sound.
 OF_A_RUN = """
 Architecture Confirmation ConflictingVariables ControlPlaneLeftOut Downgrade DuplicateProgram EtcdHostLeftOut
 EtcdVoters FixedSetting HeldPackage HostLeftOut InvalidVariable KubeadmVersion KubectlVersion KubeletUnit KubeletVersion
@@ -27,17 +27,20 @@ _BREAK_THE_CLUSTER = ("AdminPermissions", "DifferentKeys", "EtcdClusterMismatch"
 
 
 def findings(state: State, reported: Collection[Finding]) -> Iterator[Finding]:
-    """Those with a code that the report's own checks have not found."""
+    """Yield the problems of the plan whose codes the report's own checks have not found."""
     wanted = state.wanted
     # A host that does not answer would end the plan, and a new one is no part of the cluster yet.
-    parts = {host for host, look in state.looks.items() if look.is_member or look.back_ends}
-    if not parts & wanted.scope:
+    cluster_hosts = {
+        host for host, observation in state.looks.items() if observation.is_member or observation.back_ends
+    }
+    if not cluster_hosts & wanted.scope:
         return
-    plan = site.make(replace(wanted, scope=wanted.scope & parts), state.seen, state.seconds)
-    left_out = {one.problem.code for one in reported if one.status != PASS}.union(OF_A_RUN.split())
+    plan = site.make(replace(wanted, scope=wanted.scope & cluster_hosts), state.seen, state.seconds)
+    skipped_codes = {finding.problem.code for finding in reported if finding.status != PASS}.union(OF_A_RUN.split())
     problems: set[Problem] = {*plan.refusals, *plan.warnings}
     for problem in problems:
-        is_ours = problem.host == CLUSTER or problem.host in parts or problem.host not in state.seen
-        if is_ours and problem.code not in left_out and not wanted.needs.ignores(problem.code):
-            action = problem.action.replace("This run", "The next run of site.yml")
-            yield Finding(FAIL if problem.code in _BREAK_THE_CLUSTER else WARN, replace(problem, action=action))
+        is_about_cluster = problem.host == CLUSTER or problem.host in cluster_hosts or problem.host not in state.seen
+        if not is_about_cluster or problem.code in skipped_codes or wanted.needs.ignores(problem.code):
+            continue
+        action = problem.action.replace("This run", "The next run of site.yml")
+        yield Finding(FAIL if problem.code in _BREAK_THE_CLUSTER else WARN, replace(problem, action=action))

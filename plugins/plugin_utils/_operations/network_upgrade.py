@@ -38,8 +38,8 @@ class NetworkStep:
     """The upgrade of the pod network.
 
     Attributes:
-        action: for the printed plan.
-        images: those of the DaemonSet.
+        action: the text of this step in the printed plan.
+        images: the images of the new DaemonSet.
         chart: the option ``planned`` of the module ``helm_release``. It is empty for manifests.
     """
 
@@ -65,12 +65,12 @@ def add_to_plan(plan: Upgrade, inventory: Inventory, state: State, *, is_request
 
 
 def _kube_vip(
-    inventory: Inventory, wanted: Wanted, looks: Mapping[str, Observation], *, with_image: bool
+    inventory: Inventory, wanted: Wanted, observations: Mapping[str, Observation], *, with_image: bool
 ) -> dict[str, dict[str, Any]]:
     """Return the options of the module ``kube_vip_upgrade`` for each host on which it changes something."""
     changes = {}
-    for host in sorted(wanted.control_plane & wanted.scope & looks.keys()):
-        running = looks[host].virtual_ip.get("kube_vip", {})
+    for host in sorted(wanted.control_plane & wanted.scope & observations.keys()):
+        running = observations[host].virtual_ip.get("kube_vip", {})
         if not running.get("image"):
             continue
         image = running["image"]
@@ -83,9 +83,9 @@ def _kube_vip(
 
 
 def _pod_network(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
-    """Return None if the network has its release. Errors and warnings go into the plan."""
+    """Return the step, or None if the network already runs its release. Errors and warnings go into the plan."""
     try:
-        step = _step(inventory, wanted, cluster, plan)
+        step = _choose_step(inventory, wanted, cluster, plan)
     except Refusal as refusal:
         plan.refusals += refusal.problems
         return None
@@ -96,7 +96,7 @@ def _pod_network(inventory: Inventory, wanted: Wanted, cluster: Observation, pla
     return step
 
 
-def _step(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+def _choose_step(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
     refuse(pod_network.check_record(wanted.network, (), cluster.network)[0])
     release = next((release for release in wanted.charts if release.is_network), None)
     if wanted.network == pod_network.CALICO and not release:
@@ -123,15 +123,15 @@ def _calico(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Up
         raise _needs_manifest(f"a running Calico without a version in its tag ({running})")
     objects, problems = manifests.load(inventory.cluster, inventory.folder)
     refuse(problems)
-    agents = _agents(objects, descriptions.CALICO)
-    release = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+    daemon_set = _agent_daemon_set(objects, descriptions.CALICO)
+    release = daemon_set["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
     if not rollout.replaces_calico(running, release, is_default=is_default) and not unfinished.network_upgrade(cluster):
         return None
     if is_default:
         _refuse_several_minors(plan)
     refuse(calico.check_running(wanted.needs.calico_mode, cluster.network, has_run=True))
     action = f"replace the pods of Calico with those of {release}, one node at a time"
-    return NetworkStep(action, "kube-system", descriptions.CALICO.agent, _images(agents))
+    return NetworkStep(action, "kube-system", descriptions.CALICO.agent, _images(daemon_set))
 
 
 def _cilium(
@@ -145,22 +145,22 @@ def _cilium(
     step = next(chart_steps.decide([release], {release.key: helm.digest(release)}, installed), None)
     if not step:
         return None
-    charts = helm.Helm(inventory.cluster, Store.of(inventory.cluster))
-    version = release.version or charts.chart_version(release)
+    helm_program = helm.Helm(inventory.cluster, Store.of(inventory.cluster))
+    version = release.version or helm_program.chart_version(release)
     refuse(rollout.check_cilium(replace(release, version=version), installed[release.key].version))
     if release.follows and release.version != installed[release.key].version:
         _refuse_several_minors(plan)
     plan.warnings += (problem for problem in chart_steps.warnings([step], cluster) if problem.code == "ChangedByHand")
-    objects = charts.objects(release, str(wanted.version))
+    objects = helm_program.objects(release, str(wanted.version))
     refuse(chart_steps.network_conflicts(release, objects, wanted, inventory.cluster["cluster_cni_bin_dir"]))
-    agents = _agents(objects, descriptions.CILIUM)
+    daemon_set = _agent_daemon_set(objects, descriptions.CILIUM)
     action = f"replace the pods of Cilium with those of {version}, one node at a time"
     chart = {**step.as_dict(), "is_new_cluster": False}
-    return NetworkStep(action, release.namespace, descriptions.CILIUM.agent, _images(agents), chart)
+    return NetworkStep(action, release.namespace, descriptions.CILIUM.agent, _images(daemon_set), chart)
 
 
 def _refuse_several_minors(plan: Upgrade) -> None:
-    """The release for the target version first has to run on the present one."""
+    """Refuse a longer path, because the release for the target version first has to run on the present one."""
     if len(plan.path) > 1:
         found, expected = f"an upgrade from {plan.current} to {plan.path[-1]}", "one minor version at a time"
         action = f"Upgrade to {plan.path[0]} first, or name a release of the network that supports all these versions."
@@ -172,27 +172,25 @@ def _needs_manifest(found: str) -> Refusal:
     return Refusal([Problem(CLUSTER, "upgrade_network", found, expected, action, CODE)])
 
 
-def _agents(objects: Sequence[Document], network: descriptions.Network) -> Document:
-    if agents := rollout.daemon_set(objects, network):
-        return agents
+def _agent_daemon_set(objects: Sequence[Document], network: descriptions.Network) -> Document:
+    if daemon_set := rollout.daemon_set(objects, network):
+        return daemon_set
     found, action = f"no DaemonSet {network.agent}", "Run without upgrade_network. site.yml applies these objects."
     raise Refusal([Problem(CLUSTER, f"objects of {network.title}", found, "one", action, CODE)])
 
 
-def _images(agents: Document) -> list[str]:
-    return sorted({container["image"] for container in artifacts.containers([agents])})
+def _images(daemon_set: Document) -> list[str]:
+    return sorted({container["image"] for container in artifacts.containers([daemon_set])})
 
 
 def _not_installed(network: descriptions.Network) -> Refusal:
-    found, action = (
-        f"no {network.title} that the collection has installed",
-        "Run site.yml with the present versions first.",
-    )
+    found = f"no {network.title} that the collection has installed"
+    action = "Run site.yml with the present versions first."
     return Refusal([Problem(CLUSTER, "pod network", found, "one", action, CODE)])
 
 
 def _missing_nodes(wanted: Wanted, cluster: Observation, plan: Upgrade) -> Iterator[Problem]:
-    """At the end of the step, Kubernetes would replace the pods of all other nodes without a check."""
+    """Find the nodes that the step leaves out. At its end, Kubernetes would replace their pods without a check."""
     hosts = wanted.control_plane | wanted.workers
     if left_out := sorted({*(hosts - wanted.scope), *plan.order.later}):
         action = "Run without --limit and upgrade_max_nodes, or set upgrade_network only in the last run."
@@ -202,4 +200,5 @@ def _missing_nodes(wanted: Wanted, cluster: Observation, plan: Upgrade) -> Itera
     for host, name in sorted(plan.names.items()):
         if name in cluster.nodes and name not in plan.nodes:
             action = "Repair it, or put its host into the group cluster_dead."
-            yield Problem(host, f"node {name}", "not Ready", "Ready, for an upgrade of the pod network", action, CODE)
+            found, expected = "a node that is not Ready", "a Ready one, for an upgrade of the pod network"
+            yield Problem(host, f"node {name}", found, expected, action, CODE)

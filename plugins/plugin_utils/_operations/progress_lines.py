@@ -83,7 +83,7 @@ AWAITED = {
 
 
 @dataclass
-class _Running:
+class _RunningTask:
     host: str
     task: str
     module: str
@@ -95,12 +95,12 @@ class Watch:
 
     def __init__(self, show: Callable[[str], None], clock: Callable[[], float] = time.monotonic) -> None:
         self._show, self._clock = show, clock
-        self._running: dict[str, _Running] = {}
-        self._shown: dict[str, float] = {}
+        self._running: dict[str, _RunningTask] = {}
+        self._last_shown_at: dict[str, float] = {}
         self._thread: threading.Thread | None = None
 
     def begin(self, host: str, task: str, action: str) -> None:
-        self._running[host] = _Running(host, task, action.rpartition(".")[2], self._clock())
+        self._running[host] = _RunningTask(host, task, action.rpartition(".")[2], self._clock())
         if self._thread is None:
             self._thread = threading.Thread(target=self._watch, daemon=True)
             self._thread.start()
@@ -109,23 +109,25 @@ class Watch:
         self._running.pop(host, None)
 
     def clear(self) -> None:
-        """At the end of a play."""
+        """Forget all tasks, at the end of a play."""
         self._running.clear()
 
     def lines(self) -> list[str]:
-        """Those that are due now."""
+        """Return the lines that are due now."""
         now = self._clock()
-        by_task: dict[str, list[_Running]] = {}
-        for one in [*self._running.values()]:
-            by_task.setdefault(one.task, []).append(one)
-        found = []
-        for task, each in by_task.items():
-            began = min(one.began for one in each)
-            if now - max(began, self._shown.get(task, began)) >= SECONDS:
-                self._shown[task] = now
-                hosts, awaited = some(sorted(one.host for one in each)), AWAITED.get(each[0].module, "its end")
-                found.append(f"waiting: [{hosts}]: {task}, since {now - began:.0f} s, for {awaited}")
-        return found
+        by_task: dict[str, list[_RunningTask]] = {}
+        for running in list(self._running.values()):  # a copy, because Ansible's thread changes the dictionary
+            by_task.setdefault(running.task, []).append(running)
+        lines = []
+        for task, on_hosts in by_task.items():
+            began = min(running.began for running in on_hosts)
+            silent_since = max(began, self._last_shown_at.get(task, began))
+            if now - silent_since >= SECONDS:
+                self._last_shown_at[task] = now
+                hosts = some(sorted(running.host for running in on_hosts))
+                awaited = AWAITED.get(on_hosts[0].module, "its end")
+                lines.append(f"waiting: [{hosts}]: {task}, since {now - began:.0f} s, for {awaited}")
+        return lines
 
     def _watch(self) -> None:
         while True:

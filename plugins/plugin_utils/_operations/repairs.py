@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -28,7 +28,7 @@ from .._subjects.hosts import host_changes
 from .site import build
 from .site.effective import Effective
 
-_REPOSITORIES = ("registry.k8s.io", "k8s.gcr.io")
+_DEFAULT_REPOSITORIES = ("registry.k8s.io", "k8s.gcr.io")
 
 
 @dataclass(frozen=True)
@@ -54,44 +54,50 @@ class Repairs:
     obstacles: list[Problem] = field(default_factory=list)
 
     def covers(self, problem: Problem) -> bool:
-        """Whether the run repairs this finding."""
+        """Return whether the run repairs this finding."""
         if problem.code == "MissingConfigMap":
             return problem.subject.removeprefix("ConfigMap ") in self.config_maps.values()
-        repaired = {
+        hosts_by_code: dict[str, Collection[str]] = {
             "CertificateExpired": self.kubelets,
             "RoleLabel": self.labels,
-            pod_ranges.CODE: [*self.pod_ranges],
-            reservations.CODE: [*self.stale_pods],
+            "Swap": self.hosts,
+            "ChangedHost": self.hosts,
+            pod_ranges.CODE: self.pod_ranges,
+            reservations.CODE: self.stale_pods,
         }
-        return problem.host in repaired.get(problem.code, self.hosts if problem.code in ("Swap", "ChangedHost") else ())
+        return problem.host in hosts_by_code.get(problem.code, ())
 
-    def applied(self, host: str, look: Observation) -> Observation:
-        """The state of a host afterwards."""
-        others = tuple(one for one in look.certificates if one["path"] != constants.KUBELET_CERTIFICATE)
-        return replace(
-            look,
-            certificates=others if host in self.kubelets else look.certificates,
-            init_phases=look.init_phases | self.config_maps.keys() if look.api_answers else look.init_phases,
-        )
+    def applied(self, host: str, observation: Observation) -> Observation:
+        """Return the state that a host will have after the repairs."""
+        certificates = observation.certificates
+        if host in self.kubelets:
+            certificates = tuple(entry for entry in certificates if entry["path"] != constants.KUBELET_CERTIFICATE)
+        init_phases = observation.init_phases
+        if observation.api_answers:
+            init_phases = init_phases | self.config_maps.keys()
+        return replace(observation, certificates=certificates, init_phases=init_phases)
 
 
-def decide(wanted: Wanted, seen: Mapping[str, Observation | None], api_host: str) -> Repairs:
+def decide(wanted: Wanted, observations: Mapping[str, Observation | None], api_host: str) -> Repairs:
     """Plan the repairs of a cluster whose API answers on this host."""
-    state = State(wanted, seen)
+    state = State(wanted, observations)
     if not state.control_planes:
         return Repairs()
-    source = state.looks[api_host]
+    cluster = state.looks[api_host]
     # site.yml continues an interrupted kubeadm init.
-    missing = {} if build.unfinished_init(wanted, source.node_name, source) else drift.missing_config_maps(state)
-    configuration = Effective(wanted, seen).applied["cluster_configuration"]
-    obstacles = sorted({*_contradictions(wanted, state.control_planes, configuration)}) if missing else []
+    missing = {} if build.unfinished_init(wanted, cluster.node_name, cluster) else drift.missing_config_maps(state)
+    configuration = Effective(wanted, observations).applied["cluster_configuration"]
+    obstacles = sorted(set(_contradictions(wanted, state.control_planes, configuration))) if missing else []
+    host_drift = {host: host_changes.since_preparation(observation) for host, observation in state.looks.items()}
     return Repairs(
-        kubelets=[host for host, look in state.looks.items() if _only_the_kubelet_has_expired(look)],
+        kubelets=[host for host, observation in state.looks.items() if _only_the_kubelet_has_expired(observation)],
         config_maps={} if obstacles else missing,
-        hosts={host: names for host, look in state.looks.items() if (names := host_changes.since_preparation(look))},
-        labels=[one.problem.host for one in drift.role_labels.function(state)],
+        hosts={host: names for host, names in host_drift.items() if names},
+        labels=[finding.problem.host for finding in drift.role_labels.function(state)],
         pod_ranges=_new_pod_ranges(state),
-        stale_pods={host: names for host, health in state.hosts.items() if (names := health.pod_network.stale_pods)},
+        stale_pods={
+            host: health.pod_network.stale_pods for host, health in state.hosts.items() if health.pod_network.stale_pods
+        },
         obstacles=obstacles,
     )
 
@@ -105,45 +111,66 @@ def _new_pod_ranges(state: State) -> dict[str, str]:
     return {host: state.api.nodes[state.looks[host].node_name]["pod_cidr"] for host in hosts}
 
 
-def _only_the_kubelet_has_expired(look: Observation) -> bool:
-    """With other expired certificates, certificates.yml has to renew all of them."""
+def _only_the_kubelet_has_expired(observation: Observation) -> bool:
+    """Return False if other certificates have expired too, because certificates.yml then has to renew all of them."""
     now = datetime.datetime.now(datetime.timezone.utc)
-    ended = {one.path for one in map(Expiry.from_dict, look.certificates) if one.is_due(now, 0)}
-    return ended == {constants.KUBELET_CERTIFICATE}
+    expired = {expiry.path for expiry in map(Expiry.from_dict, observation.certificates) if expiry.is_due(now, 0)}
+    return expired == {constants.KUBELET_CERTIFICATE}
 
 
 def _contradictions(
-    wanted: Wanted, planes: Mapping[str, Observation], configuration: Mapping[str, Any]
+    wanted: Wanted, control_planes: Mapping[str, Observation], configuration: Mapping[str, Any]
 ) -> Iterator[Problem]:
-    """The ConfigMaps are made from the inventory. Upgrades and joins would apply what is wrong in it."""
-    details = wanted.details
-    action = "The run creates missing ConfigMaps of kubeadm only from an inventory that describes the cluster."
+    """Find where the inventory contradicts the running control planes.
 
-    def differs(variable: str, given: str, running: str) -> Problem:
-        expected = f"{running}, as in the running cluster"
-        return Problem(CLUSTER, variable, given, expected, f"Correct it. {action}", "MissingConfigMap")
+    The ConfigMaps are made from the inventory. Upgrades and joins would apply what is wrong in it.
+    """
+    for observation in control_planes.values():
+        if observation.control_plane:
+            yield from _compare_flags(wanted, observation)
+            yield from _compare_settings(wanted, observation, configuration)
 
-    for look in planes.values():
-        if not look.control_plane:
-            continue
-        flags = dict(text.partition("=")[::2] for texts in look.control_plane["arguments"].values() for text in texts)
-        for variable, flag, given in (
-            (constants.POD_SUBNET, "cluster-cidr", wanted.pods),
-            (constants.SERVICE_SUBNET, "service-cluster-ip-range", wanted.services),
-        ):
-            if flag in flags and subnets.parse(flags[flag]) != given:
-                yield differs(variable, ",".join(map(str, given)), flags[flag])
-        name = details.name or str(DEFAULTS["cluster_name"])
-        domain = details.dns_domain or str(DEFAULTS["cluster_dns_domain"])
-        if flags.get("cluster-name", name) != name:
-            yield differs("cluster_name", name, flags["cluster-name"])
-        running = settings.load(look.kubelet.get("configuration", "")).get("clusterDomain", domain)
-        if running != domain:
-            yield differs("cluster_dns_domain", domain, running)
-        repository = look.control_plane["image"].rpartition("/")[0]
-        if repository not in ((details.image_repository,) if details.image_repository else _REPOSITORIES):
-            yield differs("cluster_image_repository", details.image_repository or "none", repository)
-        lacking = control_plane.added_by_hand(configuration, look.control_plane)
-        lacking += control_plane.etcd_by_hand(configuration, look.etcd.flags, look.etcd.folder, look.etcd.patched)
-        if lacking:
-            yield differs("cluster_configuration", "other settings", some([one.setting for one in lacking]))
+
+def _compare_flags(wanted: Wanted, observation: Observation) -> Iterator[Problem]:
+    flags = {}
+    for arguments in observation.control_plane["arguments"].values():
+        for argument in arguments:
+            flag, _separator, value = argument.partition("=")
+            flags[flag] = value
+    for variable, flag, wanted_subnets in (
+        (constants.POD_SUBNET, "cluster-cidr", wanted.pods),
+        (constants.SERVICE_SUBNET, "service-cluster-ip-range", wanted.services),
+    ):
+        if flag in flags and subnets.parse(flags[flag]) != wanted_subnets:
+            yield _contradiction(variable, ",".join(map(str, wanted_subnets)), flags[flag])
+    name = wanted.details.name or str(DEFAULTS["cluster_name"])
+    if flags.get("cluster-name", name) != name:
+        yield _contradiction("cluster_name", name, flags["cluster-name"])
+
+
+def _compare_settings(wanted: Wanted, observation: Observation, configuration: Mapping[str, Any]) -> Iterator[Problem]:
+    domain = wanted.details.dns_domain or str(DEFAULTS["cluster_dns_domain"])
+    running_domain = settings.load(observation.kubelet.get("configuration", "")).get("clusterDomain", domain)
+    if running_domain != domain:
+        yield _contradiction("cluster_dns_domain", domain, running_domain)
+
+    repository = wanted.details.image_repository
+    running_repository = observation.control_plane["image"].rpartition("/")[0]
+    matching_repositories = (repository,) if repository else _DEFAULT_REPOSITORIES
+    if running_repository not in matching_repositories:
+        yield _contradiction("cluster_image_repository", repository or "none", running_repository)
+
+    etcd = observation.etcd
+    manual_changes = control_plane.added_by_hand(configuration, observation.control_plane)
+    manual_changes += control_plane.etcd_by_hand(configuration, etcd.flags, etcd.folder, etcd.patched)
+    if manual_changes:
+        running_settings = some([change.setting for change in manual_changes])
+        yield _contradiction("cluster_configuration", "other settings", running_settings)
+
+
+def _contradiction(variable: str, in_inventory: str, running: str) -> Problem:
+    expected = f"{running}, as in the running cluster"
+    action = (
+        "Correct it. The run creates missing ConfigMaps of kubeadm only from an inventory that describes the cluster."
+    )
+    return Problem(CLUSTER, variable, in_inventory, expected, action, "MissingConfigMap")

@@ -18,7 +18,7 @@ CLUSTER = {"cluster_kubernetes_version": "1.34.3", "cluster_control_plane_endpoi
 
 @pytest.mark.parametrize("variable", re.findall(r"register: (\w+)", PROBE_TASKS.read_text()))
 def test_repeated_request_in_each_step_of_probe_pods_is_reported(monkeypatch, variable):
-    monkeypatch.setattr(health_report.notes, "add", lambda **_notes: None)
+    monkeypatch.setattr(health_report.run_notes, "add", lambda **_notes: None)
     registered = {variable: {"repeated": {"node": "cp1", "probes": [["a target", "timed out"]]}}}
     variables = task_vars({"cp1": CLUSTER | registered}, groups={"all": ["cp1"], "control_plane": ["cp1"]})
     plugin = object.__new__(health_report.ActionModule)
