@@ -48,7 +48,7 @@
     - name: Restart static pods
       kubeadm.ha.static_pod_restart:
 
-# The plays up to "Publish" do one stage of the replacement of the cluster's CA. See docs/operations/certificates.md.
+# The plays up to "Publish" do one stage of the replacement of the cluster's CA. See docs/operations/rotate_ca.md.
 - name: Create the new CA
   hosts: certificates_ca_first_stage
   gather_facts: false
