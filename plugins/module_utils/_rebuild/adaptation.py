@@ -20,7 +20,7 @@ from . import objects
 Call = Callable[[str, dict[str, Any]], dict[str, Any]]
 
 # These name the former control planes. New ones would wait for the leases to expire.
-_OF_FORMER_HOSTS = (
+_KEYS_OF_FORMER_CONTROL_PLANES = (
     "services/endpoints/default/kubernetes",
     "endpointslices/default/kubernetes",
     "leases/kube-system/kube-controller-manager",
@@ -43,32 +43,44 @@ def adapt(call: Call, plan: Mapping[str, Any]) -> None:
 
 
 def _changes(call: Call, plan: Mapping[str, Any]) -> Iterator[tuple[str, bytes | None]]:
-    def below(start: str) -> Iterator[tuple[str, bytes]]:
-        return _listed(call, f"{plan['prefix']}/", start)
-
-    gone, returning = {*plan["deleted_nodes"]}, {*plan["returning_nodes"]}
-    deleted = [*_OF_FORMER_HOSTS, *(key for one in ("master", "peerserver") for key, _value in below(f"{one}leases/"))]
-    deleted += [f"{kind}/{name}" for kind in ("minions", "csinodes", "leases/kube-node-lease") for name in gone]
-    if plan["has_other_ca"]:  # Kubernetes publishes the present one again
-        deleted.append("configmaps/kube-system/extension-apiserver-authentication")
-        deleted += [f"configmaps/{name.partition('/')[2]}/kube-root-ca.crt" for name, _value in below("namespaces/")]
-    for name, value in below("pods/"):
-        node, application = objects.node_of_pod(value), objects.labels(value).get(b"k8s-app")
-        has_cache = name.startswith("pods/kube-system/") and application in (b"kube-proxy", b"kube-dns")
-        if node in gone or has_cache or (node in returning and objects.is_mirror_pod(value)):
-            deleted.append(name)
-    yield from ((name, None) for name in deleted)
-    for name, value in below("minions/"):
-        if name.partition("/")[2] in returning:
-            is_of_cloud = name.partition("/")[2] in plan.get("cloud_nodes", ())
+    """Yield each key to change, without the API server's prefix, and its new value. None deletes the key."""
+    prefix = f"{plan['prefix']}/"
+    for name in _obsolete_keys(call, prefix, plan):
+        yield name, None
+    # An object that cannot be read here is deleted. The kubelet or kubeadm creates it again.
+    returning_nodes = set(plan["returning_nodes"])
+    for name, value in _range(call, prefix, "minions/"):
+        node = name.partition("/")[2]
+        if node in returning_nodes:
+            is_of_cloud = node in plan.get("cloud_nodes", ())
             yield name, objects.as_unregistered(value, is_of_cloud=is_of_cloud) if objects.is_readable(value) else None
-    for wanted in ("configmaps/kube-system/kube-proxy", "configmaps/kube-public/cluster-info"):
-        for name, value in below(wanted):
-            if name == wanted:  # kubeadm creates it again if it cannot be read here
+    for config_map in ("configmaps/kube-system/kube-proxy", "configmaps/kube-public/cluster-info"):
+        for name, value in _range(call, prefix, config_map):
+            if name == config_map:
                 yield name, objects.with_server(value, plan["server"]) if objects.is_readable(value) else None
 
 
-def _listed(call: Call, prefix: str, start: str) -> Iterator[tuple[str, bytes]]:
+def _obsolete_keys(call: Call, prefix: str, plan: Mapping[str, Any]) -> list[str]:
+    deleted_nodes, returning_nodes = set(plan["deleted_nodes"]), set(plan["returning_nodes"])
+    obsolete = list(_KEYS_OF_FORMER_CONTROL_PLANES)
+    for leases in ("masterleases/", "peerserverleases/"):
+        obsolete += [name for name, _value in _range(call, prefix, leases)]
+    for kind in ("minions", "csinodes", "leases/kube-node-lease"):
+        obsolete += [f"{kind}/{node}" for node in deleted_nodes]
+    if plan["has_other_ca"]:  # Kubernetes publishes the present one again
+        obsolete.append("configmaps/kube-system/extension-apiserver-authentication")
+        for name, _value in _range(call, prefix, "namespaces/"):
+            obsolete.append(f"configmaps/{name.partition('/')[2]}/kube-root-ca.crt")
+    for name, value in _range(call, prefix, "pods/"):
+        node, application = objects.node_of_pod(value), objects.labels(value).get(b"k8s-app")
+        has_cache = name.startswith("pods/kube-system/") and application in (b"kube-proxy", b"kube-dns")
+        if node in deleted_nodes or has_cache or (node in returning_nodes and objects.is_mirror_pod(value)):
+            obsolete.append(name)
+    return obsolete
+
+
+def _range(call: Call, prefix: str, start: str) -> Iterator[tuple[str, bytes]]:
+    """Yield the keys that begin with the prefix and ``start``, without the prefix, and their values."""
     key, end = prefix + start, etcd.encoded(f"{prefix}{start}\x7f")
     while True:
         answer = call("/kv/range", {"key": etcd.encoded(key), "range_end": end, "limit": 200})

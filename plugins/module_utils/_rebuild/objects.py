@@ -18,6 +18,9 @@ from .._kubernetes import kubeconfig
 _MAGIC = b"k8s\0"
 _RAW, _METADATA, _SPEC, _DATA, _STATUS, _LABELS = 2, 1, 2, 2, 3, 11
 _TAINTS, _ADDRESSES, _NODE_INFO = 5, 5, 7
+_ANNOTATIONS, _POD_CIDRS, _MACHINE_ID, _NODE_NAME = 12, 7, 1, 10
+_CONDITIONS, _CONDITION_STATUS = 4, 2
+_TEMPLATE, _CONTAINERS, _IMAGE = 2, 2, 2
 _UNREACHABLE = b"node.kubernetes.io/unreachable"
 _PROVIDER_ID, _UNINITIALISED = 3, b"node.cloudprovider.kubernetes.io/uninitialized"
 _ROLES = (b"node-role.kubernetes.io/control-plane", b"node-role.kubernetes.io/master")
@@ -27,15 +30,16 @@ def is_readable(value: bytes) -> bool:
     return value.startswith(_MAGIC)
 
 
-def _at(value: bytes, *path: int) -> list[bytes]:
-    found = [value[len(_MAGIC) :]] if is_readable(value) else []
+def _values_at(value: bytes, *path: int) -> list[bytes]:
+    """Return the values of all fields at this path of field numbers."""
+    values = [value[len(_MAGIC) :]] if is_readable(value) else []
     for wanted in (_RAW, *path):
-        found = [inner for outer in found for number, inner in protobuf.fields(outer) if number == wanted]
-    return found
+        values = [inner for outer in values for number, inner in protobuf.fields(outer) if number == wanted]
+    return values
 
 
 def _pairs(value: bytes, *path: int) -> list[tuple[bytes, bytes]]:
-    return [(pair[1], pair.get(2, b"")) for pair in map(protobuf.message, _at(value, *path))]
+    return [(pair[1], pair.get(2, b"")) for pair in map(protobuf.message, _values_at(value, *path))]
 
 
 def labels(value: bytes) -> dict[bytes, bytes]:
@@ -43,39 +47,42 @@ def labels(value: bytes) -> dict[bytes, bytes]:
 
 
 def node(value: bytes) -> dict[str, Any]:
-    """What a restore compares with the host of a Node."""
-    found = {
+    """Return what a restore compares with the host of a Node."""
+    summary = {
         "control_plane": bool(labels(value).keys() & _ROLES),
-        "addresses": [one.decode() for kind, one in _pairs(value, _STATUS, _ADDRESSES) if kind == b"InternalIP"],
-        "subnets": [one.decode() for one in _at(value, _SPEC, 7)],
-        "machine_id": b"".join(_at(value, _STATUS, _NODE_INFO, 1)).decode(),
+        "addresses": [text.decode() for kind, text in _pairs(value, _STATUS, _ADDRESSES) if kind == b"InternalIP"],
+        "subnets": [text.decode() for text in _values_at(value, _SPEC, _POD_CIDRS)],
+        "machine_id": b"".join(_values_at(value, _STATUS, _NODE_INFO, _MACHINE_ID)).decode(),
     }
-    return found if is_readable(value) else {}
+    return summary if is_readable(value) else {}
 
 
 def node_of_pod(value: bytes) -> str:
-    return b"".join(_at(value, _SPEC, 10)).decode()
+    return b"".join(_values_at(value, _SPEC, _NODE_NAME)).decode()
 
 
 def is_mirror_pod(value: bytes) -> bool:
-    return b"kubernetes.io/config.mirror" in dict(_pairs(value, _METADATA, 12))
+    return b"kubernetes.io/config.mirror" in dict(_pairs(value, _METADATA, _ANNOTATIONS))
 
 
 def image_of_daemon_set(value: bytes) -> str:
-    return b"".join(_at(value, _SPEC, 2, _SPEC, 2, 2)[:1]).decode()
+    return b"".join(_values_at(value, _SPEC, _TEMPLATE, _SPEC, _CONTAINERS, _IMAGE)[:1]).decode()
 
 
 def as_unregistered(value: bytes, *, is_of_cloud: bool = False) -> bytes:
-    """A Node that is not Ready, and has no address, version or role. It keeps its pods, subnet, labels and taints.
+    """Return this Node as not Ready, and without address, version or role.
 
-    It also keeps its capacity. Without one, a kubelet that starts would refuse all its pods, also the static ones.
+    It keeps its pods, subnet, labels and taints. It also keeps its capacity. Without one, a kubelet that starts would
+    refuse all its pods, also the static ones.
     """
     for number in (_ADDRESSES, _NODE_INFO):
         value = _changed(value, (_STATUS, number), lambda _old: None)
-    value = _changed(value, (_STATUS, 4, 2), lambda condition: b"Unknown" if condition == b"True" else condition)
+    value = _changed(
+        value, (_STATUS, _CONDITIONS, _CONDITION_STATUS), lambda status: b"Unknown" if status == b"True" else status
+    )
     # The controller manager sets and removes this taint, but the scheduler can be faster.
     value = _tainted(value, _UNREACHABLE)
-    if is_of_cloud and any(_at(value, _SPEC, _PROVIDER_ID)):
+    if is_of_cloud and any(_values_at(value, _SPEC, _PROVIDER_ID)):
         # A cloud controller manager gives such a node its addresses at once, and any other only every five minutes.
         value = _tainted(value, _UNINITIALISED, b"true")
     return _changed(value, (_METADATA, _LABELS), lambda pair: None if protobuf.message(pair)[1] in _ROLES else pair)
@@ -89,21 +96,29 @@ def _tainted(node: bytes, key: bytes, value: bytes = b"") -> bytes:
 
 
 def with_server(value: bytes, server: str) -> bytes:
-    """A ConfigMap whose kubeconfig has this server."""
+    """Return this ConfigMap with another server in its kubeconfig."""
     return _changed(value, (_DATA, 2), lambda text: kubeconfig.with_server(text.decode(), server).encode())
 
 
 def _changed(value: bytes, path: tuple[int, ...], change: Callable[[bytes], bytes | None]) -> bytes:
-    """The messages on these paths have no field of a fixed length."""
+    """Apply ``change`` to each field at this path. If it returns None, the field is removed.
 
-    def rewritten(data: bytes, rest: tuple[int, ...]) -> bytes:
+    The messages on these paths have no field of a fixed length.
+    """
+
+    def rewritten(message: bytes, remaining_path: tuple[int, ...]) -> bytes:
         result = b""
-        for number, found in protobuf.fields(data):
-            inner = found if number != rest[0] else rewritten(found, rest[1:]) if rest[1:] else change(found)
-            if isinstance(inner, int):
-                result += _varint(number << 3) + _varint(inner)
-            elif inner is not None:
-                result += _field(number, inner)
+        for number, old in protobuf.fields(message):
+            if number != remaining_path[0]:
+                new = old
+            elif len(remaining_path) > 1:
+                new = rewritten(old, remaining_path[1:])
+            else:
+                new = change(old)
+            if isinstance(new, int):
+                result += _varint(number << 3) + _varint(new)
+            elif new is not None:
+                result += _field(number, new)
         return result
 
     return _MAGIC + rewritten(value[len(_MAGIC) :], (_RAW, *path))

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the plan of a restore has to know about etcd's data. It has no secret."""
+"""Summarize what the plan of a restore has to know about etcd's data. The summary has no secret."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from .._security import keys
 from .._snapshot import contents, database
 from . import objects
 
-_KEY = re.compile(rb"k8s:enc:(\w+):v\d+:([^:]{1,253}):")
-_READ = re.compile(
+_ENCRYPTION_KEY = re.compile(rb"k8s:enc:(\w+):v\d+:([^:]{1,253}):")
+_NEEDED_KEYS = re.compile(
     r"(?P<prefix>.*?)/(?P<name>namespaces/kube-system|minions/[^/]+|secrets/[^/]+/[^/]+|\w+webhookconfigurations/[^/]+"
     r"|daemonsets/kube-system/kube-proxy|deployments/kube-system/coredns|configmaps/kube-system/(kubeadm-config"
     rf"|kubelet-config[-.\d]*|kube-proxy|extension-apiserver-authentication|{constants.NETWORK_RECORD_NAME}))"
@@ -25,60 +25,66 @@ _READ = re.compile(
 
 
 def of_file(path: str, *, is_snapshot: bool) -> dict[str, Any]:
-    """The summary of a snapshot that is not encrypted, or of the database of a member.
+    """Summarize a snapshot that is not encrypted, or the database of a member.
 
     Raises:
         Refusal: it is damaged.
     """
     with open(path, "rb") as file, contents.refusing_damage(socket.gethostname(), path):
-        for _piece in database.checked(database.pieces_of(file), path) if is_snapshot else ():
-            pass
-        found = of_data(contents.View(file))
-    return found | {"taken_at": os.path.getmtime(path)} | ({} if is_snapshot else {"digest": ""})
+        if is_snapshot:
+            for _piece in database.checked(database.pieces_of(file), path):
+                pass  # reading to the end verifies the checksum
+        fields = of_data(contents.View(file))
+    fields["taken_at"] = os.path.getmtime(path)
+    if not is_snapshot:
+        fields["digest"] = ""
+    return fields
 
 
 def of_data(data: contents.View) -> dict[str, Any]:
-    """See ``Source`` on the controller for the fields."""
+    """Return the fields of the controller's ``Source`` for this database."""
     tree, revision = contents.Tree(data), 0
     by_prefix: dict[str, dict[str, Any]] = {}
     for number, key, value in tree.changes():
         revision = number
-        if match := _READ.fullmatch(key):
-            by_prefix.setdefault(match["prefix"], {})[match["name"]] = value and _essence(match["name"], value)
-    prefix = min((one for one, found in by_prefix.items() if found.get("namespaces/kube-system")), key=len, default="")
+        if match := _NEEDED_KEYS.fullmatch(key):
+            by_prefix.setdefault(match["prefix"], {})[match["name"]] = value and _summarize_object(match["name"], value)
+    prefixes = [prefix for prefix, stored in by_prefix.items() if stored.get("namespaces/kube-system")]
+    prefix = min(prefixes, key=len, default="")
     values = {name: value for name, value in sorted(by_prefix.get(prefix, {}).items()) if value is not None}
 
-    def below(start: str) -> dict[str, Any]:
-        return {name.rpartition("/")[2]: value for name, value in values.items() if re.match(start, name)}
+    def matching(pattern: str) -> dict[str, Any]:
+        return {name.rpartition("/")[2]: value for name, value in values.items() if re.match(pattern, name)}
 
-    maps = below("configmaps/")
-    published, kubelets = maps.get("extension-apiserver-authentication", {}), below(".*/kubelet-config")
-    kubelet = (maps.get("kubelet-config") or maps.get(max(kubelets, default=""), {})).get("kubelet", "")
+    config_maps = matching("configmaps/")
+    authentication, kubelets = config_maps.get("extension-apiserver-authentication", {}), matching(".*/kubelet-config")
+    kubelet = (config_maps.get("kubelet-config") or config_maps.get(max(kubelets, default=""), {})).get("kubelet", "")
     return {
         "digest": data[-database.CHECKSUM_BYTES :].hex(),
         "size": len(data),
         "revision": revision,
         "etcd_version": dict(tree.bucket(b"cluster")).get(b"clusterVersion", b"").decode(),
         "prefix": prefix,
-        "authorities": _hashes(published.get("client-ca-file", "")),
-        "front_proxies": _hashes(published.get("requestheader-client-ca-file", "")),
-        "cluster": maps.get("kubeadm-config", {}).get("ClusterConfiguration", ""),
+        "authorities": _public_key_hashes(authentication.get("client-ca-file", "")),
+        "front_proxies": _public_key_hashes(authentication.get("requestheader-client-ca-file", "")),
+        "cluster": config_maps.get("kubeadm-config", {}).get("ClusterConfiguration", ""),
         "kubelet": "" if "staticPodURLHeader:" in kubelet else kubelet,  # it can have a password
-        "kube_proxy": maps.get("kube-proxy", {}).get("config.conf", ""),
+        "kube_proxy": config_maps.get("kube-proxy", {}).get("config.conf", ""),
         "kube_proxy_image": values.get("daemonsets/kube-system/kube-proxy"),
         "has_dns": "deployments/kube-system/coredns" in values,
-        "network": maps.get(constants.NETWORK_RECORD_NAME, {}).get("network", ""),
-        "nodes": below("minions/"),
+        "network": config_maps.get(constants.NETWORK_RECORD_NAME, {}).get("network", ""),
+        "nodes": matching("minions/"),
         "used_keys": sorted({value for name, value in values.items() if name.startswith("secrets/")}),
-        "webhooks": sorted(name for name, blocks in below(r"\w+webhookconfigurations/").items() if blocks),
+        "webhooks": sorted(name for name, blocks in matching(r"\w+webhookconfigurations/").items() if blocks),
     }
 
 
-def _essence(name: str, value: bytes) -> Any:
+def _summarize_object(name: str, value: bytes) -> Any:
+    """Return the little that the summary needs of an object. Of a Secret, that is only the label of its key."""
     kind = name.partition("/")[0]
     if kind == "secrets":
-        found = _KEY.match(value)
-        return b":".join(found.groups()).decode(errors="replace") if found else keys.IDENTITY
+        match = _ENCRYPTION_KEY.match(value)
+        return b":".join(match.groups()).decode(errors="replace") if match else keys.IDENTITY
     if kind.endswith("webhookconfigurations"):
         return b"\x04Fail" in value and (b"\x04pods" in value or b"\x01*" in value)
     if kind == "daemonsets":
@@ -88,5 +94,5 @@ def _essence(name: str, value: bytes) -> Any:
     return contents.config_map(value) if kind == "configmaps" else True
 
 
-def _hashes(pem: str) -> list[str]:
-    return [one.public_key_hash for one in x509.parse_all(pem)] if pem else []
+def _public_key_hashes(pem: str) -> list[str]:
+    return [certificate.public_key_hash for certificate in x509.parse_all(pem)] if pem else []

@@ -35,7 +35,7 @@ _MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError
 
 
 def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tuple[dict[str, Any], dict[str, bytes]]:
-    """What ``cluster_snapshot_info`` returns for a file that is not encrypted, and the values of these keys.
+    """Return the result of ``cluster_snapshot_info`` for a file that is not encrypted, and the values of these keys.
 
     Args:
         path: of a snapshot, or of the database of a member that does not run. That one has no checksum.
@@ -54,11 +54,11 @@ def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tu
             digest.update(data[start : min(end, start + database.PIECE_BYTES)])
         if data[end:size] not in (b"", digest.digest()):
             raise ValueError("wrong checksum")
-        found, values = _sweep(Tree(data), {*keys, namespace, client_ca})
-        found |= {"path": path, "size_bytes": size, "sha256": digest.hexdigest(), "digest": data[end:size].hex()}
-    found["cluster_id"] = min(database.cluster_ids(values.get(client_ca, b"")), default="")
-    found["kube_system_uid"] = uid(values.get(namespace, b""))
-    return found, {key: values[key] for key in keys if key in values}
+        info, values = _scan(Tree(data), {*keys, namespace, client_ca})
+        info |= {"path": path, "size_bytes": size, "sha256": digest.hexdigest(), "digest": data[end:size].hex()}
+    info["cluster_id"] = min(database.cluster_ids(values.get(client_ca, b"")), default="")
+    info["kube_system_uid"] = uid(values.get(namespace, b""))
+    return info, {key: values[key] for key in keys if key in values}
 
 
 @contextlib.contextmanager
@@ -67,12 +67,12 @@ def refusing_damage(host: str, path: str) -> Iterator[None]:
     try:
         yield
     except (*_MALFORMED, struct.error, OverflowError) as error:
-        what, action = f"a damaged file or another one ({error})", "Use another copy."
-        raise Refusal([Problem(host, path, what, "a database of etcd", action, "SnapshotChecksum")]) from None
+        found, action = f"a damaged file or another one ({error})", "Use another copy."
+        raise Refusal([Problem(host, path, found, "a database of etcd", action, "SnapshotChecksum")]) from None
 
 
 def uid(value: bytes) -> str:
-    """``metadata.uid`` of an object as etcd stores it. Empty if it is encrypted."""
+    """Return ``metadata.uid`` of an object as etcd stores it. It is empty if the object is encrypted."""
     with contextlib.suppress(*_MALFORMED):
         if value.startswith(b"{"):
             return str(json.loads(value)["metadata"]["uid"])
@@ -81,10 +81,10 @@ def uid(value: bytes) -> str:
 
 
 def config_map(value: bytes) -> dict[str, str]:
-    """The data of a ConfigMap as etcd stores it. Empty if it is encrypted."""
+    """Return the data of a ConfigMap as etcd stores it. It is empty if the ConfigMap is encrypted."""
     if value.startswith(b"{"):
         return dict(json.loads(value).get("data") or {})
-    pairs = (protobuf.message(one) for number, one in protobuf.fields(_object(value)) if number == 2)
+    pairs = (protobuf.message(entry) for number, entry in protobuf.fields(_object(value)) if number == 2)
     return {pair[1].decode(): pair.get(2, b"").decode() for pair in pairs}
 
 
@@ -92,7 +92,8 @@ def _object(value: bytes) -> bytes:
     return bytes(protobuf.message(value[4:]).get(2, b"")) if value.startswith(b"k8s\0") else b""
 
 
-def _sweep(tree: Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[str, bytes]]:
+def _scan(tree: Tree, wanted_keys: Collection[str]) -> tuple[dict[str, Any], dict[str, bytes]]:
+    """Read all changes once. Return the figures of the database, and the last values of the wanted keys."""
     alive: set[int] = set()  # hashes, because there can be a million keys
     values: dict[str, bytes] = {}
     revision, revisions = 1, 0
@@ -103,21 +104,21 @@ def _sweep(tree: Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[st
             values.pop(key, None)
             continue
         alive.add(hash(key))
-        if key in wanted:
+        if key in wanted_keys:
             values[key] = value
     meta = {name: int.from_bytes(value[:8], "big") for name, value in tree.bucket(b"meta")}
     compacted = max(meta.get(b"finishedCompactRev", 0), meta.get(b"scheduledCompactRev", 0))
     members = [
         {
-            "id": str(one["id"]),
-            "name": one.get("name", ""),
-            "peer_urls": one.get("peerURLs") or [],
-            "client_urls": one.get("clientURLs") or [],
-            "learner": one.get("isLearner", False),
+            "id": str(member["id"]),
+            "name": member.get("name", ""),
+            "peer_urls": member.get("peerURLs") or [],
+            "client_urls": member.get("clientURLs") or [],
+            "learner": member.get("isLearner", False),
         }
-        for one in (json.loads(value) for _id, value in tree.bucket(b"members"))
+        for member in (json.loads(value) for _id, value in tree.bucket(b"members"))
     ]
-    found = {
+    info = {
         "revision": max(revision, compacted),
         "compacted_revision": compacted,
         "keys": len(alive),
@@ -126,7 +127,7 @@ def _sweep(tree: Tree, wanted: Collection[str]) -> tuple[dict[str, Any], dict[st
         "consistent_index": meta.get(b"consistent_index", 0),
         "cluster_version": dict(tree.bucket(b"cluster")).get(b"clusterVersion", b"").decode(),
     }
-    return found, values
+    return info, values
 
 
 class View:
@@ -162,29 +163,29 @@ class Tree:
         self._buckets = dict(self._items(data, root * self._page_bytes, set()))
 
     def changes(self) -> Iterator[tuple[int, str, bytes | None]]:
-        """The revision, key and value of each change, the oldest first. A deletion has no value."""
+        """Yield the revision, key and value of each change, the oldest first. A deletion has no value."""
         for change, stored in self.bucket(b"key"):
             fields = protobuf.message(stored) if stored else {1: b""}  # a restore marks its new revision like this
             value = None if change[17:] == _DELETED or not stored else b"" + fields.get(5, b"")  # refuses a number
             yield int.from_bytes(change[:8], "big"), fields[1].decode(errors="replace"), value
 
     def bucket(self, name: bytes) -> Iterator[tuple[bytes, bytes]]:
-        """Keys and values in their order. A small bucket has its page in its value."""
+        """Yield the keys and values of a bucket in their order. A small bucket has its page in its value."""
         value = self._buckets[name]
         (root,) = struct.unpack_from("<Q", value)
         data, page = (self._data, root * self._page_bytes) if root else (value, _HEAD_BYTES)
         return self._items(data, page, set())
 
-    def _items(self, data: bytes | View, page: int, seen: set[int]) -> Iterator[tuple[bytes, bytes]]:
-        if page in seen:
+    def _items(self, data: bytes | View, page: int, visited_pages: set[int]) -> Iterator[tuple[bytes, bytes]]:
+        if page in visited_pages:
             raise ValueError("a page twice")
-        seen.add(page)
+        visited_pages.add(page)
         kind, count = _unpack("<8xHH", data, page)
         if kind not in (_BRANCH, _LEAF):
             raise ValueError("unknown page")
         for element in range(page + _HEAD_BYTES, page + (count + 1) * _HEAD_BYTES, _HEAD_BYTES):
             if kind == _BRANCH:
-                yield from self._items(data, _unpack("<8xQ", data, element)[0] * self._page_bytes, seen)
+                yield from self._items(data, _unpack("<8xQ", data, element)[0] * self._page_bytes, visited_pages)
                 continue
             distance, key_bytes, value_bytes = _unpack("<4xIII", data, element)
             value = element + distance + key_bytes

@@ -41,7 +41,7 @@ _IN_MANIFEST = ("cluster_id", "cluster_name", "kubernetes_version", "taken_at")
 
 
 def read_header(path: str) -> Header | None:
-    """The header, or None if the file has another format. Only ``check`` shows that it is the original.
+    """Return the header, or None if the file has another format. Only ``check`` shows that it is the original.
 
     Raises:
         AgeError: the header is damaged, or the file is cut off.
@@ -52,12 +52,12 @@ def read_header(path: str) -> Header | None:
         return None
     try:
         header: Header = json.loads(text)
-        is_whole = {*header} >= {*_FIELDS, *_IN_MANIFEST} and all(
+        is_complete = {*header} >= {*_FIELDS, *_IN_MANIFEST} and all(
             isinstance(header["sealed"][name], str) for name in ("for", "key")
         )
     except (ValueError, TypeError, KeyError, RecursionError):
-        is_whole = False
-    if not is_whole:
+        is_complete = False
+    if not is_complete:
         raise _damaged(path, "a damaged header")
     if size != header["bytes"]:
         raise _damaged(path, f"{size} of {header['bytes']} bytes")
@@ -65,12 +65,12 @@ def read_header(path: str) -> Header | None:
 
 
 def manifest(header: Header) -> dict[str, Any]:
-    """The header as a manifest of format 2. It does not have the version of etcd."""
+    """Return the header as a manifest of format 2. It does not have the version of etcd."""
     return {**{name: header[name] for name in _IN_MANIFEST}, "etcd": {"version": "", **header["etcd"]}}
 
 
 def shown(header: Header) -> dict[str, Any]:
-    """The header without the file key and the MAC."""
+    """Return the header without the file key and the MAC."""
     public = {name: value for name, value in header.items() if name not in ("sealed", "mac", "format")}
     return {**public, "sealed_for": header["sealed"]["for"]}
 
@@ -81,10 +81,10 @@ def file_key(path: str, header: Header, private: pem_keys.PrivateKey) -> bytes:
     Raises:
         AgeError: it is another private key, or the header was changed.
     """
-    own, wanted = pem_keys.fingerprint(private.public_key()), header["sealed"]["for"]
-    if own != wanted:
+    fingerprint, expected = pem_keys.fingerprint(private.public_key()), header["sealed"]["for"]
+    if fingerprint != expected:
         raise AgeError(
-            f"{path}: private key: found the one of {own}, expected that of {wanted} [EncryptionKey]. "
+            f"{path}: private key: found the one of {fingerprint}, expected that of {expected} [EncryptionKey]. "
             "Use the key that belongs to snapshot_public_key."
         )
     try:
@@ -116,7 +116,7 @@ def check(path: str, header: Header, key: bytes) -> None:
 
 
 def entries(file: BinaryIO, header: Header, key: bytes) -> Iterator[tuple[tarfile.TarInfo, IO[bytes]]]:
-    """The files in a snapshot, as ``archive.entries`` returns them.
+    """Yield the files in a snapshot, as ``archive.entries`` does.
 
     Raises:
         AgeError: the file was changed or cut off.
@@ -124,10 +124,10 @@ def entries(file: BinaryIO, header: Header, key: bytes) -> Iterator[tuple[tarfil
     check(file.name, header, key)
     data = _Data(_chunks(file, key), header["etcd"]["bytes"])
     yield tarfile.TarInfo(archive.ETCD), cast(IO[bytes], data)
-    for path, one in json.loads(data.rest())["files"].items():
+    for path, stored in json.loads(data.rest())["files"].items():
         entry = tarfile.TarInfo(path)
-        entry.mode = 0o600 if "PRIVATE KEY" in one["text"] else int(one["mode"], 8)
-        yield entry, io.BytesIO(one["text"].encode())
+        entry.mode = 0o600 if "PRIVATE KEY" in stored["text"] else int(stored["mode"], 8)
+        yield entry, io.BytesIO(stored["text"].encode())
 
 
 class _Data:

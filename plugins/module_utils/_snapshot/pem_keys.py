@@ -34,7 +34,7 @@ _LEAST_RSA_BITS = 2048
 
 
 def is_public(text: str) -> bool:
-    """Whether it looks like a public key in PEM. This does not need cryptography."""
+    """Return whether the text looks like a public key in PEM. This does not need cryptography."""
     return "PUBLIC KEY-----" in text and "PRIVATE KEY" not in text
 
 
@@ -92,7 +92,7 @@ def oaep(label: bytes | None) -> padding.OAEP:
 
 
 def encrypt_header(file_key: bytes, pem: str) -> bytes:
-    """As ``age.encrypt_header``, for a public key in PEM."""
+    """Do what ``age.encrypt_header`` does, for a public key in PEM."""
     key = public_key(pem)
     if isinstance(key, X25519PublicKey):
         return age.encrypt_header(file_key, age.recipient_from(raw(key)))
@@ -105,7 +105,7 @@ def encrypt_header(file_key: bytes, pem: str) -> bytes:
 
 
 def decrypt_header(header: bytes, key: PrivateKey) -> bytes:
-    """As ``age.decrypt_header``, for a private key from PEM."""
+    """Do what ``age.decrypt_header`` does, for a private key from PEM."""
     if isinstance(key, X25519PrivateKey):
         form = (serialization.Encoding.Raw, serialization.PrivateFormat.Raw, serialization.NoEncryption())
         return age.decrypt_header(header, age.identity_from(key.private_bytes(*form)))

@@ -31,12 +31,12 @@ _FIRST_TAG_WITH_TOOL = ":3.6.5-0"
 
 
 def image_for(etcd_image: str) -> str:
-    """The image that restores data for this one. It is in the same repository, and usually the same image."""
+    """Return the image that restores data for this one. It is in the same repository, and usually the same image."""
     return _WITHOUT_TOOL.sub(_FIRST_TAG_WITH_TOOL, etcd_image)
 
 
 def _needs_other_image(etcd_image: str) -> bool:
-    """Whether the etcd that runs on this host needs it. A user's own build with such a tag can have the program."""
+    """Return whether the etcd on this host lacks etcdutl. A user's own build with such a tag can have it."""
     if image_for(etcd_image) == etcd_image:
         return False
     members = (pid for pid, _flags in static_pods.processes("etcd") if static_pods.is_trusted(pid, "etcd"))
@@ -44,7 +44,7 @@ def _needs_other_image(etcd_image: str) -> bool:
 
 
 def missing(host: str) -> list[Problem]:
-    """A warning if a restore of this host's member depends on an image that the host does not have."""
+    """Warn if a restore of this host's member depends on an image that the host does not have."""
     try:
         etcd_image = static_pods.image_of(read_text(constants.ETCD_MANIFEST) or "")
     except OSError:
@@ -62,7 +62,7 @@ def missing(host: str) -> list[Problem]:
 
 
 def is_in_image(run: systemd.Runner, image: str) -> bool:
-    """False also if the image cannot be read."""
+    """Return whether the image has etcdutl. An image that cannot be read counts as one without it."""
     try:
         with mounted(run, image) as program:
             return os.path.lexists(program)
@@ -72,7 +72,7 @@ def is_in_image(run: systemd.Runner, image: str) -> bool:
 
 @contextlib.contextmanager
 def mounted(run: systemd.Runner, image: str) -> Iterator[str]:
-    """The path of etcdutl in an image that containerd has. Unlike a pod, this does not show in the cluster.
+    """Mount an image that containerd has, and yield the path of etcdutl. Unlike a pod, the cluster does not see this.
 
     Raises:
         Refusal: the image cannot be mounted, for example because the host has another container runtime.

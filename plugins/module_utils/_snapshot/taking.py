@@ -42,8 +42,8 @@ class ControlPlane:
     Attributes:
         server: how its API server connects to etcd.
         cluster_id: of its CA.
-        files: mode and content by path,
-        missing: and those that do not exist.
+        files: the mode and the content of each file, by path.
+        missing: the paths of the files that do not exist.
         warnings: damaged or expired certificates. The snapshot contains them anyway.
     """
 
@@ -60,7 +60,7 @@ def _writer(file: BinaryIO, public_key: str) -> age.Writer:
 
 
 def sealed_etcd_key(public_key: str) -> dict[str, str]:
-    """On an etcd host: the key of etcd's CA as an age file in base64, by the hash of its public key. Or nothing."""
+    """Return the key of etcd's CA as an age file in base64, by the hash of its public key, if this host has it."""
     text = read_text(str(pki.ETCD_CA.private))
     key_hash = text and x509.private_key_hash(text)
     if not text or not key_hash:
@@ -73,7 +73,8 @@ def sealed_etcd_key(public_key: str) -> dict[str, str]:
 
 
 def look(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPlane:
-    """
+    """Read the files of this control plane that a snapshot contains.
+
     Args:
         host: for messages.
         etcd_ca_keys: from ``sealed_etcd_key``. None if the cluster has no etcd hosts.
@@ -84,14 +85,14 @@ def look(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPla
     server = archive.own_api_server(host)
     stacked = os.path.exists(constants.ETCD_MANIFEST)
     paths = archive.wanted_files(server, stacked=stacked)
-    found = read_each(paths)
+    contents_by_path = read_each(paths)
     unreadable = [
         Problem(host, path, f"an error ({content.strerror or content})", "a file", "Repair the file.", "UnreadableFile")
-        for path, content in found.items()
+        for path, content in contents_by_path.items()
         if isinstance(content, OSError)
     ]
     refuse(unreadable)
-    texts = {path: str(content) for path, content in found.items()}
+    texts = {path: str(content) for path, content in contents_by_path.items()}
     pairs = pki.shared_pairs(() if stacked else server.client)
     findings = pki.judge(pairs, texts, datetime.datetime.now(datetime.timezone.utc))
     cluster_id = pki.cluster_id(findings.public_keys.get(pki.CLUSTER_CA.public))
@@ -100,7 +101,7 @@ def look(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPla
         raise Refusal([Problem(host, pki.CLUSTER_CA.public, "no certificate", "the cluster's CA", action, "MissingCA")])
     files = {
         path: (stat.S_IMODE(os.stat(path).st_mode), Path(path).read_bytes())
-        for path in (*texts, *(one["path"] for one in mounted.listed()))
+        for path in (*texts, *(file["path"] for file in mounted.listed()))
     }
     missing = [path for path in paths if path not in texts]
     if etcd_ca_keys is not None and not stacked:
@@ -108,7 +109,9 @@ def look(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPla
             files[archive.ETCD_CA_KEY] = (0o600, base64.b64decode(sealed))
         else:
             missing.append(str(pki.ETCD_CA.private))
-    return ControlPlane(server, cluster_id, files, missing, [replace(one, host=host) for one in findings.problems])
+    return ControlPlane(
+        server, cluster_id, files, missing, [replace(problem, host=host) for problem in findings.problems]
+    )
 
 
 def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any], list[Problem]]:
@@ -130,21 +133,21 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         recipient = ", ".join(age.recipients(recipient))
     elif not age.IMPORT_ERROR:
         recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
-    own = look(host, options.get("etcd_ca_keys"))
-    context = etcd.client_context(*own.server.client)
-    source = stream.choose(own.server.endpoints, context, timeout)
+    control_plane = look(host, options.get("etcd_ca_keys"))
+    context = etcd.client_context(*control_plane.server.client)
+    source = stream.choose(control_plane.server.endpoints, context, timeout)
 
     def stored(key: str) -> bytes:
-        request = {"key": etcd.encoded(own.server.prefix.rstrip("/") + key), "serializable": True}
+        request = {"key": etcd.encoded(control_plane.server.prefix.rstrip("/") + key), "serializable": True}
         values = etcd.call(source.endpoint, context, "/kv/range", timeout, request).get("kvs") or [{}]
         return base64.b64decode(values[0].get("value", ""))
 
     problems = stream.space_problems(dest, source.database_bytes)
     ids = database.cluster_ids(stored(CLIENT_CA))  # none if ConfigMaps are encrypted
-    if ids and own.cluster_id not in ids:
+    if ids and control_plane.cluster_id not in ids:
         found, action = ", ".join(ids), f"Compare {pki.CLUSTER_CA.public} with the other control planes."
-        problems.append(Problem(host, "cluster ID in etcd", found, own.cluster_id, action, "ForeignCluster"))
-    if not etcd.has_kubeadm_objects(source.endpoint, context, own.server.prefix, timeout):
+        problems.append(Problem(host, "cluster ID in etcd", found, control_plane.cluster_id, action, "ForeignCluster"))
+    if not etcd.has_kubeadm_objects(source.endpoint, context, control_plane.server.prefix, timeout):
         # Snapshots of an empty etcd would replace the good ones, with each scheduled run.
         action = "Run recover.yml, and keep the earlier snapshots."
         problems.append(Problem(host, "etcd", "no objects of kubeadm", "the cluster's data", action, "EtcdDataLost"))
@@ -152,15 +155,15 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     result: dict[str, Any] = {
         "path": dest,
         "endpoint": source.endpoint,
-        "cluster_id": own.cluster_id,
-        "missing": own.missing,
+        "cluster_id": control_plane.cluster_id,
+        "missing": control_plane.missing,
         "revision": source.revision,
     }
     if check_mode:
-        return result, own.warnings
+        return result, control_plane.warnings
     config = stored(KUBEADM_CONFIG)
     manifest = {
-        "cluster_id": own.cluster_id,
+        "cluster_id": control_plane.cluster_id,
         "cluster_name": setting(config, b"clusterName") or "kubernetes",
         "kubernetes_version": setting(config, b"kubernetesVersion"),
         "taken_at": datetime.datetime.now(datetime.timezone.utc).strftime(TIME),
@@ -172,25 +175,25 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     with replacing(dest, FOLDER_MODE) as file:
         writer = _writer(file, options["public_key"])
         etcd_bytes, pieces = stream.receive(source, context, timeout)
-        archive.write(writer, manifest, own.files, etcd_bytes, pieces)
+        archive.write(writer, manifest, control_plane.files, etcd_bytes, pieces)
         writer.finish()
         size = file.tell()
         if os.environ.get("SUDO_UID", "").isdigit():
             os.fchown(file.fileno(), int(os.environ["SUDO_UID"]), -1)
-    name = archive.name(str(manifest["cluster_name"]), own.cluster_id, str(manifest["taken_at"]))
+    name = archive.name(str(manifest["cluster_name"]), control_plane.cluster_id, str(manifest["taken_at"]))
     header = {
         **manifest,
         "etcd": {"version": source.version, "revision": source.revision, "bytes": etcd_bytes, "keys": keys},
-        "files": sorted(own.files),
+        "files": sorted(control_plane.files),
         "bytes": size,
-        "prefix": own.server.prefix,
+        "prefix": control_plane.server.prefix,
         "kube_system_uid": uid,
         "sealed_for": recipient,
     }
-    return {**result, "name": name, "manifest": manifest, "header": header, "size_bytes": size}, own.warnings
+    return {**result, "name": name, "manifest": manifest, "header": header, "size_bytes": size}, control_plane.warnings
 
 
 def setting(config: bytes, name: bytes) -> str:
-    """A setting of the ClusterConfiguration, as etcd stores it. Empty if it is not there, or encrypted."""
-    found = re.search(name + rb""": ['"]?([^\s'"\\]+)""", config)
-    return found[1].decode(errors="replace") if found else ""
+    """Return a setting of the ClusterConfiguration as etcd stores it. It is empty if it is missing or encrypted."""
+    match = re.search(name + rb""": ['"]?([^\s'"\\]+)""", config)
+    return match[1].decode(errors="replace") if match else ""

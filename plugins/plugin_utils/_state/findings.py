@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 FAIL, UNKNOWN, WARN, PASS = STATUSES = ("fail", "unknown", "warn", "pass")
-"""The worst one first."""
+"""The statuses are ordered from the worst to the best."""
 
 
 @dataclass(frozen=True)
@@ -24,9 +24,10 @@ class Finding:
 
     @property
     def order(self) -> tuple[int, bool, Problem]:
-        """The worst first, and among these the whole cluster before its hosts."""
+        """Return the key that sorts the worst status first, and then the whole cluster before its hosts."""
         return STATUSES.index(self.status), self.problem.host != CLUSTER, self.problem
 
 
 def each(status: str, problems: Iterable[Problem]) -> Iterator[Finding]:
+    """Give all of these problems the same status."""
     return (Finding(status, problem) for problem in problems)

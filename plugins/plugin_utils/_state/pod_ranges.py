@@ -22,14 +22,15 @@ _ACTIONS = {
 }
 
 
-def stale(network: str, looks: Mapping[str, Observation], nodes: Mapping[str, Any]) -> Iterator[Problem]:
+def stale(network: str, observations: Mapping[str, Observation], nodes: Mapping[str, Any]) -> Iterator[Problem]:
+    """Yield a problem for each node whose bridge has a subnet outside of the pod range of its Node object."""
     if network not in _ACTIONS:
         return
-    for host, look in looks.items():
-        assigned = nodes.get(look.node_name, {}).get("pod_cidr")
-        if not look.has_run or not assigned:
+    for host, observation in observations.items():
+        assigned = nodes.get(observation.node_name, {}).get("pod_cidr")
+        if not observation.has_run or not assigned:
             continue
-        used = [subnet for subnet in look.machine.get("bridge_subnets", ()) if _is_outside(subnet, assigned)]
+        used = [subnet for subnet in observation.machine.get("bridge_subnets", ()) if _is_outside(subnet, assigned)]
         if not used:
             continue
         action = f"No pod starts here, and other nodes do not reach those that run. {_ACTIONS[network]}"
@@ -37,6 +38,6 @@ def stale(network: str, looks: Mapping[str, Observation], nodes: Mapping[str, An
 
 
 def _is_outside(subnet: str, assigned: str) -> bool:
-    """With dual stack, only the range of the first family is known."""
+    """Compare subnets of one family only. With dual stack, only the range of the first family is known."""
     used, pod_range = ipaddress.ip_network(subnet), ipaddress.ip_network(assigned)
     return used.version == pod_range.version and not used.overlaps(pod_range)

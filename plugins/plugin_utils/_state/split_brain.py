@@ -1,9 +1,13 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hosts' records say about earlier restores: which one is unfinished, and which etcd cluster is the live one.
+"""Detect an unfinished restore, and hosts that have the data of different etcd clusters (split brain). Pure.
 
-Pure. A side is the hosts that have the data of one etcd cluster. Each restore creates an etcd cluster with a new ID.
+Each restore creates an etcd cluster with a new ID. Hosts that were off meanwhile return with the former data, and can
+even form a quorum of their own. etcd cannot tell which cluster has replaced the other. So a restore leaves a record on
+its hosts, with the new ID in ``etcd`` and the former ones in ``replaces``. ``restore_record`` lists all fields.
+
+The ID of an etcd cluster is not the ID of the Kubernetes cluster. That one comes from the CA, and outlasts a restore.
 """
 
 from __future__ import annotations
@@ -21,106 +25,168 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption im
 from .._input.advice import extra_variable
 from .observation import EtcdLook, Observation
 
-Looks = Mapping[str, Observation]
+Observations = Mapping[str, Observation]
+"""The hosts that answer, by inventory name."""
+Looks = Observations
 Record = Mapping[str, Any]
 
-# What a host keeps when it leaves its cluster.
-_OF_MACHINE = (
+# A host keeps these fields of its observation when it leaves its cluster.
+_FIELDS_OF_THE_MACHINE = (
     *("node_name", "address", "package_manager", "packages_interrupted", "unavailable", "expired_keys", "machine"),
     *("endpoint_addresses", "endpoint_error", "cri_socket", "programs", "kubelet_unit", "virtual_ip", "back_ends"),
     *("proxy_servers", "preparation", "offline"),
 )
 
 
-def records(looks: Looks) -> dict[str, Record]:
-    """By host. After a reset by hand, a host can still have the record of another cluster."""
-    ids = {pki.cluster_id(look.ca) for look in looks.values() if look.ca}
-    found = {host: look.etcd.restore for host, look in sorted(looks.items()) if look.etcd.restore.get("etcd")}
-    return {host: record for host, record in found.items() if not ids or ids & {*record["clusters"]}}
+def records(observations: Observations) -> dict[str, Record]:
+    """Return by host the record of its last restore of this cluster."""
+    cluster_ids = {pki.cluster_id(observation.ca) for observation in observations.values() if observation.ca}
+    by_host = {}
+    for host, observation in sorted(observations.items()):
+        record = observation.etcd.restore
+        if not record.get("etcd"):
+            continue
+        if cluster_ids and cluster_ids.isdisjoint(record["clusters"]):
+            continue  # after a reset by hand, a host can still have the record of another cluster
+        by_host[host] = record
+    return by_host
 
 
-def unfinished(looks: Looks) -> Record:
-    """The record of a restore that has stopped the cluster, and has not built its first control plane; or empty."""
-    known = records(looks).values()
-    over = {one for record in known for one in record["replaces"]}
-    over |= {record["etcd"] for record in known if record.get("unfinished") is False}
-    return next((record for record in known if record.get("unfinished") and record["etcd"] not in over), {})
+def unfinished(observations: Observations) -> Record:
+    """Return the record of a restore that has stopped the cluster, and has not built its first control plane.
+
+    The result is empty if there is no such restore.
+    """
+    all_records = records(observations).values()
+    # A host that was off can still call a restore unfinished that others have finished, or that a later one replaced.
+    replaced_ids = {etcd_id for record in all_records for etcd_id in record["replaces"]}
+    finished_ids = {record["etcd"] for record in all_records if record.get("unfinished") is False}
+    for record in all_records:
+        if record.get("unfinished") and record["etcd"] not in replaced_ids | finished_ids:
+            return record
+    return {}
 
 
-def stale(looks: Looks) -> set[str]:
-    """The hosts with data that a restore has replaced."""
-    known, found = records(looks), set[str]()
-    made = {record["etcd"]: record for record in known.values()}
-    ids = {host: look.etcd.cluster_id for host, look in looks.items() if look.etcd.cluster_id and not look.api_emptied}
-    for side, hosts in by_value(ids).items():
-        # A host that has finished a restore has got any other data afterwards.
-        earlier = {known[host]["etcd"] for host in hosts if host in known and not known[host].get("unfinished")}
-        others = [record for etcd, record in made.items() if etcd not in {side, *earlier}]
-        if any(side in record["replaces"] or not (earlier or side in made) for record in others):
-            found.update(hosts)
-    return found
-
-
-def with_quorum(looks: Looks) -> list[list[str]]:
-    """The sides that accept writes. A member that has lost its data and runs alone is none."""
-    led = {
-        host: look
-        for host, look in looks.items()
-        if look.etcd.answers and look.etcd.leader and look.members and membership.has_quorum(look.members)
+def stale(observations: Observations) -> set[str]:
+    """Return the hosts whose data of etcd a restore has replaced."""
+    record_by_host = records(observations)
+    etcd_id_by_host = {
+        host: observation.etcd.cluster_id
+        for host, observation in observations.items()
+        if observation.etcd.cluster_id and not observation.api_emptied
     }
-    alone = {host for host, look in led.items() if len(look.members) == 1}
-    shared = {look.etcd.cluster_id for host, look in led.items() if host not in alone}
-    lone = {host for host in alone if led[host].etcd.cluster_id in shared}
-    # With --force-new-cluster, as in a restore of release 1.0, the ID stays the same.
-    empty = {host for host in lone if not (led[host].settings.get("cluster") or led[host].etcd.keys)}
-    keys = {
-        host: (look.etcd.cluster_id, host if host in lone else "")
-        for host, look in led.items()
-        if host not in empty and not look.api_emptied
+    stale_hosts: set[str] = set()
+    for etcd_id, hosts in by_value(etcd_id_by_host).items():
+        if _was_replaced(etcd_id, hosts, record_by_host):
+            stale_hosts.update(hosts)
+    return stale_hosts
+
+
+def _was_replaced(etcd_id: str, hosts: Collection[str], record_by_host: Mapping[str, Record]) -> bool:
+    """Return whether a restore has replaced the etcd cluster whose data these hosts have."""
+    restores = {record["etcd"]: record for record in record_by_host.values()}
+    # A host that has finished a restore has got any other data afterwards. So that restore has not replaced the data.
+    finished_here = {
+        record["etcd"] for host, record in record_by_host.items() if host in hosts and not record.get("unfinished")
     }
-    return [*by_value(keys).values()]
+    other_restores = [
+        record
+        for restored_id, record in restores.items()
+        if restored_id != etcd_id and restored_id not in finished_here
+    ]
+    if not other_restores:
+        return False
+    if any(etcd_id in record["replaces"] for record in other_restores):
+        return True
+    # After a total loss, a restore cannot know the former ID. It has then replaced all data that knows of no restore.
+    knows_of_a_restore = etcd_id in restores or bool(finished_here)
+    return not knows_of_a_restore
 
 
-def confirmation(cluster_id: str, look: Observation) -> str:
-    """It names one etcd cluster. After a restore, the same command therefore does not restore a second time."""
-    return f"{cluster_id}-{hexadecimal(look.etcd.cluster_id)}"
+def with_quorum(observations: Observations) -> list[list[str]]:
+    """Return the hosts of each etcd cluster that accepts writes. More than one list means a split brain.
+
+    A member that has lost its data and runs alone does not count.
+    """
+    writable = {host: observation for host, observation in observations.items() if _accepts_writes(observation)}
+    ids_with_several_members = {
+        observation.etcd.cluster_id for observation in writable.values() if len(observation.members) > 1
+    }
+    cluster_by_host = {}
+    for host, observation in writable.items():
+        if observation.api_emptied:
+            continue
+        etcd_id = observation.etcd.cluster_id
+        # With --force-new-cluster, as in a restore of release 1.0, a member leaves its cluster but keeps the ID.
+        has_split_off = len(observation.members) == 1 and etcd_id in ids_with_several_members
+        if not has_split_off:
+            cluster_by_host[host] = (etcd_id, "")
+        elif _has_kubernetes_objects(observation):
+            cluster_by_host[host] = (etcd_id, host)  # a cluster of its own, despite the ID
+    return list(by_value(cluster_by_host).values())
+
+
+def _accepts_writes(observation: Observation) -> bool:
+    if not observation.etcd.answers or not observation.etcd.leader or not observation.members:
+        return False
+    return membership.has_quorum(observation.members)
+
+
+def _has_kubernetes_objects(observation: Observation) -> bool:
+    return bool(observation.settings.get("cluster") or observation.etcd.keys)
+
+
+def confirmation(cluster_id: str, member: Observation) -> str:
+    """Return the value of ``recover_confirm`` that names both the cluster and the etcd cluster of this member.
+
+    A restore changes the second part. The same command therefore does not restore a second time.
+    """
+    return f"{cluster_id}-{hexadecimal(member.etcd.cluster_id)}"
 
 
 def continuation(record: Record) -> dict[str, str]:
-    """The variables that continue an interrupted restore, without the key of an encrypted snapshot."""
-    found = {"recover_confirm": min(record["clusters"], default=""), "recover_snapshot": record["source"]}
-    return {"recover_apply": "true", **{name: value for name, value in found.items() if value}}
+    """Return the variables that continue an interrupted restore, without the key of an encrypted snapshot."""
+    variables = {"recover_apply": "true"}
+    if cluster_id := min(record["clusters"], default=""):
+        variables["recover_confirm"] = cluster_id
+    if record["source"]:
+        variables["recover_snapshot"] = record["source"]
+    return variables
 
 
-def problems(looks: Looks) -> list[Problem]:
-    """Why only recover.yml may change this cluster."""
-    if record := unfinished(looks):
+def problems(observations: Observations) -> list[Problem]:
+    """Return the reasons why only recover.yml may change this cluster."""
+    if record := unfinished(observations):
         found = f"an interrupted one from {record['source'] or 'the data of a member'}"
         options = " ".join(extra_variable(name, value) for name, value in continuation(record).items())
         action = f"Run the same command of recover.yml again. It continues the restore. Its options included {options}."
         return [Problem(CLUSTER, "restore", found, "a finished one", action, "UnfinishedRestore")]
-    if hosts := stale(looks):
+    if hosts := stale(observations):
         action = "Run recover.yml with -e recover_apply=true. The host then joins the restored cluster."
         found, expected = "data from before a restore", "that of the restored cluster"
         return [Problem(host, "etcd", found, expected, action, "EtcdClusterMismatch") for host in sorted(hosts)]
-    running = with_quorum(looks)
-    cas = {looks[host].ca for side in running for host in side}
-    is_one_cluster = len(cas) == 1 and None not in cas  # other checks name foreign hosts and etcd hosts
-    return [undecided(running, "Run recover.yml, which shows both.")] if len(running) > 1 and is_one_cluster else []
+    quorums = with_quorum(observations)
+    if len(quorums) < 2:
+        return []
+    cas = {observations[host].ca for quorum in quorums for host in quorum}
+    if len(cas) > 1 or None in cas:
+        return []  # other checks name hosts of another cluster, and etcd hosts
+    return [undecided(quorums, "Run recover.yml, which shows both.")]
 
 
-def undecided(running: Collection[list[str]], action: str) -> Problem:
-    found = " and ".join(f"a quorum on {listed(hosts)}" for hosts in running)
+def undecided(quorums: Collection[list[str]], action: str) -> Problem:
+    """Return the problem that no record shows any of these quorums to be the live cluster."""
+    found = " and ".join(f"a quorum on {listed(hosts)}" for hosts in quorums)
     return Problem(
         CLUSTER, "etcd", found, "one cluster that is known to be the live one", action, "EtcdClusterMismatch"
     )
 
 
-def cleared(look: Observation) -> Observation:
-    """The state of a host after the step ``clear``, without the files that it keeps."""
-    is_reused = look.is_member or look.is_reused or bool(look.files)
+def cleared(observation: Observation) -> Observation:
+    """Predict the state of a host after the step ``clear`` of a restore, without the files that it keeps."""
+    is_reused = observation.is_member or observation.is_reused or bool(observation.files)
     return Observation(
-        **{name: getattr(look, name) for name in _OF_MACHINE},
+        **{name: getattr(observation, name) for name in _FIELDS_OF_THE_MACHINE},
         etcd=EtcdLook(restore={"reused": is_reused}),
-        security=replace(look.security, faults={}, files={}, volumes={}, keyring=Keyring(), refused_pods={}),
+        security=replace(observation.security, faults={}, files={}, volumes={}, keyring=Keyring(), refused_pods={}),
     )

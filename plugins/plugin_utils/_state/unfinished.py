@@ -1,14 +1,14 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The work that a run has begun and not finished, with the command that continues it. Pure.
+"""Find the work that a run has begun and not finished, and the command that continues it. Pure.
 
-It follows from the cluster alone. With fewer hosts, less is found.
+It follows from the state of the cluster alone. If fewer hosts answer, less is found.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from . import conflicts, split_brain
 from .observation import Observation
-from .split_brain import Looks
+from .split_brain import Observations
 
 RESTORE, SELF_HOSTED, CA_ROTATION, TAKEOVER = "restore", "self_hosted", "ca_rotation", "takeover"
 UPGRADE, ENDPOINT, KEY_ROTATION, DRAIN = "upgrade", "endpoint", "key_rotation", "drain"
@@ -39,138 +39,179 @@ class Unfinished:
     variables: Mapping[str, Any] = field(default_factory=dict)
 
 
-def unfinished(looks: Looks, endpoint: str = "") -> list[Unfinished]:
-    """All unfinished work, the most urgent first.
+def unfinished(observations: Observations, endpoint: str = "") -> list[Unfinished]:
+    """Return all unfinished work, the most urgent first.
 
     Args:
-        looks: the hosts that answer.
+        observations: the hosts that answer.
         endpoint: that of the inventory, if known. A host that has missed a move looks like the first one of a move.
     """
-    if restore := [*_restore(looks)]:
+    if restore := [*_restore(observations)]:
         return restore  # the hosts show two clusters, or half of one
-    cluster = next(iter(conflicts.showing_cluster(looks).values()), Observation("", ""))
+    cluster = next(iter(conflicts.showing_cluster(observations).values()), Observation("", ""))
     return [
-        *_self_hosted(looks),
-        *_ca_rotation(looks),
-        *_takeover(looks, cluster),
+        *_self_hosted(observations),
+        *_ca_rotation(observations),
+        *_takeover(observations, cluster),
         *network_upgrade(cluster),
-        *_upgrade(looks, cluster),
-        *_endpoint(looks, cluster, endpoint),
-        *_key_rotation(looks),
+        *_upgrade(observations, cluster),
+        *_endpoint(observations, cluster, endpoint),
+        *_key_rotation(observations),
         *_hooks(cluster),
-        *_drain(looks, cluster),
+        *_drain(observations, cluster),
     ]
 
 
-def _work(name: str, subject: str, found: str, code: str, playbook: str, **variables: str) -> Unfinished:
+def _unfinished_work(name: str, subject: str, found: str, code: str, playbook: str, **variables: str) -> Unfinished:
     action = f"Run {playbook}.yml{''.join(f' -e {key}={value}' for key, value in variables.items())}."
     return Unfinished(name, (Problem(CLUSTER, subject, found, "a finished one", action, code),), playbook, variables)
 
 
 def network_upgrade(cluster: Observation) -> list[Unfinished]:
-    """The DaemonSet of the pod network is paused, because not all nodes have passed with its release."""
-    digests = (last.get("digest", "") for last in cluster.releases.get("revisions", {}).values())
+    """Report a DaemonSet of the pod network that is paused, because not all nodes have passed with its release."""
+    digests = (revision.get("digest", "") for revision in cluster.releases.get("revisions", {}).values())
     if cluster.network.get("paused") or any(digest.startswith(agents.PAUSED_DIGEST) for digest in digests):
-        return [_work(NETWORK, "pod network", "an unfinished upgrade", agents.CODE, "upgrade", upgrade_network="true")]
+        return [
+            _unfinished_work(
+                NETWORK, "pod network", "an unfinished upgrade", agents.CODE, "upgrade", upgrade_network="true"
+            )
+        ]
     return []
 
 
-def _restore(looks: Looks) -> Iterator[Unfinished]:
-    if problems := split_brain.problems(looks):
-        record, variables = split_brain.unfinished(looks), {"recover_apply": "true"} if split_brain.stale(looks) else {}
-        yield Unfinished(RESTORE, tuple(problems), "recover", split_brain.continuation(record) if record else variables)
+def _restore(observations: Observations) -> Iterator[Unfinished]:
+    problems = split_brain.problems(observations)
+    if not problems:
+        return
+    if record := split_brain.unfinished(observations):
+        variables = split_brain.continuation(record)
+    elif split_brain.stale(observations):
+        variables = {"recover_apply": "true"}
+    else:
+        variables = {}  # the user has to choose between two quorums first
+    yield Unfinished(RESTORE, tuple(problems), "recover", variables)
 
 
-def _self_hosted(looks: Looks) -> Iterator[Unfinished]:
-    if any(look.self_hosted for look in looks.values()):
+def _self_hosted(observations: Observations) -> Iterator[Unfinished]:
+    if any(observation.self_hosted for observation in observations.values()):
         yield Unfinished(SELF_HOSTED, (self_hosted.problem(),), "self_hosting", {"self_hosting_state": "static_pods"})
 
 
-def _ca_rotation(looks: Looks) -> Iterator[Unfinished]:
-    if problems := conflicts.unfinished_ca(looks):
-        signers = [looks[problem.host] for problem in problems]
+def _ca_rotation(observations: Observations) -> Iterator[Unfinished]:
+    if problems := conflicts.unfinished_ca(observations):
+        signers = [observations[problem.host] for problem in problems]
         # A control plane keeps the new CA apart until it signs with it.
-        new = {look.kubelet.get("next_ca") for look in signers} - {None} or {look.ca for look in signers}
-        former = {ca for look in signers for ca in (look.ca, *look.kubelet.get("other_cas", ()))} - new
-        variables = {"certificates_rotate_ca": pki.cluster_id(former.pop())} if len(former) == 1 else {}
+        next_cas = {signer.kubelet.get("next_ca") for signer in signers} - {None}
+        new_cas = next_cas or {signer.ca for signer in signers}
+        former_cas = _trusted_cas(signers) - new_cas
+        variables = {"certificates_rotate_ca": pki.cluster_id(former_cas.pop())} if len(former_cas) == 1 else {}
         yield Unfinished(CA_ROTATION, tuple(problems), "certificates", variables)
         return
     # The last stage ends on the workers.
-    planes = [look for look in looks.values() if look.control_plane]
-    trusted = {ca for look in planes for ca in (look.ca, *look.kubelet.get("other_cas", ()))}
-    for host, look in sorted(looks.items()):
-        if look.ca in trusted and len(former := {*look.kubelet.get("other_cas", ())} - trusted) == 1:
-            shown = ("replacement of the CA", f"the former CA on {host}", "UnfinishedCA")
-            yield _work(CA_ROTATION, *shown, "certificates", certificates_rotate_ca=pki.cluster_id(former.pop()))
+    trusted = _trusted_cas(observation for observation in observations.values() if observation.control_plane)
+    for host, observation in sorted(observations.items()):
+        former_cas = set(observation.kubelet.get("other_cas", ())) - trusted
+        if observation.ca in trusted and len(former_cas) == 1:
+            subject, found = "replacement of the CA", f"the former CA on {host}"
+            former_id = pki.cluster_id(former_cas.pop())
+            yield _unfinished_work(
+                CA_ROTATION, subject, found, "UnfinishedCA", "certificates", certificates_rotate_ca=former_id
+            )
             return
 
 
-def _takeover(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:
-    units = {host: look.kubelet_unit for host, look in sorted(looks.items()) if look.identity}
+def _trusted_cas(hosts: Iterable[Observation]) -> set[str | None]:
+    return {ca for host in hosts for ca in (host.ca, *host.kubelet.get("other_cas", ()))}
+
+
+def _takeover(observations: Observations, cluster: Observation) -> Iterator[Unfinished]:
+    units = {
+        host: observation.kubelet_unit for host, observation in sorted(observations.items()) if observation.identity
+    }
     confirmation = pki.cluster_id(cluster.ca) if cluster.ca else ""
-    left = [host for host, unit in units.items() if "kubespray" in unit]
-    if left and any(unit.get("reads_flags") for unit in units.values()):
-        found = f"the kubelet of kubespray on {some(left)}"
-        yield _work(TAKEOVER, "takeover", found, "KubeletUnit", "site", take_over_confirm=confirmation)
-    elif cluster.etcd_record.get("files", {}).get("caFile", "").startswith(_KUBESPRAY_ETCD) and (
-        moved := [host for host in units if looks[host].etcd.flags]
-    ):
-        found = f"a pod of etcd on {some(moved)}, and an external etcd in kubeadm-config"
-        yield _work(TAKEOVER, "takeover", found, "EtcdTakeOver", "take_over_etcd", take_over_confirm=confirmation)
+    not_moved = [host for host, unit in units.items() if "kubespray" in unit]
+    if not_moved and any(unit.get("reads_flags") for unit in units.values()):
+        found = f"the kubelet of kubespray on {some(not_moved)}"
+        yield _unfinished_work(TAKEOVER, "takeover", found, "KubeletUnit", "site", take_over_confirm=confirmation)
+        return
+    records_kubespray_etcd = cluster.etcd_record.get("files", {}).get("caFile", "").startswith(_KUBESPRAY_ETCD)
+    with_etcd_pod = [host for host in units if observations[host].etcd.flags]
+    if records_kubespray_etcd and with_etcd_pod:
+        found = f"a pod of etcd on {some(with_etcd_pod)}, and an external etcd in kubeadm-config"
+        yield _unfinished_work(
+            TAKEOVER, "takeover", found, "EtcdTakeOver", "take_over_etcd", take_over_confirm=confirmation
+        )
 
 
-def _upgrade(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:
+def _upgrade(observations: Observations, cluster: Observation) -> Iterator[Unfinished]:
     parts = {**cluster.versions.get("control_planes", {}), "kubeadm-config": cluster.versions.get("recorded")}
-    ahead = [*parts.values(), *(look.etcd.kubernetes for look in looks.values())]
-    target = max(filter(None, map(versions.find, ahead)), default=None)
+    all_versions = [*parts.values(), *(observation.etcd.kubernetes for observation in observations.values())]
+    target = max(filter(None, map(versions.find, all_versions)), default=None)
     # Older kubelets are supported, and usual in a cluster that was taken over. Only upgrades leave such snapshots.
-    if any(look.etcd.snapshots for look in looks.values()):
+    if any(observation.etcd.snapshots for observation in observations.values()):
         parts |= {f"the kubelet of {name}": node["kubelet"] for name, node in cluster.nodes.items() if node["ready"]}
         parts["kube-proxy"] = cluster.versions.get("kube_proxy")
-    if target and (late := [name for name, text in parts.items() if (versions.find(text) or target) < target]):
-        subject, found = f"upgrade to {target}", f"an older version for {some(late)}"
-        yield _work(UPGRADE, subject, found, "VersionSkew", "upgrade", cluster_kubernetes_version=str(target))
+    if not target:
+        return
+    behind = [name for name, text in parts.items() if (versions.find(text) or target) < target]
+    if behind:
+        subject, found = f"upgrade to {target}", f"an older version for {some(behind)}"
+        yield _unfinished_work(
+            UPGRADE, subject, found, "VersionSkew", "upgrade", cluster_kubernetes_version=str(target)
+        )
 
 
-def _endpoint(looks: Looks, cluster: Observation, wanted: str) -> Iterator[Unfinished]:
-    """A move changes all kubeconfigs of one host after the other, and kubeadm-config last."""
+def _endpoint(observations: Observations, cluster: Observation, wanted: str) -> Iterator[Unfinished]:
+    """Report a move of the endpoint, which changes the kubeconfigs host by host, and kubeadm-config last."""
     configuration = cluster.settings.get("cluster")
     if not configuration:
         return
     recorded = published_endpoint.recorded(str(configuration))
-    for host, look in sorted(looks.items()):
-        servers, own = look.endpoint_use.get("servers", {}), look.control_plane.get("server", "")
-        server = servers.get(constants.ADMIN_CONF, own)
+    for host, observation in sorted(observations.items()):
+        servers, own_server = observation.endpoint_use.get("servers", {}), observation.control_plane.get("server", "")
+        server = servers.get(constants.ADMIN_CONF, own_server)
         used = server.removeprefix("https://")
         # Other installers let admin.conf use the host's own API server, as a kubelet may.
-        is_other = own and endpoint_use.targets({constants.KUBELET_CONF: server}, recorded, own)
-        if is_other and not endpoint_use.targets(servers, used, own):
+        differs_from_record = own_server and endpoint_use.targets(
+            {constants.KUBELET_CONF: server}, recorded, own_server
+        )
+        if differs_from_record and not endpoint_use.targets(servers, used, own_server):
             subject, found = "change of the endpoint", f"{used} on {host}, and {recorded or 'none'} in kubeadm-config"
             target = recorded if wanted and wanted == recorded else used
-            yield _work(ENDPOINT, subject, found, "StaleEndpoint", "site", cluster_endpoint_confirm=target)
+            yield _unfinished_work(ENDPOINT, subject, found, "StaleEndpoint", "site", cluster_endpoint_confirm=target)
             return
 
 
-def _key_rotation(looks: Looks) -> Iterator[Unfinished]:
-    rings = [look.security.keyring for look in looks.values()]
-    labels = sorted({label for ring in rings if ring.in_use for label in ring.labels})
-    if len(labels) > 1:
-        shown = (KEY_ROTATION, "change of the encryption key", f"the keys {some(labels)}", "EncryptionIncomplete")
-        lacks_flag = any(ring.configuration == "" for ring in rings)
-        yield _work(*shown, "site") if lacks_flag else _work(*shown, "encryption", encryption_action="rewrite")
+def _key_rotation(observations: Observations) -> Iterator[Unfinished]:
+    keyrings = [observation.security.keyring for observation in observations.values()]
+    labels = sorted({label for keyring in keyrings if keyring.in_use for label in keyring.labels})
+    if len(labels) < 2:
+        return
+    subject, found, code = "change of the encryption key", f"the keys {some(labels)}", "EncryptionIncomplete"
+    if any(keyring.configuration == "" for keyring in keyrings):  # an API server does not read the keys yet
+        yield _unfinished_work(KEY_ROTATION, subject, found, code, "site")
+    else:
+        yield _unfinished_work(KEY_ROTATION, subject, found, code, "encryption", encryption_action="rewrite")
 
 
 def _hooks(cluster: Observation) -> Iterator[Unfinished]:
-    if found := open_hooks(cluster):
-        name, problems = min(found), tuple(open_hook(name, *one) for name, one in found.items())
-        playbook = found[name][0]
-        yield Unfinished(HOOK, problems, playbook, {"remove_node_name": name} if playbook == "remove_node" else {})
+    hooks = open_hooks(cluster)
+    if not hooks:
+        return
+    problems = tuple(open_hook(name, operation, hook) for name, (operation, hook) in hooks.items())
+    first_node = min(hooks)
+    playbook, _hook = hooks[first_node]
+    yield Unfinished(HOOK, problems, playbook, {"remove_node_name": first_node} if playbook == "remove_node" else {})
 
 
 def open_hooks(cluster: Observation) -> dict[str, tuple[str, str]]:
-    """By node, the operation and its next hook."""
-    found = {name: node.get("hook", "").partition(":")[::2] for name, node in sorted(cluster.nodes.items())}
-    return {name: one for name, one in found.items() if one[0] in ("upgrade", "reboot", "remove_node")}
+    """Return by node the operation that has stopped there, and its next hook."""
+    hooks = {}
+    for name, node in sorted(cluster.nodes.items()):
+        operation, _colon, hook = node.get("hook", "").partition(":")
+        if operation in ("upgrade", "reboot", "remove_node"):
+            hooks[name] = (operation, hook)
+    return hooks
 
 
 def open_hook(name: str, operation: str, hook: str) -> Problem:
@@ -187,15 +228,17 @@ def open_hook(name: str, operation: str, hook: str) -> Problem:
     return Problem(f"node {name}", f"hook {hook}", "one that has not succeeded", "none", action, "OpenHook")
 
 
-def _drain(looks: Looks, cluster: Observation) -> Iterator[Unfinished]:
+def _drain(observations: Observations, cluster: Observation) -> Iterator[Unfinished]:
     if names := cordoned(cluster):
         # A removal has got as far as the reset.
-        is_reset = cluster.ca and any(look.node_name in names and not look.ca for look in looks.values())
+        is_reset = cluster.ca and any(
+            observation.node_name in names and not observation.ca for observation in observations.values()
+        )
         yield Unfinished(DRAIN, tuple(map(left_cordoned, names)), "recover" if is_reset else "reboot")
 
 
 def cordoned(cluster: Observation) -> list[str]:
-    """Names of the nodes that a run has cordoned. It was interrupted, or it still works on them."""
+    """Return the names of the nodes that a run has cordoned. It was interrupted, or it still works on them."""
     return sorted(name for name, node in cluster.nodes.items() if node.get("drained"))
 
 
@@ -204,4 +247,6 @@ def left_cordoned(name: str) -> Problem:
         "If no other run is working on this node, uncordon it and remove the run's mark: "
         f"`kubectl uncordon {name}; kubectl annotate node {name} {constants.DRAINED}-`."
     )
-    return Problem(f"node {name}", "scheduling", "cordoned by a run", "schedulable", action, "CordonedNode")
+    return Problem(
+        f"node {name}", "scheduling", "a node cordoned by a run", "a schedulable one", action, "CordonedNode"
+    )

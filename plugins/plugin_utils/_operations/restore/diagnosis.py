@@ -1,7 +1,24 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether recover.yml repairs a cluster or restores it, and which confirmation that needs. Pure."""
+"""Decide whether recover.yml repairs a cluster or restores it, and which confirmation that needs. Pure.
+
+A repair keeps etcd's data, and ``recover.diagnose`` plans it. A restore replaces that data and builds the control plane
+again, and ``plan.make`` plans it. Its source is a snapshot, or the data of one surviving member.
+
+There are four reasons for a restore. None of them is enough without ``recover_confirm``:
+
+==========================================  ====================  ========================================
+Reason                                      Source                Value of ``recover_confirm``
+==========================================  ====================  ========================================
+An earlier restore was interrupted          Snapshot or a member  The cluster's ID
+No control plane or no data is left         Snapshot              The cluster's ID
+etcd has lost its quorum, or was emptied    Snapshot or a member  The cluster's ID
+etcd works, but the user wants to go back   Snapshot              The cluster's ID, a dash, and etcd's ID
+==========================================  ====================  ========================================
+
+Each restore gives etcd a new ID. So the command of a finished restore does not overwrite the cluster a second time.
+"""
 
 from __future__ import annotations
 
@@ -22,17 +39,23 @@ from . import identity, plan, returned
 from .plan import Request, Restore
 from .source import Source
 
-TOTAL_LOSS, RETURNED = "total loss", "missed a restore"
+# Kinds of a ``Case``, besides those in ``recover``.
+TOTAL_LOSS = "total loss"
+RETURNED = "missed a restore"
+
+ON_CONTROLLER = ""
+"""The key in ``Found.sources`` of a snapshot on the controller."""
 Seen = Mapping[str, "Observation | None"]
+"""The observations by host. None is a host that did not answer."""
 Repair = Callable[[Seen, recover.Ask], Recovery]
 
 
 @dataclass(frozen=True)
 class Found:
-    """What the run has read.
+    """What the run has read about the data that it could restore.
 
     Attributes:
-        sources: by host, or by the empty name for the controller.
+        sources: the snapshots or the data of members, by host. The empty name is the controller.
         problems: why a source cannot be read.
         key_names, absent, looked_for_seconds: see ``Request``.
     """
@@ -46,13 +69,13 @@ class Found:
 
 @dataclass
 class Diagnosis:
-    """The result.
+    """What recover.yml does.
 
     Attributes:
-        made: the problems and the errors, and the repair if the run does not restore.
-        restore: also without its confirmation, so that the user can read it first.
-        restores: the user has confirmed it.
-        back: the hosts that have missed a restore.
+        made: the problems of the cluster, the refusals, and the actions of the repair or of the restore.
+        restore: the plan of a restore. It is also there without a confirmation, so that the user can read it first.
+        restores: the user has confirmed that plan. A refusal in ``made`` still stops the run.
+        back: the hosts that were off during an earlier restore, and have returned.
     """
 
     made: Recovery
@@ -61,183 +84,356 @@ class Diagnosis:
     back: returned.Returned = field(default_factory=returned.Returned)
 
 
-def diagnose(wanted: Wanted, seen: Seen, ask: recover.Ask, found: Found, repair: Repair) -> Diagnosis:
-    """``repair`` is ``recover.diagnose`` for this inventory."""
-    looks = {host: look for host, look in seen.items() if look}
-    if _needs_its_files(wanted, looks, found):
-        made = repair(seen, ask)
-        made.refusals += found.problems if ask.snapshot else ()
-        return Diagnosis(made)
-    begun = split_brain.unfinished(looks)
-    back = returned.Returned() if begun else returned.decide(wanted, looks, ask)
-    result = Diagnosis(repair(back.applied(seen), replace(ask, snapshot=False, rebuilds=True)), back=back)
-    made = result.made
-    if back.refusals:
-        result.made = Recovery(ca=made.ca, refusals=back.refusals)
-        return result
-    for host in sorted(back.hosts):
-        remedy = "The run moves its files and its data aside, and it joins again."
-        made.cases.append(Case(RETURNED, host, "it has the state of a cluster that a restore has replaced", remedy))
-        made.actions[:0] = [Action(recover.CLEAR, host, host, host)] if made.actions else []
-    members = recover.member_hosts(wanted)
-    is_lost = not begun and (
-        not any(looks[host].has_run or looks[host].api_answers for host in wanted.control_plane & looks.keys())
-        or not any(looks[host].etcd.data or looks[host].etcd.answers for host in members & looks.keys())
-    )
-    if ask.snapshot:
-        _with_snapshot(result, wanted, looks, ask, found, is_lost=is_lost)
-    elif begun and (begun["source"] or begun["data_host"] not in found.sources):
-        result.made = Recovery(ca=made.ca, refusals=split_brain.problems(looks))
-    elif begun or made.restores or (made.survivors and [one.code for one in made.refusals] == ["Confirmation"]):
-        host = begun.get("data_host") or made.restores or ask.survivor or made.survivors[0].host
-        _restore(result, wanted, looks, ask, found, [host], is_lost=False)
-    elif is_lost and any(look.has_run for look in looks.values()) and looks.keys() >= wanted.control_plane | members:
+@dataclass(frozen=True)
+class _Situation:
+    """The facts from which the decision follows.
+
+    Attributes:
+        observations: by host, for the hosts that answer.
+        options: the user's variables, such as ``recover_confirm``.
+        interrupted: the record of a restore that has not finished; empty without one.
+        returned_hosts: the hosts that have missed an earlier restore.
+        repair: what the run does if it does not restore.
+    """
+
+    wanted: Wanted
+    observations: split_brain.Observations
+    options: recover.Ask
+    available: Found
+    interrupted: split_brain.Record
+    returned_hosts: returned.Returned
+    repair: Recovery
+
+
+def diagnose(wanted: Wanted, all_hosts: Seen, options: recover.Ask, available: Found, plan_repair: Repair) -> Diagnosis:
+    """Choose between a repair, a restore and a refusal. ``plan_repair`` is ``recover.diagnose`` for this inventory."""
+    observations = {host: observation for host, observation in all_hosts.items() if observation}
+    if _cannot_be_rebuilt(wanted, observations, available):
+        # The older way to restore is left: ``recover.diagnose`` replaces etcd's data under the present manifests.
+        recovery = plan_repair(all_hosts, options)
+        if options.snapshot:
+            recovery.refusals += available.problems
+        return Diagnosis(recovery)
+
+    interrupted = split_brain.unfinished(observations)
+    returned_hosts = returned.Returned() if interrupted else returned.decide(wanted, observations, options)
+    # This plan only serves as the repair. If it finds that etcd needs a restore, this module plans that.
+    repair = plan_repair(returned_hosts.applied(all_hosts), replace(options, snapshot=False, rebuilds=True))
+    situation = _Situation(wanted, observations, options, available, interrupted, returned_hosts, repair)
+    if returned_hosts.refusals:
+        return _refuse(situation, returned_hosts.refusals)
+    _add_returned_hosts(repair, returned_hosts.hosts)
+
+    if options.snapshot:
+        return _decide_with_snapshot(situation)
+    return _decide_without_snapshot(situation)
+
+
+def _cannot_be_rebuilt(wanted: Wanted, observations: split_brain.Observations, available: Found) -> bool:
+    """Return whether the control planes need their present files, because the collection cannot make them again."""
+    if wanted.foreign_etcd:
+        return True
+    control_planes = [
+        observation
+        for host, observation in observations.items()
+        if host in wanted.control_plane and observation.has_run
+    ]
+    if not control_planes:
+        return False  # there are no files to keep
+    if split_brain.records(observations):
+        return False  # an earlier restore has rebuilt them
+    if any(_is_from_another_installer(observation) for observation in control_planes):
+        return True
+    key_holders: list[Observation | Source] = [*observations.values(), *available.sources.values()]
+    has_ca_key = any(identity.key_of(holder, pki.CLUSTER_CA) for holder in key_holders)
+    return not has_ca_key
+
+
+def _is_from_another_installer(observation: Observation) -> bool:
+    return observation.preparation is None or "kubespray" in observation.kubelet_unit
+
+
+def _add_returned_hosts(repair: Recovery, hosts: Collection[str]) -> None:
+    """Report the hosts that have missed a restore. If the repair has actions, it clears these hosts first."""
+    evidence = "it has the state of a cluster that a restore has replaced"
+    remedy = "The run moves its files and its data aside, and it joins again."
+    for host in sorted(hosts):
+        repair.cases.append(Case(RETURNED, host, evidence, remedy))
+        if repair.actions:
+            repair.actions.insert(0, Action(recover.CLEAR, host, host, host))
+
+
+def _decide_with_snapshot(situation: _Situation) -> Diagnosis:
+    """Decide for a run with ``recover_snapshot``."""
+    source = _find_snapshot(situation)
+    refusals = _check_hosts_and_source(situation, source)
+    if refusals or source is None:
+        return _refuse(situation, refusals)
+    restore = _plan_restore(situation, source)
+    live_member = _find_live_member(situation)
+    if live_member:
+        return _overwrite_working_cluster(situation, restore, live_member)
+    return _overwrite_broken_cluster(situation, restore, is_total_loss=_is_total_loss(situation))
+
+
+def _decide_without_snapshot(situation: _Situation) -> Diagnosis:
+    """Decide for a run without ``recover_snapshot``. Only the data of a member can be restored then."""
+    interrupted, repair = situation.interrupted, situation.repair
+    if interrupted:
+        needs_its_snapshot = bool(interrupted["source"])
+        if needs_its_snapshot or interrupted["data_host"] not in situation.available.sources:
+            return _refuse(situation, split_brain.problems(situation.observations))
+        return _restore_from_member(situation, interrupted["data_host"] or _choose_survivor(situation))
+    if _has_lost_quorum(repair):
+        return _restore_from_member(situation, _choose_survivor(situation))
+    if _is_total_loss(situation) and _only_a_snapshot_can_help(situation):
         action = "Restore a snapshot: add -e recover_snapshot=FILE -e recover_private_key=FILE. The file can be latest."
-        problem = Problem(
-            CLUSTER, "control planes or etcd hosts", "only empty ones", "the cluster", action, "EtcdDataLost"
-        )
-        result.made = Recovery(ca=made.ca, refusals=[problem])
-    return result
+        subject = "control planes or etcd hosts"
+        return _refuse(situation, [Problem(CLUSTER, subject, "only empty ones", "the cluster", action, "EtcdDataLost")])
+    return Diagnosis(repair, back=situation.returned_hosts)
 
 
-def _needs_its_files(wanted: Wanted, looks: split_brain.Looks, found: Found) -> bool:
-    """Whether the control planes cannot be built again, so that only etcd's data can be replaced under them."""
-    planes = [look for host, look in looks.items() if host in wanted.control_plane and look.has_run]
-    holders: list[Observation | Source] = [*looks.values(), *found.sources.values()]
-    can_sign = any(identity.key_of(holder, pki.CLUSTER_CA) for holder in holders)
-    is_of_another_tool = any(look.preparation is None or "kubespray" in look.kubelet_unit for look in planes)
-    return bool(
-        wanted.foreign_etcd or (planes and not split_brain.records(looks) and (is_of_another_tool or not can_sign))
-    )
+def _has_lost_quorum(repair: Recovery) -> bool:
+    """Return whether the repair would restore etcd from a survivor, or lacks only the confirmation for that."""
+    if repair.restores:
+        return True
+    refusal_codes = [refusal.code for refusal in repair.refusals]
+    return bool(repair.survivors) and refusal_codes == ["Confirmation"]
 
 
-def _with_snapshot(
-    result: Diagnosis, wanted: Wanted, looks: split_brain.Looks, ask: recover.Ask, found: Found, *, is_lost: bool
-) -> None:
-    members = sorted(recover.member_hosts(wanted))
-    places = ["", *([ask.survivor] if ask.survivor else [split_brain.unfinished(looks).get("data_host", ""), *members])]
-    is_emptied = any(look.api_emptied for look in looks.values()) and "EtcdDataLost" in {
-        one.code for one in result.made.refusals
-    }
-    live = [look for look in looks.values() if look.etcd.cluster_id == result.back.record.get("etcd")]
-    _restore(
-        result,
-        wanted,
-        looks,
-        ask,
-        found,
-        places,
-        is_lost=is_lost,
-        live=None if is_lost or is_emptied else next(iter(live), None),
-    )
+def _choose_survivor(situation: _Situation) -> str:
+    repair = situation.repair
+    return repair.restores or situation.options.survivor or repair.survivors[0].host
 
 
-def _restore(
-    result: Diagnosis,
-    wanted: Wanted,
-    looks: split_brain.Looks,
-    ask: recover.Ask,
-    found: Found,
-    places: list[str],
-    *,
-    is_lost: bool,
-    live: Observation | None = None,
-) -> None:
-    """Plan the restore of the first of these sources. ``live`` is a member of the working cluster, if any."""
-    before, begun = result.made, split_brain.unfinished(looks)
-    source = next((found.sources[place] for place in places if place in found.sources), None)
-    if (refusals := _obstacles(wanted, looks, ask, found, source)) or source is None:
-        result.made = Recovery(ca=before.ca, refusals=refusals)
-        return
-    absent = {host: name for host, name in found.absent.items() if name not in ask.forget}
-    request = Request(source, ask.survivor, absent, found.key_names, found.looked_for_seconds)
-    made = result.restore = plan.make(wanted, looks, request)
-    word = split_brain.confirmation(made.cluster_id, live) if live else made.cluster_id
-    named, _dash, etcd = ask.confirm.partition("-")
-    result.restores = named in made.keys.clusters and (not live or etcd == word.partition("-")[2])
-    command = f"-e recover_apply=true -e recover_confirm={word}"
-    if live and not result.restores and not made.keys.refusals:
-        record = live.etcd.restore
-        is_repeated = record.get("source") == source.path or etcd in map(hexadecimal, record.get("replaces", ()))
-        if ask.confirm and is_repeated and record.get("source"):
-            remedy = f"The data is already restored from {record['source']}. The run does not restore a snapshot again."
-        else:
-            remedy = "The run does not restore the snapshot."
-        remedy += f" To go back to it, and to lose all later changes, add {command}."
-        before.cases.append(
-            Case(recover.UNUSED_SNAPSHOT, "etcd", "etcd has a quorum and its data", remedy, repaired=False)
-        )
-        result.restore = None if ask.confirm else made  # the command of a finished restore is repeated
-        return
-    if not live and not begun and source.path and (problem := _still_joining(made, ask)):
-        result.made, result.restore, result.restores = Recovery(ca=made.keys.ca, refusals=[problem]), None, False
-        return
-    lost = [case for case in before.cases if case.kind == recover.QUORUM_LOST]
-    remedy = f"The run restores {source.title}." if result.restores else f"To restore {source.title}, add {command}."
-    kind, evidence = (
-        (recover.INTERRUPTED_RESTORE, "the first control plane is not complete") if begun
-        else (TOTAL_LOSS, "no control plane or no data of etcd is left") if is_lost
-        else (recover.EARLIER_STATE, "recover_confirm asks for the state of the snapshot") if live
-        else (recover.QUORUM_LOST, lost[0].evidence if lost else "no member has both a quorum and the cluster's data")
-    )  # fmt: skip
-    after = result.made = Recovery(ca=made.keys.ca or before.ca, survivors=before.survivors)
-    after.refusals, after.skipped_hosts = [*made.refusals], {*wanted.scope} - looks.keys()
-    if made.keys.refusals:
-        return
-    after.cases = [Case(kind, "etcd", evidence, remedy, result.restores)]
-    if kind == recover.QUORUM_LOST and not result.restores:  # the diagnosis may know how to do without a restore
-        after.cases = before.cases + after.cases * (not lost)
-        after.findings = before.findings
-        after.refusals += [one for one in before.refusals if one.code not in ("Confirmation", "EtcdDataLost")]
-    if not result.restores:
-        action = "Read the plan of the restore, and confirm it. You cannot undo it."
-        expected = f"{word}, the ID of this cluster"
-        after.refusals.append(
-            Problem(CLUSTER, "recover_confirm", ask.confirm or "nothing", expected, action, "Confirmation")
-        )
-        return
-    after.api_host, after.etcd_host, after.warnings = made.first, made.saves or made.data_host, made.warnings
-    after.actions = [
-        *(Action(recover.SNAPSHOT, host, host, host) for host in filter(None, [made.saves])),
-        Action(recover.RESTORE, made.data_host, source.title, made.data_host),
-        *(Action(recover.REJOIN, host, host, host) for host in made.cleared if host != made.data_host),
-        *(Action(recover.DELETE_NODE, name, name, made.first) for name in made.deleted),
-        Action(recover.BUILD, "", "", ""),
-    ]
+def _is_total_loss(situation: _Situation) -> bool:
+    """Return whether the hosts that answer have no control plane left, or no data of etcd."""
+    if situation.interrupted:
+        return False  # that restore has emptied the hosts itself
+    wanted, observations = situation.wanted, situation.observations
+    control_planes = [observations[host] for host in wanted.control_plane & observations.keys()]
+    if not any(observation.has_run or observation.api_answers for observation in control_planes):
+        return True
+    members = [observations[host].etcd for host in recover.member_hosts(wanted) & observations.keys()]
+    return not any(member.data or member.answers for member in members)
 
 
-def _still_joining(made: Restore, ask: recover.Ask) -> Problem | None:
-    """While hosts join, one reboot costs the quorum. The repeated command must not discard what was written since."""
-    own = made.looks[made.data_host]
-    same = [look for look in made.nodes.values() if look.etcd.restore.get("plan", "") == made.record.get("plan")]
-    word = split_brain.confirmation(made.cluster_id, own)
-    if own.etcd.cluster_id != own.etcd.restore.get("etcd") or all(one.has_run for one in same) or ask.confirm == word:
+def _only_a_snapshot_can_help(situation: _Situation) -> bool:
+    """Return whether there has been a cluster, and no host that does not answer could still have its data."""
+    wanted, observations = situation.wanted, situation.observations
+    if not any(observation.has_run for observation in observations.values()):
+        return False
+    return observations.keys() >= wanted.control_plane | recover.member_hosts(wanted)
+
+
+def _find_snapshot(situation: _Situation) -> Source | None:
+    """Return the snapshot on the controller, or else that on the first host that may restore it."""
+    if situation.options.survivor:
+        hosts = [situation.options.survivor]
+    else:
+        hosts = [situation.interrupted.get("data_host", ""), *sorted(recover.member_hosts(situation.wanted))]
+    for place in (ON_CONTROLLER, *hosts):
+        if place in situation.available.sources:
+            return situation.available.sources[place]
+    return None
+
+
+def _find_live_member(situation: _Situation) -> Observation | None:
+    """Return a host of the etcd cluster that has both a quorum and the cluster's data, if there is one."""
+    if situation.interrupted or _is_total_loss(situation):
         return None
-    action = f"Wait a minute, and run the same command again. To restore it once more, set -e recover_confirm={word}."
-    return Problem(CLUSTER, "etcd quorum", "none, with the data of this restore", "a quorum", action, "EtcdQuorum")
+    observations = situation.observations.values()
+    api_is_empty = any(observation.api_emptied for observation in observations)
+    if api_is_empty and any(refusal.code == "EtcdDataLost" for refusal in situation.repair.refusals):
+        return None
+    live_etcd_id = situation.returned_hosts.record.get("etcd")  # None without a quorum
+    return next((observation for observation in observations if observation.etcd.cluster_id == live_etcd_id), None)
 
 
-def _obstacles(
-    wanted: Wanted, looks: split_brain.Looks, ask: recover.Ask, found: Found, source: Source | None
-) -> list[Problem]:
-    members = recover.member_hosts(wanted)
-    for subject, hosts in (("control planes", wanted.control_plane), ("etcd hosts", members)):
-        if not hosts & looks.keys():
-            action = "Start or reinstall one of them, or put new machines into the inventory."
-            silent = f"no answer from {listed(sorted(hosts))}"
-            return [Problem(CLUSTER, subject, silent, "one that answers", action, conflicts.UNREACHABLE)]
-    able = listed(sorted(members & looks.keys()))
-    if ask.survivor and ask.survivor not in members & looks.keys():
-        return [Problem(CLUSTER, "recover_survivor", ask.survivor, f"one of {able}", "Correct it.", "InvalidVariable")]
-    if source or found.problems:
-        return [] if source else [*found.problems]
-    if not ask.snapshot:
-        return [Problem(CLUSTER, "etcd", "no database", "the data of a member", "Restore a snapshot.", "EtcdDataLost")]
-    action = "For an encrypted snapshot on the controller, also set recover_private_key."
-    action = f"Copy it there from {listed(sorted(found.sources))}." if found.sources else action
-    expected = f"a snapshot of etcd, such as those in {constants.SNAPSHOTS}"
-    return [
-        Problem(
-            CLUSTER, "recover_snapshot", f"no such file on {ask.survivor or able}", expected, action, "SnapshotMissing"
+def _restore_from_member(situation: _Situation, host: str) -> Diagnosis:
+    source = situation.available.sources.get(host)
+    refusals = _check_hosts_and_source(situation, source)
+    if refusals or source is None:
+        return _refuse(situation, refusals)
+    return _overwrite_broken_cluster(situation, _plan_restore(situation, source), is_total_loss=False)
+
+
+def _plan_restore(situation: _Situation, source: Source) -> Restore:
+    options, available = situation.options, situation.available
+    absent = {host: node_name for host, node_name in available.absent.items() if node_name not in options.forget}
+    request = Request(source, options.survivor, absent, available.key_names, available.looked_for_seconds)
+    return plan.make(situation.wanted, situation.observations, request)
+
+
+def _overwrite_working_cluster(situation: _Situation, restore: Restore, live_member: Observation) -> Diagnosis:
+    """Go back to a snapshot only if ``recover_confirm`` names both the cluster and its present etcd."""
+    cluster_id, _dash, etcd_id = situation.options.confirm.partition("-")
+    is_confirmed = cluster_id in restore.keys.clusters and etcd_id == hexadecimal(live_member.etcd.cluster_id)
+    if restore.keys.refusals:
+        return Diagnosis(_recovery_for(situation, restore), restore, is_confirmed, situation.returned_hosts)
+    if not is_confirmed:
+        return _leave_snapshot_unused(situation, restore, live_member)
+    return _carry_out(situation, restore, recover.EARLIER_STATE, "recover_confirm asks for the state of the snapshot")
+
+
+def _leave_snapshot_unused(situation: _Situation, restore: Restore, live_member: Observation) -> Diagnosis:
+    """Only repair the working cluster, and tell the user how to go back to the snapshot."""
+    confirm, last_restore = situation.options.confirm, live_member.etcd.restore
+    if _repeats_finished_restore(confirm, restore.source, last_restore):
+        remedy = (
+            f"The data is already restored from {last_restore['source']}. The run does not restore a snapshot again."
         )
+    else:
+        remedy = "The run does not restore the snapshot."
+    confirmation = split_brain.confirmation(restore.cluster_id, live_member)
+    remedy += f" To go back to it, and to lose all later changes, add {_options_to_confirm(confirmation)}."
+    case = Case(recover.UNUSED_SNAPSHOT, "etcd", "etcd has a quorum and its data", remedy, repaired=False)
+    situation.repair.cases.append(case)
+    # With a confirmation that does not fit, this is usually the command of a finished restore. It needs no preview.
+    preview = None if confirm else restore
+    return Diagnosis(situation.repair, preview, back=situation.returned_hosts)
+
+
+def _repeats_finished_restore(confirm: str, source: Source, last_restore: split_brain.Record) -> bool:
+    """Return whether the command names the snapshot of the last restore, or an etcd that this restore has replaced."""
+    if not confirm or not last_restore.get("source"):
+        return False
+    if last_restore["source"] == source.path:
+        return True
+    confirmed_etcd_id = confirm.partition("-")[2]
+    return confirmed_etcd_id in map(hexadecimal, last_restore.get("replaces", ()))
+
+
+def _overwrite_broken_cluster(situation: _Situation, restore: Restore, *, is_total_loss: bool) -> Diagnosis:
+    """Restore a cluster without a working etcd if ``recover_confirm`` begins with an ID that the cluster has had."""
+    confirm = situation.options.confirm
+    if not situation.interrupted and restore.source.path:
+        problem = _check_hosts_still_joining(restore, confirm)
+        if problem:
+            return Diagnosis(Recovery(ca=restore.keys.ca, refusals=[problem]), back=situation.returned_hosts)
+    is_confirmed = confirm.partition("-")[0] in restore.keys.clusters
+    if restore.keys.refusals:
+        return Diagnosis(_recovery_for(situation, restore), restore, is_confirmed, situation.returned_hosts)
+    kind, evidence = _describe_damage(situation, is_total_loss=is_total_loss)
+    if not is_confirmed:
+        return _ask_for_confirmation(situation, restore, kind, evidence)
+    return _carry_out(situation, restore, kind, evidence)
+
+
+def _check_hosts_still_joining(restore: Restore, confirm: str) -> Problem | None:
+    """Refuse to repeat a restore whose hosts are still joining.
+
+    In that phase, one reboot costs the quorum. The repeated command must not discard what was written since.
+    """
+    data_host = restore.observations[restore.data_host]
+    if data_host.etcd.cluster_id != data_host.etcd.restore.get("etcd"):
+        return None  # its data is not from a restore
+    nodes_of_same_plan = [
+        node for node in restore.nodes.values() if node.etcd.restore.get("plan", "") == restore.record.get("plan")
     ]
+    if all(node.has_run for node in nodes_of_same_plan):
+        return None
+    confirmation = split_brain.confirmation(restore.cluster_id, data_host)
+    if confirm == confirmation:
+        return None
+    action = (
+        "Wait a minute, and run the same command again. "
+        f"To restore it once more, set -e recover_confirm={confirmation}."
+    )
+    return Problem(
+        CLUSTER, "etcd quorum", "no quorum among the members of this restore", "a quorum", action, "EtcdQuorum"
+    )
+
+
+def _describe_damage(situation: _Situation, *, is_total_loss: bool) -> tuple[str, str]:
+    """Return the kind of the ``Case`` and its evidence."""
+    if situation.interrupted:
+        return recover.INTERRUPTED_RESTORE, "the first control plane is not complete"
+    if is_total_loss:
+        return TOTAL_LOSS, "no control plane or no data of etcd is left"
+    for case in situation.repair.cases:
+        if case.kind == recover.QUORUM_LOST:
+            return case.kind, case.evidence
+    return recover.QUORUM_LOST, "no member has both a quorum and the cluster's data"
+
+
+def _ask_for_confirmation(situation: _Situation, restore: Restore, kind: str, evidence: str) -> Diagnosis:
+    """Show the plan of the restore, and refuse to change anything."""
+    repair, recovery = situation.repair, _recovery_for(situation, restore)
+    remedy = f"To restore {restore.source.title}, add {_options_to_confirm(restore.cluster_id)}."
+    if kind == recover.QUORUM_LOST:
+        # The diagnosis of the repair may show how to get the quorum back without a restore.
+        recovery.cases += repair.cases
+        recovery.findings = repair.findings
+        recovery.refusals += [
+            refusal for refusal in repair.refusals if refusal.code not in ("Confirmation", "EtcdDataLost")
+        ]
+    if not any(case.kind == kind for case in recovery.cases):
+        recovery.cases.append(Case(kind, "etcd", evidence, remedy, repaired=False))
+    found, expected = situation.options.confirm or "nothing", f"{restore.cluster_id}, the ID of this cluster"
+    action = "Read the plan of the restore, and confirm it. You cannot undo it."
+    recovery.refusals.append(Problem(CLUSTER, "recover_confirm", found, expected, action, "Confirmation"))
+    return Diagnosis(recovery, restore, back=situation.returned_hosts)
+
+
+def _carry_out(situation: _Situation, restore: Restore, kind: str, evidence: str) -> Diagnosis:
+    """Return the actions of a confirmed restore. No other function of this module plans to overwrite the cluster."""
+    recovery = _recovery_for(situation, restore)
+    recovery.cases = [Case(kind, "etcd", evidence, f"The run restores {restore.source.title}.")]
+    recovery.api_host = restore.first
+    recovery.etcd_host = restore.backup_host or restore.data_host
+    recovery.warnings = restore.warnings
+    actions = recovery.actions
+    if restore.backup_host:
+        actions.append(Action(recover.SNAPSHOT, restore.backup_host, restore.backup_host, restore.backup_host))
+    actions.append(Action(recover.RESTORE, restore.data_host, restore.source.title, restore.data_host))
+    actions += [Action(recover.REJOIN, host, host, host) for host in restore.cleared if host != restore.data_host]
+    actions += [Action(recover.DELETE_NODE, name, name, restore.first) for name in restore.deleted]
+    actions.append(Action(recover.BUILD, "", "", ""))
+    return Diagnosis(recovery, restore, restores=True, back=situation.returned_hosts)
+
+
+def _recovery_for(situation: _Situation, restore: Restore) -> Recovery:
+    """Return a plan without actions that takes the place of the repair. It has the refusals of the restore."""
+    return Recovery(
+        ca=restore.keys.ca or situation.repair.ca,
+        survivors=situation.repair.survivors,
+        refusals=list(restore.refusals),
+        skipped_hosts=set(situation.wanted.scope) - situation.observations.keys(),
+    )
+
+
+def _refuse(situation: _Situation, refusals: list[Problem]) -> Diagnosis:
+    return Diagnosis(Recovery(ca=situation.repair.ca, refusals=refusals), back=situation.returned_hosts)
+
+
+def _options_to_confirm(confirmation: str) -> str:
+    return f"-e recover_apply=true -e recover_confirm={confirmation}"
+
+
+def _check_hosts_and_source(situation: _Situation, source: Source | None) -> list[Problem]:
+    """Return why no restore can be planned. Without a source, there is always a reason."""
+    wanted, options, answering = situation.wanted, situation.options, situation.observations.keys()
+    member_hosts = recover.member_hosts(wanted)
+    for subject, hosts in (("control planes", wanted.control_plane), ("etcd hosts", member_hosts)):
+        if not hosts & answering:
+            action = "Start or reinstall one of them, or put new machines into the inventory."
+            found = f"no answer from {listed(sorted(hosts))}"
+            return [Problem(CLUSTER, subject, found, "one that answers", action, conflicts.UNREACHABLE)]
+    candidates = sorted(member_hosts & answering)
+    if options.survivor and options.survivor not in candidates:
+        expected = f"one of {listed(candidates)}"
+        return [Problem(CLUSTER, "recover_survivor", options.survivor, expected, "Correct it.", "InvalidVariable")]
+    if source:
+        return []
+    if situation.available.problems:
+        return list(situation.available.problems)
+    if not options.snapshot:
+        return [Problem(CLUSTER, "etcd", "no database", "the data of a member", "Restore a snapshot.", "EtcdDataLost")]
+    if situation.available.sources:
+        action = f"Copy it there from {listed(sorted(situation.available.sources))}."
+    else:
+        action = "For an encrypted snapshot on the controller, also set recover_private_key."
+    found = f"no such file on {options.survivor or listed(candidates)}"
+    expected = f"a snapshot of etcd, such as those in {constants.SNAPSHOTS}"
+    return [Problem(CLUSTER, "recover_snapshot", found, expected, action, "SnapshotMissing")]

@@ -34,7 +34,7 @@ _LONGEST_KEY_FILE = 1 << 20
 
 
 def chosen(src: str, cluster_id: str) -> str:
-    """The path of a snapshot: ``src``, or the newest one of this cluster if it is a folder.
+    """Return the path of a snapshot: ``src``, or the newest one of this cluster if it is a folder.
 
     Raises:
         Refusal: there is none.
@@ -42,17 +42,17 @@ def chosen(src: str, cluster_id: str) -> str:
     src = os.path.expanduser(src)
     if os.path.isfile(src):
         return src
-    found = archive.stored(src, cluster_id)
-    if not found:
-        wanted = f"a snapshot of cluster {cluster_id}" if cluster_id else "a snapshot"
+    snapshots = archive.stored(src, cluster_id)
+    if not snapshots:
+        expected = f"a snapshot of cluster {cluster_id}" if cluster_id else "a snapshot"
         action = "Correct the path, or take a snapshot."
         shown = "a private key instead of a path" if "PRIVATE KEY" in src or "SECRET-KEY" in src.upper() else src
-        raise Refusal([Problem("controller", shown, "none", wanted, action, "SnapshotMissing")])
-    return found[0]
+        raise Refusal([Problem("controller", shown, "none", expected, action, "SnapshotMissing")])
+    return snapshots[0]
 
 
 def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> tuple[dict[str, Any], bytes]:
-    """The manifest of a snapshot, and the key of the file.
+    """Return the manifest of a snapshot, and the key of the file.
 
     Args:
         src: path of the snapshot.
@@ -65,10 +65,10 @@ def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> t
         Refusal: it is a snapshot of another cluster.
         OSError: a file cannot be read.
     """
-    identity = _identity(private_key)
-    if old := format1.read_header(src):
-        file_key = format1.file_key(src, old, pem_keys.private_key(identity, passphrase))
-        manifest = format1.manifest(old)
+    identity = _read_private_key(private_key)
+    if format1_header := format1.read_header(src):
+        file_key = format1.file_key(src, format1_header, pem_keys.private_key(identity, passphrase))
+        manifest = format1.manifest(format1_header)
     else:
         with open(src, "rb") as file:
             file_key = _file_key(file, identity, passphrase)
@@ -80,12 +80,12 @@ def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> t
 
 
 def passphrase_in(task_vars: Mapping[str, Any], templar: Any) -> str:
-    """That of a private key in PEM, from the variable of the role open_snapshot or from its former name."""
-    given = (task_vars.get(f"{role}_passphrase_secret") for role in ("open_snapshot", "snapshot_open"))
-    return str(next(filter(None, map(templar.template, given)), ""))
+    """Return the passphrase of a private key in PEM, from the role open_snapshot or from its former name."""
+    passphrases = (task_vars.get(f"{role}_passphrase_secret") for role in ("open_snapshot", "snapshot_open"))
+    return str(next(filter(None, map(templar.template, passphrases)), ""))
 
 
-def _identity(private_key: str) -> str:
+def _read_private_key(private_key: str) -> str:
     with open(private_key, "rb") as file:
         content = file.read(_LONGEST_KEY_FILE)
     # Windows PowerShell saves the output of age-keygen as UTF-16.
@@ -101,12 +101,15 @@ def _file_key(file: BinaryIO, identity: str, passphrase: str = "") -> bytes:
 
 def _read(src: str, private_key: str, passphrase: str, files: Files, *, with_data: bool) -> Iterator[bytes]:
     """Fill in the files of a snapshot by their paths, and yield the pieces of etcd's data."""
-    old, key = format1.read_header(src), look(src, private_key, "", passphrase)[1]
+    format1_header, key = format1.read_header(src), look(src, private_key, "", passphrase)[1]
     with open(src, "rb") as file:
-        if not old:
+        if format1_header:
+            entries = format1.entries(file, format1_header, key)
+        else:
             age.read_header(file)
-        for entry, data in format1.entries(file, old, key) if old else archive.entries(age.decrypt(file, key)):
-            if entry.name == archive.ETCD and not (with_data or old):
+            entries = archive.entries(age.decrypt(file, key))
+        for entry, data in entries:
+            if entry.name == archive.ETCD and not (with_data or format1_header):
                 break  # in format 2, it is the last one
             if entry.name == archive.ETCD:
                 yield from database.checked(database.pieces_of(data), src)
@@ -115,12 +118,12 @@ def _read(src: str, private_key: str, passphrase: str, files: Files, *, with_dat
     if sealed := files.pop(f"{pki.ETCD_CA.private}.age", None):
         with contextlib.suppress(age.AgeError):  # it can be for former recipients; the restore then makes a new CA
             inner = io.BytesIO(sealed[1])
-            content = b"".join(age.decrypt(inner, _file_key(inner, _identity(private_key), passphrase)))
+            content = b"".join(age.decrypt(inner, _file_key(inner, _read_private_key(private_key), passphrase)))
             files[str(pki.ETCD_CA.private)] = (0o600, content)
 
 
 def files_of(src: str, private_key: str, passphrase: str) -> Files:
-    """The mode and content of each file in a snapshot. For the errors, see ``look``."""
+    """Return the mode and content of each file in a snapshot. For the errors, see ``look``."""
     files: Files = {}
     for _piece in _read(src, os.path.expanduser(private_key), passphrase, files, with_data=False):
         pass
@@ -132,28 +135,29 @@ def source_of(src: str, private_key: str, passphrase: str) -> Source:
     files: Files = {}
     manifest = look(src, private_key, "", passphrase)[0]
     # /tmp can be in memory.
-    with tempfile.TemporaryFile(
-        dir=os.environ.get("TMPDIR") or ("/var/tmp" if os.access("/var/tmp", os.W_OK) else None)
-    ) as copy:
-        data = _Copy(copy, _read(src, private_key, passphrase, files, with_data=True))
+    folder = os.environ.get("TMPDIR") or ("/var/tmp" if os.access("/var/tmp", os.W_OK) else None)
+    with tempfile.TemporaryFile(dir=folder) as copy:
+        data = _EncryptedCopy(copy, _read(src, private_key, passphrase, files, with_data=True))
         with contents.refusing_damage("controller", src):
-            found = summary.of_data(data)
+            fields = summary.of_data(data)
     texts = {path: content.decode(errors="replace") for path, (_mode, content) in files.items()}
     judged = pki.judge(pki.shared_pairs(), texts, datetime.datetime.now(datetime.timezone.utc))
     damaged = {problem.subject for problem in judged.problems}
-    rings = (keys.parse(texts.get(path, "")) or {} for path in (constants.ENCRYPTION_FILE, keys.RETIRED))
+    keyrings = (keys.parse(texts.get(path, "")) or {} for path in (constants.ENCRYPTION_FILE, keys.RETIRED))
     return Source(
-        **found,
+        **fields,
         path=src,
         taken_at=calendar.timegm(time.strptime(manifest["taken_at"], "%Y%m%dT%H%M%SZ")),
         files=frozenset(files),
         public_keys={path: key for path, key in judged.public_keys.items() if path not in damaged},
-        labels=[label for ring in rings for label in ring],
-        key_names=[name for one in texts.values() if "EncryptionConfig" in one for name in steps.KEY_NAME.findall(one)],
+        labels=[label for keyring in keyrings for label in keyring],
+        key_names=[
+            name for text in texts.values() if "EncryptionConfig" in text for name in steps.KEY_NAME.findall(text)
+        ],
     )
 
 
-class _Copy(contents.View):
+class _EncryptedCopy(contents.View):
     """A database has to be read in any order. This copy allows that, and is encrypted with a key in memory."""
 
     def __init__(self, file: IO[bytes], pieces: Iterable[bytes]) -> None:

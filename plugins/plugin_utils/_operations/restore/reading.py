@@ -18,29 +18,36 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from ..action import registered
 from . import encrypted
-from .diagnosis import Found, Seen
+from .diagnosis import ON_CONTROLLER, Found, Seen
 from .source import Source
 
 
-def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], seen: Seen, passphrase: str) -> Found:
-    """From the options of ``recover_plan``.
+def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], all_hosts: Seen, passphrase: str) -> Found:
+    """Read the sources that the options of ``recover_plan`` name.
 
     Raises:
         AnsibleActionFail: the snapshot on the controller or its key cannot be used.
     """
-    given, hostvars = options["sources"], task_vars["hostvars"]
-    looks, path = registered({**options, "observation": given["observation"]}, task_vars), str(given["snapshot"])
-    sources = {host: Source(**one["summary"], path=path, host=host) for host, one in looks.items() if "summary" in one}
-    if path and given["private_key"]:
-        ids = [pki.cluster_id(look.ca) for look in seen.values() if look and look.ca]
-        cluster_id = next(iter(ids), options["confirm"].partition("-")[0])
-        sources = {"": _on_controller(path, os.path.expanduser(str(given["private_key"])), passphrase, cluster_id)}
-    absent = [*task_vars["groups"].get("cluster_dead", ()), *(host for host, look in seen.items() if not look)]
+    source_options, hostvars = options["sources"], task_vars["hostvars"]
+    results = registered({**options, "observation": source_options["observation"]}, task_vars)
+    path = str(source_options["snapshot"])
+    sources = {
+        host: Source(**result["summary"], path=path, host=host)
+        for host, result in results.items()
+        if "summary" in result
+    }
+    if path and source_options["private_key"]:
+        ids = [pki.cluster_id(observation.ca) for observation in all_hosts.values() if observation and observation.ca]
+        cluster_id = ids[0] if ids else options["confirm"].partition("-")[0]
+        private_key = os.path.expanduser(str(source_options["private_key"]))
+        sources = {ON_CONTROLLER: _on_controller(path, private_key, passphrase, cluster_id)}
+    silent = [host for host, observation in all_hosts.items() if not observation]
+    absent = [*task_vars["groups"].get("cluster_dead", ()), *silent]
     return Found(
         sources,
-        [Problem(host, *one) for host, look in looks.items() for one in look.get("problems", ())],
-        {host: look.get("key_names", ()) for host, look in looks.items()},
-        {host: str(hostvars[host].get("cluster_node_name") or host).lower() for host in absent},
+        problems=[Problem(host, *fields) for host, result in results.items() for fields in result.get("problems", ())],
+        key_names={host: result.get("key_names", ()) for host, result in results.items()},
+        absent={host: str(hostvars[host].get("cluster_node_name") or host).lower() for host in absent},
     )
 
 

@@ -23,158 +23,178 @@ from .plan import Restore
 DECRYPTED = f"{constants.SNAPSHOTS}/recover.db"
 
 
-def lines(made: Restore, now: float) -> list[str]:
-    """The source, the differences, and without errors the steps."""
-    source = made.source
-    place = f"{source.path} on {source.host}" if source.host else source.path
-    moment = f"{time.strftime('%Y-%m-%d %H:%M', time.gmtime(source.taken_at))} UTC, {_age(now - source.taken_at)} ago"
-    found = [
-        f"Restore of {place if source.path else source.title}",
-        f"  {'Taken' if source.path else 'Last written'} on {moment}. All later changes in the cluster are lost.",
-    ]
-    if not made.keys.refusals:
-        found.append(f"  Differences between {source.title} and the restored cluster")
-        found += [f"    {line}" for line in [*_differences(made)] or ["none"]]
-    if not made.refusals:
-        found += ["  Steps", *(f"    {number}. {step}" for number, step in enumerate(steps(made), start=1))]
-    return found
+def lines(restore: Restore, now: float) -> list[str]:
+    """Return the printed plan: the source, the differences, and the steps unless there are errors."""
+    source = restore.source
+    taken_at = time.strftime("%Y-%m-%d %H:%M", time.gmtime(source.taken_at))
+    moment = f"{taken_at} UTC, {_age(now - source.taken_at)} ago"
+    if source.path:
+        place = f"{source.path} on {source.host}" if source.host else source.path
+        event = "Taken"
+    else:
+        place, event = source.title, "Last written"
+    printed = [f"Restore of {place}", f"  {event} on {moment}. All later changes in the cluster are lost."]
+    if not restore.keys.refusals:
+        differences = list(_differences(restore)) or ["none"]
+        printed.append(f"  Differences between {source.title} and the restored cluster")
+        printed += [f"    {line}" for line in differences]
+    if not restore.refusals:
+        printed.append("  Steps")
+        printed += [f"    {number}. {step}" for number, step in enumerate(steps(restore), start=1)]
+    return printed
 
 
 def _age(seconds: float) -> str:
-    units = (("days", 86400), ("hours", 3600), ("minutes", 60))
-    return next(
-        (f"{seconds // size:.0f} {name}" for name, size in units if seconds >= 2 * size), f"{max(seconds, 0):.0f} s"
-    )
+    for unit, unit_seconds in (("days", 86400), ("hours", 3600), ("minutes", 60)):
+        if seconds >= 2 * unit_seconds:
+            return f"{seconds // unit_seconds:.0f} {unit}"
+    return f"{max(seconds, 0):.0f} s"
 
 
-def _differences(made: Restore) -> Iterator[str]:
-    source = made.source
-    yield from made.configuration.differences()
-    if source.cluster_ids - {made.cluster_id}:
-        yield f"CA: {listed(sorted(source.cluster_ids))} → {made.cluster_id}"
-    new = sorted({look.node_name for look in made.nodes.values()} - (source.nodes.keys() - {*made.deleted}))
-    yield from [f"nodes that leave: {listed(made.deleted)}"] if made.deleted else []
-    yield from [f"new nodes: {listed(new)}"] if new else []
-    for _host, look in sorted(made.nodes.items()):
-        if (former := source.nodes.get(look.node_name, {}).get("addresses")) and look.address not in former:
-            yield f"address of {look.node_name}: {former[0]} → {look.address}"
+def _differences(restore: Restore) -> Iterator[str]:
+    source = restore.source
+    yield from restore.configuration.differences()
+    if source.cluster_ids - {restore.cluster_id}:
+        yield f"CA: {listed(sorted(source.cluster_ids))} → {restore.cluster_id}"
+    if restore.deleted:
+        yield f"nodes that leave: {listed(restore.deleted)}"
+    kept_names = source.nodes.keys() - set(restore.deleted)
+    new_names = sorted({node.node_name for node in restore.nodes.values()} - kept_names)
+    if new_names:
+        yield f"new nodes: {listed(new_names)}"
+    for _host, node in sorted(restore.nodes.items()):
+        saved_addresses = source.nodes.get(node.node_name, {}).get("addresses")
+        if saved_addresses and node.address not in saved_addresses:
+            yield f"address of {node.node_name}: {saved_addresses[0]} → {node.address}"
 
 
-def steps(made: Restore) -> list[str]:
-    wanted, looks = made.wanted, made.looks
-    prepared = sorted(host for host, groups in made.built.groups.items() if "plan_prepare" in groups)
-    used = [host for host in made.cleared if looks[host].files]
-    joining = sorted(made.nodes.keys() - made.staying - {made.first})
-    found = {
-        f"prepare {listed(prepared)} for Kubernetes {wanted.version}": prepared,
-        f"restore the data on {made.data_host}, and check that etcd starts with it": "etcd" not in made.record,
-        f"stop the API servers, and save the present state on {made.saves}": made.saves,
-        f"move kubeadm's files and etcd's data aside on {listed(used)}": used,
-        **{
-            f"remove the containers on {listed(hosts)}, because {why}": True
-            for why, hosts in by_value(made.losing).items()
-        },
-        f"start etcd on {listed(sorted(wanted.etcd))}": wanted.etcd,
-        f"build the first control plane on {made.first}": True,
-        f"restart the kubelet on {listed(sorted(made.staying))}; the applications keep running": made.staying,
-        f"join {listed(joining)}": joining,
-        "apply the rest of the inventory, such as labels and charts, and verify the cluster": True,
-        "restart each pod that has got another address from Calico since the snapshot": _keeping_calico_pods(made),
+def steps(restore: Restore) -> list[str]:
+    """Describe the steps of the restore, in their order."""
+    wanted = restore.wanted
+    prepared = sorted(host for host, groups in restore.built.groups.items() if "plan_prepare" in groups)
+    with_files = [host for host in restore.cleared if restore.observations[host].files]
+    joining = sorted(restore.nodes.keys() - restore.staying - {restore.first})
+    texts = []
+    if prepared:
+        texts.append(f"prepare {listed(prepared)} for Kubernetes {wanted.version}")
+    if "etcd" not in restore.record:  # otherwise, the interrupted run has done it
+        texts.append(f"restore the data on {restore.data_host}, and check that etcd starts with it")
+    if restore.backup_host:
+        texts.append(f"stop the API servers, and save the present state on {restore.backup_host}")
+    if with_files:
+        texts.append(f"move kubeadm's files and etcd's data aside on {listed(with_files)}")
+    for reason, hosts in by_value(restore.losing_pods).items():
+        texts.append(f"remove the containers on {listed(hosts)}, because {reason}")
+    if wanted.etcd:
+        texts.append(f"start etcd on {listed(sorted(wanted.etcd))}")
+    texts.append(f"build the first control plane on {restore.first}")
+    if restore.staying:
+        texts.append(f"restart the kubelet on {listed(sorted(restore.staying))}; the applications keep running")
+    if joining:
+        texts.append(f"join {listed(joining)}")
+    texts.append("apply the rest of the inventory, such as labels and charts, and verify the cluster")
+    if _keeping_calico_pods(restore):
+        texts.append("restart each pod that has got another address from Calico since the snapshot")
+    return texts
+
+
+def hosts_with_calico(all_hosts: Mapping[str, Observation | None]) -> frozenset[str]:
+    networks = {
+        host: observation.health.pod_network.name
+        for host, observation in all_hosts.items()
+        if observation and observation.health
     }
-    return [step for step, is_needed in found.items() if is_needed]
-
-
-def hosts_with_calico(seen: Mapping[str, Observation | None]) -> frozenset[str]:
-    networks = {host: look.health.pod_network.name for host, look in seen.items() if look and look.health}
     return frozenset(host for host, name in networks.items() if name == descriptions.CALICO.name)
 
 
-def _keeping_calico_pods(made: Restore) -> set[str]:
-    return (made.nodes.keys() - made.losing.keys()) & hosts_with_calico(made.looks)
+def _keeping_calico_pods(restore: Restore) -> set[str]:
+    return (restore.nodes.keys() - restore.losing_pods.keys()) & hosts_with_calico(restore.observations)
 
 
-def of_host(wanted: Wanted, host: str, look: Observation) -> dict[str, Any]:
-    """The option ``host`` of the module ``cluster_restore``, for a host that keeps nothing."""
-    named = find(wanted.details.applied["cluster_configuration"], "etcd.local.dataDir")
-    data_dir = wanted.etcd_of(host).data_dir if wanted.external_etcd else str(named or constants.ETCD_DATA_DIR)
+def of_host(wanted: Wanted, host: str, observation: Observation) -> dict[str, Any]:
+    """Return the option ``host`` of the module ``cluster_restore``, for a host that keeps nothing."""
+    configured = find(wanted.details.applied["cluster_configuration"], "etcd.local.dataDir")
+    data_dir = wanted.etcd_of(host).data_dir if wanted.external_etcd else str(configured or constants.ETCD_DATA_DIR)
     return {
-        "name": look.node_name,
+        "name": observation.node_name,
         "socket": wanted.cri_sockets.get(host, ""),
         "data_dir": data_dir.rstrip("/") if host in (wanted.etcd or wanted.control_plane) else "",
-        "old_data_dir": look.etcd.folder,
+        "old_data_dir": observation.etcd.folder,
         "serves": host in wanted.control_plane | wanted.etcd,
         "only_etcd": host in wanted.etcd,
-        "other_version": plan.has_other_version(wanted, look),
+        "other_version": plan.has_other_version(wanted, observation),
         "loses_pods": True,
         "keeps": [],
         "is_first": False,
     }
 
 
-def result(made: Restore, now: float, variables: Mapping[str, Any]) -> dict[str, Any]:
-    """The return value ``restore``. The variables are those of the host that restores the data."""
-    wanted, source = made.wanted, made.source
+def result(restore: Restore, now: float, variables: Mapping[str, Any]) -> dict[str, Any]:
+    """Build the return value ``restore``. The variables are those of the host that restores the data."""
+    wanted, source = restore.wanted, restore.source
     hosts = {
-        host: of_host(wanted, host, made.looks[host])
-        | {"loses_pods": host in made.losing, "keeps": made.keys.keeps.get(host, [])}
-        for host in (*made.cleared, *made.staying)
+        host: of_host(wanted, host, restore.observations[host])
+        | {"loses_pods": host in restore.losing_pods, "keeps": restore.keys.keeps.get(host, [])}
+        for host in (*restore.cleared, *restore.staying)
     }
     driver = variables.get("cluster_cgroup_driver") or "systemd"
-    for host in (made.first, made.data_host, made.keys.authority):
-        address, port = made.looks[host].address, wanted.etcd_of(host).peer_port
+    for host in (restore.first, restore.data_host, restore.keys.etcd_ca_host):
+        address, port = restore.observations[host].address, wanted.etcd_of(host).peer_port
         hosts[host] |= {
             "address": address,
             "peer_url": membership.peer_url(address, port) if wanted.external_etcd else membership.peer_url(address),
             "kubelet": {"cgroupDriver": driver, **variables.get("cluster_kubelet_configuration", {})},
-            "is_first": host == made.first,
-            "has_data": host == made.data_host,
-            "receives": made.keys.receives.get(host, []),
+            "is_first": host == restore.first,
+            "has_data": host == restore.data_host,
+            "receives": restore.keys.receives.get(host, []),
         }
-    staying = {made.looks[host].node_name for host in made.staying}
+    staying = {restore.observations[host].node_name for host in restore.staying}
     return {
         "source": source.path,
         "age_seconds": round(now - source.taken_at),
-        "differences": [*_differences(made)],
-        "steps": steps(made),
+        "differences": [*_differences(restore)],
+        "steps": steps(restore),
         "hosts": hosts,
-        "init": made.configuration.for_init(),
+        "init": restore.configuration.for_init(),
         "plan": {
-            "record": made.record,
+            "record": restore.record,
             "snapshot": source.path if source.host else DECRYPTED,
             **{name: getattr(source, name) for name in ("size", "revision", "prefix", "etcd_version")},
             "server": f"https://{wanted.endpoint}",
-            "images": made.configuration.images(variables.get("cluster_etcd_local", {})),
-            "encryption": made.configuration.keys_to_read(),
-            "addons": made.configuration.managed_addons(),
-            "has_other_ca": {*source.authorities} != {made.keys.ca},
-            "deleted_nodes": made.deleted,
+            "images": restore.configuration.images(variables.get("cluster_etcd_local", {})),
+            "encryption": restore.configuration.keys_to_read(),
+            "addons": restore.configuration.managed_addons(),
+            "has_other_ca": {*source.authorities} != {restore.keys.ca},
+            "deleted_nodes": restore.deleted,
             "cloud_nodes": sorted(hosts[host]["name"] for host in hosts.keys() & wanted.details.cloud_hosts),
-            "returning_nodes": sorted(source.nodes.keys() - staying - {*made.deleted}),
+            "returning_nodes": sorted(source.nodes.keys() - staying - {*restore.deleted}),
         },
     }
 
 
-def groups(made: Restore) -> dict[str, list[str]]:
-    """By host, the groups of its plays."""
-    wanted = made.wanted
-    found = {
-        "restore_hosts": {*made.looks},
+def groups(restore: Restore) -> dict[str, list[str]]:
+    """Return by host the groups of its plays."""
+    wanted = restore.wanted
+    hosts_by_group = {
+        "restore_hosts": {*restore.observations},
         "restore_other_version": {
-            one for one in wanted.workers - made.staying if plan.has_other_version(wanted, made.looks[one])
+            worker
+            for worker in wanted.workers - restore.staying
+            if plan.has_other_version(wanted, restore.observations[worker])
         },
-        "restore_receives": {host for host, paths in made.keys.receives.items() if paths},
-        "restore_data": {made.data_host},
-        "restore_first": {made.first},
-        "restore_stops": {*wanted.control_plane} if made.saves else set(),
-        "restore_saves": {made.saves},
-        "restore_cleared": {*made.cleared},
-        "restore_staying": made.staying,
-        "recover_pod_addresses": _keeping_calico_pods(made),
+        "restore_receives": {host for host, paths in restore.keys.receives.items() if paths},
+        "restore_data": {restore.data_host},
+        "restore_first": {restore.first},
+        "restore_stops": {*wanted.control_plane} if restore.backup_host else set(),
+        "restore_saves": {restore.backup_host},
+        "restore_cleared": {*restore.cleared},
+        "restore_staying": restore.staying,
+        "recover_pod_addresses": _keeping_calico_pods(restore),
     }
     return {
         host: [
-            *(name for name, hosts in found.items() if host in hosts),
-            *plan.EARLY.intersection(made.built.groups[host]),
+            *(name for name, hosts in hosts_by_group.items() if host in hosts),
+            *plan.EARLY.intersection(restore.built.groups[host]),
         ]
-        for host in made.looks
+        for host in restore.observations
     }

@@ -17,7 +17,7 @@ from ..._input.wanted import Wanted
 from ..._state import split_brain
 from ..._subjects.control_plane import etcd_hosts
 from .. import recover, upgrade
-from .source import loaded
+from .source import parse_configuration
 
 KEPT = 3
 """How many snapshots of upgrades a host keeps."""
@@ -25,7 +25,7 @@ KEPT = 3
 
 @dataclass(frozen=True)
 class Rollback:
-    """The result.
+    """The snapshot of an upgrade, and the way back to it.
 
     Attributes:
         snapshot: the path of this run's snapshot. Its name has the version, so that a later run finds it.
@@ -42,78 +42,93 @@ class Rollback:
 
 def of(
     wanted: Wanted,
-    looks: split_brain.Looks,
-    made: upgrade.Upgrade,
+    observations: split_brain.Observations,
+    plan: upgrade.Upgrade,
     stamp: str,
     inventories: Sequence[str],
     *,
     encrypted: bool = False,
 ) -> Rollback:
-    """For an upgrade that begins at this time, or that continues."""
-    members = {host: looks[host] for host in recover.member_hosts(wanted) & looks.keys()}
+    """Plan the snapshot of an upgrade that begins at the time ``stamp``, or that continues."""
+    members = {host: observations[host] for host in recover.member_hosts(wanted) & observations.keys()}
     healthy = etcd_hosts.with_quorum(members)
-    cluster_id = pki.cluster_id(made.ca or next((one.ca for one in looks.values() if one.ca), None))
-    configuration = looks[made.api_host].settings.get("cluster", "") if made.api_host else ""
-    present = versions.find(loaded(configuration).get("kubernetesVersion"))
-    hosts = [made.api_host] if made.api_host else []
+    cluster_id = pki.cluster_id(
+        plan.ca or next((observation.ca for observation in observations.values() if observation.ca), None)
+    )
+    configuration = observations[plan.api_host].settings.get("cluster", "") if plan.api_host else ""
+    recorded_version = versions.find(parse_configuration(configuration).get("kubernetesVersion"))
+    hosts = [plan.api_host] if plan.api_host else []
     if wanted.etcd and not encrypted:
         hosts += healthy[:1]
 
     def newest_of_an_earlier_version(paths: Iterable[str]) -> str:
-        found = {path: upgrade_snapshots.version_of(path, cluster_id) for path in paths}
-        return max((path for path, version in found.items() if version and version < wanted.version), default="")
+        version_by_path = {path: upgrade_snapshots.version_of(path, cluster_id) for path in paths}
+        return max(
+            (path for path, version in version_by_path.items() if version and version < wanted.version), default=""
+        )
 
     # With an etcd outside of the inventory, the user restores it. The snapshot for that has to stay, too.
-    holders = members or {host: looks[host] for host in wanted.control_plane & looks.keys()}
-    kubeadms = {look.programs.get("kubeadm", {}).get("version") for look in holders.values()}
-    has_begun = present == wanted.version or kubeadms != {str(present)}
-    restored = newest_of_an_earlier_version(_restorable(looks, holders)) if has_begun else ""
-    is_of_former_upgrade = present != wanted.version and upgrade_snapshots.version_of(restored, cluster_id) != present
-    if restored and is_of_former_upgrade and _server_versions(looks, made.api_host) == {present}:
-        restored = ""  # only kubeadm is ahead, as after a system update
+    holders = members or {host: observations[host] for host in wanted.control_plane & observations.keys()}
+    kubeadm_versions = {observation.programs.get("kubeadm", {}).get("version") for observation in holders.values()}
+    has_begun = recorded_version == wanted.version or kubeadm_versions != {str(recorded_version)}
+    rollback_snapshot = newest_of_an_earlier_version(_restorable(observations, holders)) if has_begun else ""
+    is_of_former_upgrade = (
+        recorded_version != wanted.version
+        and upgrade_snapshots.version_of(rollback_snapshot, cluster_id) != recorded_version
+    )
+    if (
+        rollback_snapshot
+        and is_of_former_upgrade
+        and _server_versions(observations, plan.api_host) == {recorded_version}
+    ):
+        rollback_snapshot = ""  # only kubeadm is ahead, as after a system update
     # A snapshot from the middle of the upgrade gets no version, so that no later run takes it for the one from before.
-    version = None if restored else present or made.current
+    version = None if rollback_snapshot else recorded_version or plan.current
     path = upgrade_snapshots.path_of(cluster_id, stamp, version, encrypted=encrypted)
     obsolete = {}
-    if made.affects_etcd(wanted) and not made.refusals:
-        restored = restored or newest_of_an_earlier_version([path])
-        obsolete = {host: _obsolete(looks[host].etcd.snapshots, cluster_id, restored) for host in hosts}
-    if not restored or not members:
+    if plan.affects_etcd(wanted) and not plan.refusals:
+        rollback_snapshot = rollback_snapshot or newest_of_an_earlier_version([path])
+        obsolete = {host: _obsolete(observations[host].etcd.snapshots, cluster_id, rollback_snapshot) for host in hosts}
+    if not rollback_snapshot or not members:
         return Rollback(path, hosts, obsolete=obsolete)
     confirmation = split_brain.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id
-    return Rollback(path, hosts, _advice(restored, cluster_id, confirmation, inventories), obsolete)
+    return Rollback(path, hosts, _advice(rollback_snapshot, cluster_id, confirmation, inventories), obsolete)
 
 
-def _server_versions(looks: split_brain.Looks, api_host: str) -> set[versions.Version | None]:
-    shown = looks[api_host].versions.get("control_planes", {}) if api_host else {}
-    return {versions.find(text) for text in shown.values()}
+def _server_versions(observations: split_brain.Observations, api_host: str) -> set[versions.Version | None]:
+    by_node = observations[api_host].versions.get("control_planes", {}) if api_host else {}
+    return {versions.find(text) for text in by_node.values()}
 
 
-def _restorable(looks: split_brain.Looks, members: split_brain.Looks) -> Iterable[str]:
-    for host, look in looks.items():
-        for path in look.etcd.snapshots:
+def _restorable(observations: split_brain.Observations, members: split_brain.Observations) -> Iterable[str]:
+    """Yield the snapshots that a restore can read: those on the hosts of members, and encrypted ones anywhere."""
+    for host, observation in observations.items():
+        for path in observation.etcd.snapshots:
             if host in members or path.endswith(upgrade_snapshots.ENCRYPTED):
                 yield path
 
 
 def _obsolete(stored: Sequence[str], cluster_id: str, needed: str) -> list[str]:
-    """Return those that make room for a new snapshot. The one for the rollback stays, however old it is."""
-    own = [path for path in stored if upgrade_snapshots.cluster_id_of(path) == cluster_id]
-    by_value = sorted(own, key=lambda path: (path == needed, upgrade_snapshots.time_of(path)), reverse=True)
-    return sorted(by_value[KEPT - 1 :])
+    """Return the snapshots that make room for a new snapshot. The one for the rollback stays, however old it is."""
+    of_this_cluster = [path for path in stored if upgrade_snapshots.cluster_id_of(path) == cluster_id]
+    most_needed_first = sorted(
+        of_this_cluster, key=lambda path: (path == needed, upgrade_snapshots.time_of(path)), reverse=True
+    )
+    return sorted(most_needed_first[KEPT - 1 :])
 
 
 def _advice(path: str, cluster_id: str, confirmation: str, inventories: Sequence[str]) -> str:
     version = upgrade_snapshots.version_of(path, cluster_id)
-    given = {"cluster_kubernetes_version": version, "recover_snapshot": path}
+    variables = {"cluster_kubernetes_version": version, "recover_snapshot": path}
     if path.endswith(upgrade_snapshots.ENCRYPTED):
-        given["recover_private_key"] = "KEY_FILE"
-    given |= {"recover_apply": "true", "recover_confirm": confirmation}
-    words = [*(f"-i {shlex.quote(one)}" for one in inventories), *(f"-e {name}={one}" for name, one in given.items())]
+        variables["recover_private_key"] = "KEY_FILE"
+    variables |= {"recover_apply": "true", "recover_confirm": confirmation}
+    arguments = [f"-i {shlex.quote(inventory)}" for inventory in inventories]
+    arguments += [f"-e {name}={value}" for name, value in variables.items()]
     advice = (
         f"To roll back to {version}, and to lose all changes since that snapshot, set this version in the inventory"
     )
-    return f"{advice} and run: ansible-playbook kubeadm.ha.recover {' '.join(words)}"
+    return f"{advice} and run: ansible-playbook kubeadm.ha.recover {' '.join(arguments)}"
 
 
 def lines(rollback: Rollback) -> list[str]:

@@ -71,7 +71,7 @@ class Source:
 
     @property
     def configuration(self) -> dict[str, Any]:
-        return loaded(self.cluster)
+        return parse_configuration(self.cluster)
 
     @property
     def version(self) -> versions.Version | None:
@@ -82,6 +82,6 @@ class Source:
         return {pki.cluster_id(ca) for ca in (*self.authorities, self.public_keys.get(pki.CLUSTER_CA.public)) if ca}
 
 
-def loaded(text: str) -> dict[str, Any]:
-    """A configuration. The restore replaces a damaged one."""
+def parse_configuration(text: str) -> dict[str, Any]:
+    """Parse a configuration in YAML. A damaged one counts as empty, because the restore replaces it."""
     return {} if settings.damage(text) else settings.load(text)

@@ -135,7 +135,7 @@ def test_total_loss_without_a_snapshot_asks_for_one(world):
 
 def test_working_cluster_goes_back_only_with_the_id_of_its_etcd(world):
     assert [world.diagnose(word).restores for word in ("", ID, f"{ID}-2")] == [False] * 3
-    assert world.restore(f"{ID}-1").saves == "cp1"
+    assert world.restore(f"{ID}-1").backup_host == "cp1"
 
 
 def test_running_member_that_ansible_cannot_reach_stops_the_restore(world):
@@ -197,7 +197,7 @@ def test_workers_join_again_if_only_the_former_ca_is_left(world):
     world.change("w1", machine=MACHINE)
     world.source.nodes["w1"]["machine_id"] = MACHINE["machine_id"]
     made = world.restore()
-    assert (made.cluster_id, made.losing.keys()) == (ID, {"w1", "w2"})
+    assert (made.cluster_id, made.losing_pods.keys()) == (ID, {"w1", "w2"})
     assert "FormerCA" in {one.code for one in made.warnings}
 
 
@@ -205,7 +205,7 @@ def test_nodes_that_were_added_or_replaced_lose_their_pods_and_removed_ones_leav
     world.source.nodes["gone"] = world.source.nodes.pop("w1")
     world.change("w2", machine=MACHINE | {"bridge_subnets": ["10.244.7.0/24"]})
     made = world.restore(f"{ID}-1")
-    assert (made.losing.keys(), made.deleted, made.staying) == ({"w1", "w2"}, ["gone"], set())
+    assert (made.losing_pods.keys(), made.deleted, made.staying) == ({"w1", "w2"}, ["gone"], set())
 
 
 def test_missing_keys_are_named_before_any_change(world):
