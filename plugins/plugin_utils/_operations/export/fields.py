@@ -16,43 +16,43 @@ from .result import LEFT_OUT, SUPPLY, Export
 
 
 def pruned(document: Mapping[str, Any], empty: tuple[Any, ...] = (None, "", "0s", [], {})) -> dict[str, Any]:
-    """Without the empty values that kubeadm writes for fields that nobody has set."""
-    inner = {name: pruned(one, empty) if isinstance(one, Mapping) else one for name, one in document.items()}
-    return {name: one for name, one in inner.items() if one not in empty or (name, one) == ("resolvConf", "")}
+    """Drop the empty values that kubeadm writes for fields that nobody has set."""
+    cleaned = {name: pruned(value, empty) if isinstance(value, Mapping) else value for name, value in document.items()}
+    return {name: value for name, value in cleaned.items() if value not in empty or (name, value) == ("resolvConf", "")}
 
 
 def is_secret(name: str, value: Any) -> bool:
     if isinstance(value, Mapping):
-        return any(is_secret(key, one) for key, one in value.items())
+        return any(is_secret(key, inner) for key, inner in value.items())
     if isinstance(value, list):
-        return any(is_secret(name, one) for one in value)
+        return any(is_secret(name, inner) for inner in value)
     return isinstance(value, str) and bool(value) and has_secret(f"{name}={value}")
 
 
-def withhold(made: Export, subject: str, hosts: Iterable[str] = ()) -> None:
+def withhold(export: Export, subject: str, hosts: Iterable[str] = ()) -> None:
     text = f"{subject} can have a secret. It stays in the cluster. To manage it, add it from a vault"
-    made.note(SUPPLY, text, hosts)
+    export.note(SUPPLY, text, hosts)
 
 
-def accepted(made: Export, variable: str, document: Mapping[str, Any], hosts: Iterable[str] = ()) -> dict[str, Any]:
-    """The fields that have no secret, and that the plan accepts in this variable."""
+def accepted(export: Export, variable: str, document: Mapping[str, Any], hosts: Iterable[str] = ()) -> dict[str, Any]:
+    """Return the fields that have no secret, and that the plan accepts in this variable. Note the others."""
     kept = {}
     for name, value in document.items():
         if is_secret(name, value):
-            withhold(made, f"{variable}.{name}", hosts)
-        elif is_valid(made, variable, {name: value}, hosts):
+            withhold(export, f"{variable}.{name}", hosts)
+        elif is_valid(export, variable, {name: value}, hosts):
             kept[name] = value
     return kept
 
 
-def is_valid(made: Export, variable: str, document: Mapping[str, Any], hosts: Iterable[str] = ()) -> bool:
-    problems = kubeadm_input.check(variable, document, made.variables)
-    for one in problems:
-        made.note(LEFT_OUT, f"{one.subject}: the plan expects {one.expected}, and not {one.found}", hosts)
+def is_valid(export: Export, variable: str, document: Mapping[str, Any], hosts: Iterable[str] = ()) -> bool:
+    problems = kubeadm_input.check(variable, document, export.variables)
+    for problem in problems:
+        export.note(LEFT_OUT, f"{problem.subject}: the plan expects {problem.expected}, and not {problem.found}", hosts)
     return not problems
 
 
 def most_common(values: Iterable[Any]) -> Any:
-    """The first one among equally common values."""
-    texts = [json.dumps(one, sort_keys=True) for one in values]
+    """Return the most common value, or the first one among equally common values."""
+    texts = [json.dumps(value, sort_keys=True) for value in values]
     return json.loads(max(dict.fromkeys(texts), key=texts.count))

@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_js
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.secrecy import has_secret
 
-from .result import LEFT_OUT, SUPPLY, Export, Found
+from .result import LEFT_OUT, SUPPLY, Export, HostState
 
 PASSWORD = re.compile(r"_pass(word|wd|phrase)?$|_private_key$")
 _NAMES = ("cluster_node_name", "kube_override_hostname")
@@ -56,37 +56,37 @@ class Source:
     variables: Mapping[str, Any] = field(default_factory=dict)
     passwords: Sequence[str] = ()
     groups: Sequence[str] = ()
-    found: Found | None = None
+    found: HostState | None = None
     error: str = ""
 
 
-def place(made: Export, sources: Mapping[str, Source], api: Found) -> None:
+def place(export: Export, sources: Mapping[str, Source], api: HostState) -> None:
     """Put the hosts into groups."""
     nodes, labels, placed = api["nodes"], json.loads(api["labels"]), set[str]()
     for host, source in sorted(sources.items(), key=lambda item: (item[1].found is None, item[0])):
         name = _node_of(host, source, nodes)
         if name in placed:
-            made.note(LEFT_OUT, f"A second host for the node {name}", [host])
+            export.note(LEFT_OUT, f"A second host for the node {name}", [host])
             continue
         groups = _groups(source, nodes.get(name), is_external=api["etcd"].get("topology") == "external")
         if source.found is None:
             kept = "The inventory has them, but not their own settings" if groups else "The inventory lacks them"
-            made.note(SUPPLY, f"Hosts that were not read: {source.error}. {kept}. Export again to get them", [host])
+            export.note(SUPPLY, f"Hosts that were not read: {source.error}. {kept}. Export again to get them", [host])
         elif not groups:
-            made.note(LEFT_OUT, "Hosts that are no nodes, and whose services kubeadm.ha did not set up", [host])
+            export.note(LEFT_OUT, "Hosts that are no nodes, and whose services kubeadm.ha did not set up", [host])
         for group in groups:
-            made.groups.setdefault(group, []).append(host)
+            export.groups.setdefault(group, []).append(host)
         if groups:
-            _connection(made, host, source)
+            _connection(export, host, source)
         if name:
             placed.add(name)
-            _node(made, host, source, name, nodes[name], labels[name])
+            _node(export, host, source, name, nodes[name], labels[name])
     if missing := sorted(nodes.keys() - placed):
-        made.note(SUPPLY, "Nodes without a host in the list. Add their hosts, and export again", missing)
+        export.note(SUPPLY, "Nodes without a host in the list. Add their hosts, and export again", missing)
 
 
 def _node_of(host: str, source: Source, nodes: Mapping[str, Any]) -> str:
-    """The name of its node; empty without one."""
+    """Return the name of the host's node, or the empty text without one."""
     if source.found is not None:
         name = source.found["identity"] or (source.found["hostname"] if source.found["ca"] else "")
         return name if name in nodes else ""
@@ -97,62 +97,69 @@ def _node_of(host: str, source: Source, nodes: Mapping[str, Any]) -> str:
 
 
 def _groups(source: Source, node: Mapping[str, Any] | None, *, is_external: bool) -> list[str]:
-    found = source.found
-    if found is None:
+    state = source.found
+    if state is None:
         # The group etcd of kubespray has members that stay an existing etcd. ``etcd.describe`` takes them out again.
         is_control_plane = node and node["control_plane"]
-        is_etcd, balances = "etcd" in source.groups, "load_balancers" in source.groups
+        is_etcd, is_load_balancer = "etcd" in source.groups, "load_balancers" in source.groups
     else:
-        is_control_plane = node and (found["control_plane"] or node["control_plane"])
-        is_etcd, balances = bool(found["etcd_configuration"] and found["etcd"]["flags"]), bool(found["haproxy"])
+        is_control_plane = node and (state["control_plane"] or node["control_plane"])
+        is_etcd, is_load_balancer = bool(state["etcd_configuration"] and state["etcd"]["flags"]), bool(state["haproxy"])
     groups = {
         "control_plane": is_control_plane,
         "workers": node and not is_control_plane,
         "etcd": is_external and is_etcd and not node,
-        "load_balancers": balances,
+        "load_balancers": is_load_balancer,
     }
     return [name for name, belongs in groups.items() if belongs]
 
 
-def _connection(made: Export, host: str, source: Source) -> None:
-    own = made.hosts.setdefault(host, {})
+def _connection(export: Export, host: str, source: Source) -> None:
+    host_variables = export.hosts.setdefault(host, {})
     withheld = [*source.passwords]
     for name, value in sorted(source.variables.items()):
         if isinstance(value, str) and name not in KEPT and has_secret(value):
             withheld.append(name)
         elif name in KEPT or (name.startswith("ansible_") and (name, value) != ("ansible_host", host)):
-            own[name] = value
+            host_variables[name] = value
     for name in withheld:
-        made.note(SUPPLY, f"Set {name} again, which can have a password", [host])
+        export.note(SUPPLY, f"Set {name} again, which can have a password", [host])
 
 
-def _node(made: Export, host: str, source: Source, name: str, node: Found, labelled: Found) -> None:
-    found = source.found or {"hostname": "", "control_plane": None}
+def _node(export: Export, host: str, source: Source, name: str, node: HostState, node_object: HostState) -> None:
+    state = source.found or {"hostname": "", "control_plane": None}
     # Runs find the etcd member of a control plane by the address that it advertises.
-    server = (found["control_plane"] or {}).get("server")
+    server = (state["control_plane"] or {}).get("server")
     is_advertised = not server or not node["address"] or server.startswith(https_json.url(node["address"], 0)[:-1])
     taints = [
-        {key: one[key] for key in ("key", "value", "effect") if one.get(key)}
-        for one in labelled["spec"]["taints"] or ()
+        {key: taint[key] for key in ("key", "value", "effect") if taint.get(key)}
+        for taint in node_object["spec"]["taints"] or ()
     ]
-    own = [one for one in taints if f"{one['key']}:{one['effect']}" not in node_labels.CONTROL_PLANE_TAINTS]
-    made.set(
+    user_taints = [
+        taint for taint in taints if f"{taint['key']}:{taint['effect']}" not in node_labels.CONTROL_PLANE_TAINTS
+    ]
+    export.set(
         host,
-        cluster_node_name=name if name != found["hostname"] else "",
+        cluster_node_name=name if name != state["hostname"] else "",
         cluster_node_address=node["address"] if is_advertised else "",
-        cluster_control_plane_schedulable=host in made.groups.get("control_plane", ()) and own == taints,
+        cluster_control_plane_schedulable=host in export.groups.get("control_plane", ()) and user_taints == taints,
         cluster_node_labels={
             key: value
-            for key, value in (labelled["metadata"]["labels"] or {}).items()
-            if not node_labels.check(host, {key: value}, ()) and not _is_of_program(key, labelled)
+            for key, value in (node_object["metadata"]["labels"] or {}).items()
+            if not node_labels.check(host, {key: value}, ()) and not _is_of_program(key, node_object)
         },
         cluster_node_taints=[
-            one for one in own if not node_labels.check(host, {}, [one]) and not _is_of_program(one["key"], labelled)
+            taint
+            for taint in user_taints
+            if not node_labels.check(host, {}, [taint]) and not _is_of_program(taint["key"], node_object)
         ],
     )
 
 
-def _is_of_program(key: str, labelled: Found) -> bool:
-    """A run would remove one that an earlier run has set, if the inventory lacked it."""
-    noted = labelled["metadata"]["annotations"].get(node_labels.ANNOTATION, "")
-    return bool(_OF_PROGRAMS.match(key)) and not re.search(rf'"{re.escape(key)}[":]', noted)
+def _is_of_program(key: str, node_object: HostState) -> bool:
+    """Return whether a program, and no run, has set this label or taint.
+
+    A run would remove one that an earlier run has set, if the inventory lacked it.
+    """
+    set_by_runs = node_object["metadata"]["annotations"].get(node_labels.ANNOTATION, "")
+    return bool(_OF_PROGRAMS.match(key)) and not re.search(rf'"{re.escape(key)}[":]', set_by_runs)

@@ -19,7 +19,7 @@ from ..._input.profile_parts import Part
 from ..._subjects.control_plane import settings
 from ..site.kubespray import OF_KUBEADM
 from . import fields
-from .result import LEFT_OUT, Export, Found
+from .result import LEFT_OUT, Export, HostState
 
 _SHARED = "cluster_kubelet_configuration"
 _LOGGING = {
@@ -46,126 +46,138 @@ _USUAL_FLAGS = (
 )
 
 
-def effective(found: Found) -> str:
-    """The configuration that the kubelet of a host reads."""
-    return str(found["kubelet_unit"].get("kubespray", found["kubelet"]).get("configuration", ""))
+def effective(state: HostState) -> str:
+    """Return the configuration that the kubelet of a host reads."""
+    return str(state["kubelet_unit"].get("kubespray", state["kubelet"]).get("configuration", ""))
 
 
 def _fields(text: str) -> dict[str, Any]:
     document = {} if settings.damage(text) else settings.load(text)
-    return fields.pruned({name: one for name, one in document.items() if name not in OF_KUBEADM})
+    return fields.pruned({name: value for name, value in document.items() if name not in OF_KUBEADM})
 
 
 def _is_within(part: Mapping[str, Any], whole: Mapping[str, Any]) -> bool:
     return not settings.changes(whole, part)
 
 
-def describe(made: Export, recorded_text: str, nodes: Mapping[str, Found], added: list[Part]) -> None:
+def describe(export: Export, recorded_text: str, nodes: Mapping[str, HostState], parts: list[Part]) -> None:
     """Set the configuration of all kubelets, and what each node has for itself."""
-    recorded, own = _fields(recorded_text), {host: _fields(effective(found)) for host, found in nodes.items()}
-    for host in [host for host, document in own.items() if not document]:
-        made.note(LEFT_OUT, "A kubelet's configuration that is missing, is damaged, or can have a password", [host])
-        del own[host]
-    shared = dict(recorded)
-    of_kubespray = [document for host, document in own.items() if "kubespray" in nodes[host]["kubelet_unit"]]
-    for name in sorted({name for document in of_kubespray for name in document}):
-        values = [document.get(name) for document in of_kubespray]  # kubespray tells kubeadm almost nothing
-        if None not in values and not any(_is_of_one_host(name, one) for one in values):
-            shared[name] = fields.most_common(values)
-    made.variables["cluster_cgroup_driver"] = fields.most_common(
-        one.get("cgroupDriver", "cgroupfs") for one in own.values() or [{"cgroupDriver": "systemd", **shared}]
+    recorded = _fields(recorded_text)
+    by_host = {}
+    for host, state in nodes.items():
+        if document := _fields(effective(state)):
+            by_host[host] = document
+        else:
+            export.note(
+                LEFT_OUT, "A kubelet's configuration that is missing, is damaged, or can have a password", [host]
+            )
+    # kubespray tells kubeadm almost nothing, so the files on its nodes count.
+    of_kubespray = [document for host, document in by_host.items() if "kubespray" in nodes[host]["kubelet_unit"]]
+    shared = recorded | _common_fields(of_kubespray)
+    documents = list(by_host.values()) or [{"cgroupDriver": "systemd", **shared}]
+    export.variables["cluster_cgroup_driver"] = fields.most_common(
+        document.get("cgroupDriver", "cgroupfs") for document in documents
     )
-    defaults = {
-        **_DEFAULTS,
-        **_of_networks(made),
-        **{name: one for part in added for name, one in part.kubelet.items()},
+    defaults = {**_DEFAULTS, **_network_defaults(export)}
+    for part in parts:
+        defaults.update(part.kubelet)
+    not_default = {
+        name: value
+        for name, value in shared.items()
+        if name not in defaults or value != recorded.get(name) or not _is_within({name: value}, defaults)
     }
-    named = {
-        name: one
-        for name, one in shared.items()
-        if name not in defaults or one != recorded.get(name) or not _is_within({name: one}, defaults)
-    }
-    named = fields.accepted(made, _SHARED, named)
-    for host, document in own.items():
-        found = nodes[host]
+    exported = fields.accepted(export, _SHARED, not_default)
+    for host, document in by_host.items():
+        state = nodes[host]
         differing = {
-            name: one
-            for name, one in document.items()
-            if not _is_within({name: one}, shared) and not _is_set_elsewhere(name, one, shared, found)
+            name: value
+            for name, value in document.items()
+            if not _is_within({name: value}, shared) and not _is_set_elsewhere(name, value, shared, state)
         }
-        kept = _of_node(made, host, {**_patch(found, document), **differing})
-        is_patched = bool(made.hosts[host].get("cluster_patches"))
-        for name in [*named]:
-            after = settings.combined(settings.combined(document, {name: named[name]}), kept)
-            if not _is_within(after, document) and not (is_patched and name in found["kubelet"].get("patched", ())):
-                made.note(LEFT_OUT, f"kubelet {name} is not as in {settings.KUBELET_CONFIG}", [host])
-                del named[name]
-        made.set(host, **{kubeadm_input.OF_NODE: kept})
-    made.variables[_SHARED] = named
+        node_fields = _accepted_for_node(export, host, {**_patch(state, document), **differing})
+        is_patched = bool(export.hosts[host].get("cluster_patches"))
+        # Leave out each shared field with which a run would change this kubelet.
+        for name in list(exported):
+            after = settings.combined(settings.combined(document, {name: exported[name]}), node_fields)
+            if not _is_within(after, document) and not (is_patched and name in state["kubelet"].get("patched", ())):
+                export.note(LEFT_OUT, f"kubelet {name} is not as in {settings.KUBELET_CONFIG}", [host])
+                del exported[name]
+        export.set(host, **{kubeadm_input.OF_NODE: node_fields})
+    export.variables[_SHARED] = exported
+
+
+def _common_fields(documents: list[dict[str, Any]]) -> dict[str, Any]:
+    """Return the fields that all of these configurations have, each with its most common value."""
+    common = {}
+    for name in sorted({name for document in documents for name in document}):
+        values = [document.get(name) for document in documents]
+        if None not in values and not any(_is_of_one_host(name, value) for value in values):
+            common[name] = fields.most_common(values)
+    return common
 
 
 def _is_of_one_host(name: str, value: Any) -> bool:
-    """A new node could not start with such a value of another one."""
+    """Return whether a new node could not start with this value of another node."""
     return name == "providerID" or (name in ("address", "healthzBindAddress") and is_host_address(value))
 
 
-def _of_networks(made: Export) -> dict[str, Any]:
-    first = ipaddress.ip_network(made.variables["cluster_service_subnet"].split(",")[0], strict=False)
-    return {"clusterDomain": made.variables["cluster_dns_domain"], "clusterDNS": [str(first.network_address + 10)]}
+def _network_defaults(export: Export) -> dict[str, Any]:
+    first = ipaddress.ip_network(export.variables["cluster_service_subnet"].split(",")[0], strict=False)
+    return {"clusterDomain": export.variables["cluster_dns_domain"], "clusterDNS": [str(first.network_address + 10)]}
 
 
-def _is_set_elsewhere(name: str, value: Any, shared: Mapping[str, Any], found: Found) -> bool:
+def _is_set_elsewhere(name: str, value: Any, shared: Mapping[str, Any], state: HostState) -> bool:
     is_of_kubeadm = (name, value) == ("resolvConf", "/run/systemd/resolve/resolv.conf") and name not in shared
-    is_patched = name in found["kubelet"].get("patched", ()) and name not in _patch(found, {name: value})
-    return (is_of_kubeadm or is_patched) and "kubespray" not in found["kubelet_unit"]
+    is_patched = name in state["kubelet"].get("patched", ()) and name not in _patch(state, {name: value})
+    return (is_of_kubeadm or is_patched) and "kubespray" not in state["kubelet_unit"]
 
 
-def _patch(found: Found, document: Mapping[str, Any]) -> dict[str, Any]:
-    """What a run has set for this node, as far as the kubelet still has it."""
+def _patch(state: HostState, document: Mapping[str, Any]) -> dict[str, Any]:
+    """Return what a run has set for this node, as far as the kubelet still has it."""
     try:
-        given = json.loads(found["kubelet"].get("patch", "{}"))
+        patch = json.loads(state["kubelet"].get("patch", "{}"))
     except ValueError:
         return {}
-    return {name: one for name, one in given.items() if name in document or _is_within({name: one}, document)}
+    return {name: value for name, value in patch.items() if name in document or _is_within({name: value}, document)}
 
 
-def _of_node(made: Export, host: str, document: dict[str, Any]) -> dict[str, Any]:
-    version = versions.parse(made.variables["cluster_kubernetes_version"])
+def _accepted_for_node(export: Export, host: str, document: dict[str, Any]) -> dict[str, Any]:
+    version = versions.parse(export.variables["cluster_kubernetes_version"])
     if document and version.minor < patches.TARGETS["kubeletconfiguration"]:
-        made.note(LEFT_OUT, f"kubelet {', '.join(document)} of single nodes, which need Kubernetes 1.25", [host])
+        export.note(LEFT_OUT, f"kubelet {', '.join(document)} of single nodes, which need Kubernetes 1.25", [host])
         return {}
-    return fields.accepted(made, kubeadm_input.OF_NODE, document, [host])
+    return fields.accepted(export, kubeadm_input.OF_NODE, document, [host])
 
 
-def for_joins(made: Export, host: str, found: Found) -> None:
+def for_joins(export: Export, host: str, state: HostState) -> None:
     """Set the patches and the kubelet's flags that a host needs if it joins again."""
     kept = {}
-    for name, text in found["patches"].items():
+    for name, text in state["patches"].items():
         if text is None:
-            fields.withhold(made, f"The patch {name}", [host])
-        elif name != patches.OF_NODE and fields.is_valid(made, "cluster_patches", {name: text}, [host]):
+            fields.withhold(export, f"The patch {name}", [host])
+        elif name != patches.OF_NODE and fields.is_valid(export, "cluster_patches", {name: text}, [host]):
             kept[name] = text
     flags = {}
-    for name, value in found["kubelet_flags"].items():
+    for name, value in state["kubelet_flags"].items():
         if name in _USUAL_FLAGS:
             continue
         if fields.is_secret(name, value):
-            fields.withhold(made, f"kubelet --{name}", [host])
+            fields.withhold(export, f"kubelet --{name}", [host])
         elif not value:
-            made.note(LEFT_OUT, f"kubelet --{name}, which has no value after an equals sign", [host])
-        elif fields.is_valid(made, "cluster_join_configuration", _joining({name: value}), [host]):
+            export.note(LEFT_OUT, f"kubelet --{name}, which has no value after an equals sign", [host])
+        elif fields.is_valid(export, "cluster_join_configuration", _join_configuration({name: value}), [host]):
             flags[name] = value
-    made.set(host, cluster_patches=kept, cluster_join_configuration=flags and _joining(flags))
+    export.set(host, cluster_patches=kept, cluster_join_configuration=flags and _join_configuration(flags))
 
 
-def _joining(flags: Mapping[str, str]) -> dict[str, Any]:
+def _join_configuration(flags: Mapping[str, str]) -> dict[str, Any]:
     return {"nodeRegistration": {"kubeletExtraArgs": dict(flags)}}
 
 
-def kube_proxy(made: Export, text: str) -> None:
+def kube_proxy(export: Export, text: str) -> None:
     document = {} if settings.damage(text) else settings.load(text)
     of_kubeadm = ("apiVersion", "kind", "clusterCIDR", "hostnameOverride")
-    named = fields.pruned({name: one for name, one in document.items() if name not in of_kubeadm})
+    set_fields = fields.pruned({name: value for name, value in document.items() if name not in of_kubeadm})
     usual = {
         "bindAddress": "0.0.0.0",
         "bindAddressHardFail": False,
@@ -178,13 +190,13 @@ def kube_proxy(made: Export, text: str) -> None:
         "winkernel": {"enableDSR": False, "forwardHealthCheckVip": False},
     }
     variable = "cluster_kube_proxy_configuration"
-    made.variables[variable] = fields.accepted(made, variable, _without(named, usual))
+    export.variables[variable] = fields.accepted(export, variable, _without(set_fields, usual))
 
 
 def _without(document: Mapping[str, Any], usual: Mapping[str, Any]) -> dict[str, Any]:
-    inner = {
-        name: _without(one, usual.get(name, {})) if isinstance(one, Mapping) else one
-        for name, one in document.items()
-        if name not in usual or one != usual[name]
+    cleaned = {
+        name: _without(value, usual.get(name, {})) if isinstance(value, Mapping) else value
+        for name, value in document.items()
+        if name not in usual or value != usual[name]
     }
-    return {name: one for name, one in inner.items() if one != {}}
+    return {name: value for name, value in cleaned.items() if value != {}}

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
 
-Found = Mapping[str, Any]
+HostState = Mapping[str, Any]
 """The state of a host; see ``reading.look``."""
 
 SUPPLY, LEFT_OUT, UNMANAGED = "supply", "left_out", "unmanaged"

@@ -36,7 +36,11 @@ class _Dumper(yaml.SafeDumper):
 
 def _text(dumper: yaml.SafeDumper, text: str) -> yaml.Node:
     is_unsafe = not isinstance(text, Template) and re.search(r"\{[{%#]|^#jinja2:", text)
-    style = "|" if "\n" in text else '"' if "{" in text else None
+    style = None
+    if "\n" in text:
+        style = "|"
+    elif "{" in text:
+        style = '"'
     return dumper.represent_scalar("!unsafe" if is_unsafe else "tag:yaml.org,2002:str", str(text), style=style)
 
 
@@ -48,27 +52,31 @@ def dump(document: Any) -> str:
     return yaml.dump(document, Dumper=_Dumper, sort_keys=False, explicit_start=True, width=1 << 30)
 
 
-def report(made: Export) -> str:
+def report(export: Export) -> str:
     lines = [
-        made.title,
-        *(f"  {group}: {some(sorted(made.groups[group]))}" for group in GROUPS if group in made.groups),
+        export.title,
+        *(f"  {group}: {some(sorted(export.groups[group]))}" for group in GROUPS if group in export.groups),
     ]
-    for kind, notes in made.lines().items():
-        lines += [_HEADINGS[kind], *(f"  {note}" for note in notes)] if notes else []
+    for kind, notes in export.lines().items():
+        if notes:
+            lines += [_HEADINGS[kind], *(f"  {note}" for note in notes)]
     return "\n".join(lines)
 
 
-def files(made: Export) -> dict[str, str]:
-    """By path below the folder. ``HOSTS`` comes first, because it marks the folder of an interrupted export."""
-    own = dict(made.hosts)
+def files(export: Export) -> dict[str, str]:
+    """Return the contents of the files, by path below the folder.
+
+    ``HOSTS`` comes first, because it marks the folder of an interrupted export.
+    """
+    host_variables = dict(export.hosts)
     children = {
-        group: {"hosts": {host: own.pop(host, {}) for host in sorted(made.groups[group])}}
+        group: {"hosts": {host: host_variables.pop(host, {}) for host in sorted(export.groups[group])}}
         for group in GROUPS
-        if group in made.groups
+        if group in export.groups
     }
     return {
         HOSTS: dump({"all": {"children": children}}),
-        "group_vars/all.yml": dump(made.variables),
-        **{f"{FILES}{path}": content for path, content in made.files.items()},
-        "report.txt": f"{report(made)}\n",
+        "group_vars/all.yml": dump(export.variables),
+        **{f"{FILES}{path}": content for path, content in export.files.items()},
+        "report.txt": f"{report(export)}\n",
     }

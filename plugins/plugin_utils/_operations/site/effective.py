@@ -36,17 +36,20 @@ from . import build
 
 
 def entry(file: File) -> dict[str, Any]:
-    """A file as ``files.Replacement`` takes it."""
-    found = {"path": file.path, "digest": files.digest(file.path, file.content.encode())}
-    return found | (
-        {"mode": files.SECRET_MODE} if file.secret else {"mode": files.PUBLIC_MODE, "content": file.content}
-    )
+    """Describe a file as ``files.Replacement`` takes it. The content of a secret one is left out."""
+    description = {"path": file.path, "digest": files.digest(file.path, file.content.encode())}
+    if file.secret:
+        return {**description, "mode": files.SECRET_MODE}
+    return {**description, "mode": files.PUBLIC_MODE, "content": file.content}
 
 
 def _volume(path: str, kind: str, content: str = "", *, read_only: bool = True) -> dict[str, Any]:
-    """Its name changes with a file's content. So the manifest changes, and a rollback has an old one to restore."""
-    words = re.sub(r"[^a-z0-9]+", "-", posixpath.basename(path).lower())[:30].strip("-")
-    name = f"{constants.OWN_VOLUME}{words}-{files.digest(path, content.encode())}"
+    """Return a volume whose name changes with a file's content.
+
+    So the manifest changes, too, and a rollback has an old one to restore.
+    """
+    label = re.sub(r"[^a-z0-9]+", "-", posixpath.basename(path).lower())[:30].strip("-")
+    name = f"{constants.OWN_VOLUME}{label}-{files.digest(path, content.encode())}"
     return {"name": name, "hostPath": path, "mountPath": path, "readOnly": read_only, "pathType": kind}
 
 
@@ -62,45 +65,49 @@ class Effective:
         return build.nodes_of(self.wanted, self.seen)
 
     @cached_property
-    def planes(self) -> dict[str, Observation]:
-        """The control planes with an API server."""
-        return {host: look for host, look in sorted(self.nodes.items()) if look.control_plane}
+    def control_planes(self) -> dict[str, Observation]:
+        """Return the control planes with an API server."""
+        return {host: observation for host, observation in sorted(self.nodes.items()) if observation.control_plane}
 
     @cached_property
     def source(self) -> Observation:
+        """Return the control plane whose API server shows the cluster, or an empty observation without one."""
         host = build.choose_api_host(self.nodes, self.wanted.control_plane)
         return self.nodes[host] if host else Observation("", "")
 
     @cached_property
     def recorded(self) -> dict[str, Any]:
-        """The ClusterConfiguration in the cluster."""
+        """Return the ClusterConfiguration in the cluster."""
         text = self.source.settings.get("cluster", "")
         return {} if settings.damage(text) else settings.load(text)
 
     @property
-    def given(self) -> Mapping[str, Any]:
+    def configured(self) -> Mapping[str, Any]:
+        """Return the ClusterConfiguration in the inventory."""
         return self.wanted.details.applied["cluster_configuration"]
 
     def present(self, pod: str = API_SERVER) -> set[tuple[str, str]]:
-        """The flags that the cluster's configuration or a manifest has for a pod."""
-        found = {*arguments(find(self.recorded, f"{SECTIONS[pod]}.extraArgs"))}
-        return found.union(*(look.flags_of(pod).items() for look in self.planes.values()))
+        """Return the flags that the cluster's configuration or a manifest has for a pod."""
+        recorded_flags = {*arguments(find(self.recorded, f"{SECTIONS[pod]}.extraArgs"))}
+        return recorded_flags.union(
+            *(observation.flags_of(pod).items() for observation in self.control_planes.values())
+        )
 
     def absent(self, *, only_control_planes: bool = False) -> list[str]:
-        """The cluster's nodes that this run does not change."""
-        here = {look.node_name for host, look in self.nodes.items() if host in self.wanted.scope}
-        others = {name: node for name, node in self.source.nodes.items() if name not in here}
-        return sorted(name for name, node in others.items() if node["control_plane"] or not only_control_planes)
+        """Return the names of the cluster's nodes that this run does not change."""
+        in_run = {observation.node_name for host, observation in self.nodes.items() if host in self.wanted.scope}
+        left_out = {name: node for name, node in self.source.nodes.items() if name not in in_run}
+        return sorted(name for name, node in left_out.items() if node["control_plane"] or not only_control_planes)
 
     @cached_property
     def has_own_encryption(self) -> bool:
-        """Whether the user has configured encryption at rest in another way."""
-        flags = {*self.present(), *arguments(find(self.given, "apiServer.extraArgs"))}
+        """Return whether the user has configured encryption at rest in another way."""
+        flags = {*self.present(), *arguments(find(self.configured, "apiServer.extraArgs"))}
         return any(name == encryption.FLAG and path != constants.ENCRYPTION_FILE for name, path in flags)
 
     @cached_property
     def encrypts(self) -> bool:
-        """Whether API servers read the collection's keys after this run. Once they do, that stays so."""
+        """Return whether API servers read the collection's keys after this run. Once they do, that stays so."""
         if self.has_own_encryption:
             return False
         if (encryption.FLAG, constants.ENCRYPTION_FILE) in self.present():
@@ -109,65 +116,79 @@ class Effective:
 
     @cached_property
     def former(self) -> set[str]:
-        """The parts that an earlier run has turned on, and that the inventory no longer has."""
-        found = {part for look in self.seen.values() if look for part in look.security.parts}
-        return found & VARIABLES.keys() - self.wanted.profile.on.keys()
+        """Return the parts that an earlier run has turned on, and that the inventory no longer has."""
+        on_hosts = {part for observation in self.seen.values() if observation for part in observation.security.parts}
+        return on_hosts & VARIABLES.keys() - self.wanted.profile.on.keys()
 
     @property
     def present_profile(self) -> Profile:
-        """The parts that the hosts have, whatever the inventory turns on or off."""
-        profile, ring = self.wanted.profile, self.source.security.keyring
-        found = {part for look in self.planes.values() for part in look.security.parts} & VARIABLES.keys()
-        on = {part: profile.on.get(part, VARIABLES[part][2]) for part in found}
-        provider = ring.writer.partition(":")[0] if ring.in_use and ring.writer and ring.writer != keys.IDENTITY else ""
-        return replace(profile, on=on | ({ENCRYPTION: provider} if provider else {}))
+        """Return the profile with the parts that the hosts have, whatever the inventory turns on or off."""
+        profile, keyring = self.wanted.profile, self.source.security.keyring
+        on_hosts = {part for observation in self.control_planes.values() for part in observation.security.parts}
+        on = {part: profile.on.get(part, VARIABLES[part][2]) for part in on_hosts & VARIABLES.keys()}
+        encrypts = keyring.in_use and keyring.writer != keys.IDENTITY
+        provider = (keyring.writer or "").partition(":")[0]
+        if encrypts and provider:
+            on[ENCRYPTION] = provider
+        return replace(profile, on=on)
 
     @cached_property
     def parts(self) -> dict[str, Part]:
+        """Return the parts of the profile that are on after this run."""
         profile = self.wanted.profile
         names = [name for name in profile.on if name != ENCRYPTION] + ([ENCRYPTION] if self.encrypts else [])
-        found = {name: profile.part(name) for name in names}
-        if KUBELET_CERTIFICATES in found and self.absent() and KUBELET_CA not in dict(self.present()):
+        parts = {name: profile.part(name) for name in names}
+        if KUBELET_CERTIFICATES in parts and self.absent() and KUBELET_CA not in dict(self.present()):
             # The other kubelets have no such certificate yet.
-            found[KUBELET_CERTIFICATES] = Part({}, kubelet=found[KUBELET_CERTIFICATES].kubelet)
-        return found
+            parts[KUBELET_CERTIFICATES] = Part({}, kubelet=parts[KUBELET_CERTIFICATES].kubelet)
+        return parts
 
     @cached_property
     def additions(self) -> dict[str, Any]:
-        """The option ``additions`` of the module ``kubeadm_init``."""
-        parts, found = self.parts.values(), dict[str, Any]()
+        """Return the option ``additions`` of the module ``kubeadm_init``."""
+        additions = self._control_plane_additions()
+        if etcd_flags := metrics.flags(self.wanted, "etcd", self.recorded, self.control_planes.values()):
+            additions["etcd"] = {"local": {"extraArgs": etcd_flags}}
+        if kube_proxy := metrics.kube_proxy_fields(self.wanted, self.source):
+            additions["kube_proxy"] = kube_proxy
+        if self.wanted.external_endpoint:
+            names = {split_endpoint(self.wanted.external_endpoint)[0]}
+            if self.wanted.virtual_ip:
+                names.add(self.wanted.virtual_ip.address)
+            additions["apiServer"] = {**additions.get("apiServer", {}), "certSANs": sorted(names)}
+        kubelet = {name: value for part in self.parts.values() for name, value in part.kubelet.items()}
+        if kubelet:
+            additions["kubelet"] = kubelet
+        return additions
+
+    def _control_plane_additions(self) -> dict[str, Any]:
+        """Return the added flags and volumes, by section of the ClusterConfiguration."""
+        parts = self.parts.values()
         mounted = [
             (file.pods, _volume(file.path, "File", file.former or file.content))
             for file in self.wanted.profile.all_files()
         ]
-        for path, reads in (folder for part in parts for folder in part.folders.items()):
-            mounted.append(
-                ((API_SERVER,), _volume(path, "Directory" if reads else "DirectoryOrCreate", read_only=reads))
-            )
+        for part in parts:
+            for path, read_only in part.folders.items():
+                kind = "Directory" if read_only else "DirectoryOrCreate"
+                mounted.append(((API_SERVER,), _volume(path, kind, read_only=read_only)))
+        sections = {}
         for pod, section in SECTIONS.items():
-            taken = {one["mountPath"] for one in find(self.given, f"{section}.extraVolumes") or ()}
+            taken = {volume["mountPath"] for volume in find(self.configured, f"{section}.extraVolumes") or ()}
             flags = {name: value for part in parts for name, value in part.flags.get(pod, {}).items()}
-            flags |= metrics.flags(self.wanted, pod, self.recorded, self.planes.values())
+            flags |= metrics.flags(self.wanted, pod, self.recorded, self.control_planes.values())
             volumes = [volume for pods, volume in mounted if pod in pods and volume["mountPath"] not in taken]
-            found |= {section: {"extraArgs": flags, "extraVolumes": volumes}} if flags or volumes else {}
-        if of_etcd := metrics.flags(self.wanted, "etcd", self.recorded, self.planes.values()):
-            found["etcd"] = {"local": {"extraArgs": of_etcd}}
-        if of_kube_proxy := metrics.kube_proxy_fields(self.wanted, self.source):
-            found["kube_proxy"] = of_kube_proxy
-        if self.wanted.external_endpoint:
-            names = {split_endpoint(self.wanted.external_endpoint)[0]}
-            names |= {self.wanted.virtual_ip.address} if self.wanted.virtual_ip else set()
-            found["apiServer"] = {**found.get("apiServer", {}), "certSANs": sorted(names)}
-        kubelet = {name: value for part in parts for name, value in part.kubelet.items()}
-        return found | ({"kubelet": kubelet} if kubelet else {})
+            if flags or volumes:
+                sections[section] = {"extraArgs": flags, "extraVolumes": volumes}
+        return sections
 
     @cached_property
     def applied(self) -> dict[str, Mapping[str, Any]]:
-        """Like ``Inventory.applied``."""
-        given = self.wanted.details.applied
-        kubelet = {**self.additions.get("kubelet", {}), **given["cluster_kubelet_configuration"]}
-        cluster = extended(self.given, self.additions)
-        kube_proxy = {**self.additions.get("kube_proxy", {}), **given["cluster_kube_proxy_configuration"]}
+        """Return ``Inventory.applied`` with the additions."""
+        configured = self.wanted.details.applied
+        kubelet = {**self.additions.get("kubelet", {}), **configured["cluster_kubelet_configuration"]}
+        cluster = extended(self.configured, self.additions)
+        kube_proxy = {**self.additions.get("kube_proxy", {}), **configured["cluster_kube_proxy_configuration"]}
         return {
             "cluster_configuration": cluster,
             "cluster_kubelet_configuration": kubelet,
@@ -176,30 +197,36 @@ class Effective:
 
     @cached_property
     def removed(self) -> settings.Removed:
-        """What the run takes back. With some nodes left out, that is only what it replaces."""
+        """Return what the run takes back. With some nodes left out, that is only what it replaces."""
         cluster, is_complete = self.applied["cluster_configuration"], not self.absent()
-        parts = [self.wanted.profile.part(name) for name in self.former - {ENCRYPTION} if is_complete]
+        turned_off = [self.wanted.profile.part(name) for name in self.former - {ENCRYPTION} if is_complete]
         volumes, flags = {}, {}
         for pod, section in SECTIONS.items():
-            wanted = _mounts(find(cluster, f"{section}.extraVolumes"))
-            own = {path for name, path in wanted.items() if name.startswith(constants.OWN_VOLUME)}
-            found = _mounts(find(self.recorded, f"{section}.extraVolumes"))
-            found |= {
-                n: path for look in self.planes.values() for n, path in look.security.volumes.get(pod, {}).items()
-            }
-            volumes[pod] = {
-                name: path
-                for name, path in found.items()
-                if name not in wanted and (path in own or (is_complete and name.startswith(constants.OWN_VOLUME)))
-            }
-            unmounted = {*volumes[pod].values()} - {*wanted.values()}
+            wanted_mounts = _mounts(find(cluster, f"{section}.extraVolumes"))
+            volumes[pod] = self._removed_volumes(pod, wanted_mounts, is_complete=is_complete)
+            unmounted = {*volumes[pod].values()} - {*wanted_mounts.values()}
             names = {name for name, value in self.present(pod) if files.is_below(value, unmounted)}
-            names |= {name for part in parts for name in part.flags.get(pod, ())}
-            names |= {"anonymous-auth"} if pod == API_SERVER and ANONYMOUS in self.parts else set()
+            names |= {name for part in turned_off for name in part.flags.get(pod, ())}
+            if pod == API_SERVER and ANONYMOUS in self.parts:
+                names.add("anonymous-auth")
             flags[pod] = names - dict(arguments(find(cluster, f"{section}.extraArgs"))).keys()
-        fields = {name for part in parts for name in part.kubelet} - {*self.applied["cluster_kubelet_configuration"]}
-        return settings.Removed(flags, volumes, fields)
+        kubelet_fields = {name for part in turned_off for name in part.kubelet}
+        return settings.Removed(flags, volumes, kubelet_fields - {*self.applied["cluster_kubelet_configuration"]})
+
+    def _removed_volumes(self, pod: str, wanted_mounts: Mapping[str, str], *, is_complete: bool) -> dict[str, str]:
+        """Return by name the paths of the volumes that one of ours replaces, and of ours that are no longer wanted."""
+        our_paths = {path for name, path in wanted_mounts.items() if name.startswith(constants.OWN_VOLUME)}
+        present = _mounts(find(self.recorded, f"{SECTIONS[pod]}.extraVolumes"))
+        for observation in self.control_planes.values():
+            present.update(observation.security.volumes.get(pod, {}))
+        removed = {}
+        for name, path in present.items():
+            if name in wanted_mounts:
+                continue
+            if path in our_paths or (is_complete and name.startswith(constants.OWN_VOLUME)):
+                removed[name] = path
+        return removed
 
 
 def _mounts(volumes: Iterable[Mapping[str, Any]] | None) -> dict[str, str]:
-    return {one["name"]: one["mountPath"] for one in volumes or ()}
+    return {volume["name"]: volume["mountPath"] for volume in volumes or ()}

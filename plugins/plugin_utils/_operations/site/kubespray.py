@@ -29,20 +29,23 @@ _MOVED = (_KUBE_PROXY, "kubelet", constants.KUBELET_CONF)
 
 
 def pending(nodes: Mapping[str, Observation]) -> dict[str, Observation]:
-    """The nodes whose takeover has not finished."""
-    return {host: look for host, look in nodes.items() if "kubespray" in look.kubelet_unit}
+    """Return the nodes whose takeover has not finished."""
+    return {host: observation for host, observation in nodes.items() if "kubespray" in observation.kubelet_unit}
 
 
 def moved(nodes: Mapping[str, Observation]) -> dict[str, Observation]:
-    """Pending nodes as they are after the move."""
+    """Return these pending nodes as they are after the move."""
     return {
-        host: replace(look, kubelet={**look.kubelet, "configuration": _text(look), "restarts": False})
-        for host, look in nodes.items()
+        host: replace(
+            observation,
+            kubelet={**observation.kubelet, "configuration": _kubelet_configuration(observation), "restarts": False},
+        )
+        for host, observation in nodes.items()
     }
 
 
-def _text(look: Observation) -> str:
-    return str(look.kubelet_unit["kubespray"]["configuration"])
+def _kubelet_configuration(observation: Observation) -> str:
+    return str(observation.kubelet_unit["kubespray"]["configuration"])
 
 
 def check(
@@ -50,24 +53,26 @@ def check(
 ) -> list[Problem]:
     """Refuse a takeover of these pending nodes that would lose something, at once or in the next upgrade."""
     problems = []
-    for host, look in nodes.items():
-        extras, method = look.kubelet_unit["kubespray"]["extras"], wanted.installations.get(host)
+    for host, observation in nodes.items():
+        extras, method = observation.kubelet_unit["kubespray"]["extras"], wanted.installations.get(host)
         if extras and (method or installation.Installation()).method != installation.EXISTING:
             action = "Set cluster_install_method to existing, which keeps the unit."
             found, expected = f"{', '.join(extras)} in the unit or its environment", "nothing that a new unit lacks"
             problems.append(Problem(host, "kubelet.service", found, expected, action, "KubeletUnit"))
-        if not source.nodes.get(look.node_name, {}).get("ready") and not look.kubelet_unit["reads_flags"]:
+        if not source.nodes.get(observation.node_name, {}).get("ready") and not observation.kubelet_unit["reads_flags"]:
             action = "Repair it first. The takeover compares the kubelet before and after its change."
-            problems.append(Problem(host, "node", "not Ready", "Ready", action, "NodeNotReady"))
+            problems.append(Problem(host, "node", "a node that is not Ready", "a Ready node", action, "NodeNotReady"))
         if steps[host].changes_address:
             action = "Take the node over with its present address first."
-            expected = str(source.nodes[look.node_name]["address"])
-            problems.append(Problem(host, "cluster_node_address", look.address, expected, action, "FixedSetting"))
-        if not _text(look) or settings.damage(_text(look)):
+            expected = str(source.nodes[observation.node_name]["address"])
+            problems.append(
+                Problem(host, "cluster_node_address", observation.address, expected, action, "FixedSetting")
+            )
+        if not _kubelet_configuration(observation) or settings.damage(_kubelet_configuration(observation)):
             action = "Correct it, and remove staticPodURLHeader until the node is taken over."
-            found = settings.damage(_text(look)) or "staticPodURLHeader"
+            found = settings.damage(_kubelet_configuration(observation)) or "staticPodURLHeader"
             problems.append(Problem(host, constants.KUBESPRAY_KUBELET, found, "settings", action, "KubeletUnit"))
-        elif lost := _lost(wanted, host, look, source):
+        elif lost := _fields_an_upgrade_drops(wanted, host, observation, source):
             action = "An upgrade would drop them. Run export.yml while this host answers, and use that inventory."
             expected = "all of them in the inventory"
             found = f"{some(lost)} only in {constants.KUBESPRAY_KUBELET}"
@@ -75,66 +80,81 @@ def check(
     return problems
 
 
-def _lost(wanted: Wanted, host: str, look: Observation, source: Observation) -> list[str]:
-    """Fields whose values neither kubelet-config nor the inventory has. The plan shows other values as changes."""
-    named = settings.combined(
+def _fields_an_upgrade_drops(wanted: Wanted, host: str, observation: Observation, source: Observation) -> list[str]:
+    """Return the fields whose values neither kubelet-config nor the inventory has. The plan shows others as changes."""
+    configured = settings.combined(
         wanted.details.applied["cluster_kubelet_configuration"], wanted.details.kubelets.get(host, {})
     )
-    present, recorded = settings.combined(settings.load(_text(look)), named), source.settings.get("kubelet", "")
-    later = settings.combined({} if settings.damage(recorded) else settings.load(recorded), named)
-    return [one.setting for one in settings.kubelet_changes(later, present, sorted(present.keys() - {*OF_KUBEADM}))]
+    present, recorded = (
+        settings.combined(settings.load(_kubelet_configuration(observation)), configured),
+        source.settings.get("kubelet", ""),
+    )
+    later = settings.combined({} if settings.damage(recorded) else settings.load(recorded), configured)
+    return [
+        change.setting for change in settings.kubelet_changes(later, present, sorted(present.keys() - {*OF_KUBEADM}))
+    ]
 
 
-def confirming(wanted: Wanted, seen: Mapping[str, Observation | None], confirmation: str) -> Wanted:
-    """The confirmation of the takeover is also that of the move to our proxies.
+def confirming(wanted: Wanted, all_hosts: Mapping[str, Observation | None], confirmation: str) -> Wanted:
+    """Let the confirmation of the takeover also confirm the move to our proxies.
 
     While a kubelet is pending, the plan shows the move without one, because the first play then asks for it.
     """
-    looks = {host: look for host, look in seen.items() if look}
-    is_given = any(look.ca and pki.cluster_id(look.ca) == confirmation for look in looks.values())
-    if wanted.local_proxy and (is_given or pending(looks).keys() & wanted.scope):
+    observations = {host: observation for host, observation in all_hosts.items() if observation}
+    is_confirmed = any(
+        observation.ca and pki.cluster_id(observation.ca) == confirmation for observation in observations.values()
+    )
+    if wanted.local_proxy and (is_confirmed or pending(observations).keys() & wanted.scope):
         endpoint = wanted.details.confirmed_endpoint or wanted.endpoint
         return replace(wanted, details=replace(wanted.details, confirmed_endpoint=endpoint))
     return wanted
 
 
 def loopback_port(server: str) -> int | None:
-    """The port of a URL on the loopback address."""
+    """Return the port of a URL on the loopback address, and None for any other URL."""
     name, _colon, port = urlsplit(server).netloc.rpartition(":")
     address = find_address(name.strip("[]"))
     return int(port) if port.isdigit() and (name == "localhost" or (address and address.is_loopback)) else None
 
 
 def _clients(wanted: Wanted, source: Observation, port: int, *, moves: bool) -> list[str]:
-    """The workloads that need kubespray's proxy at this port after the run."""
+    """Return the workloads that need kubespray's proxy at this port after the run."""
     if loopback_port(f"https://{wanted.endpoint}") == port:
         return []
-    found = [name for name, ports in source.endpoint_use.get("loopback_clients", {}).items() if port in ports]
-    is_used = loopback_port(source.servers.get("kube-system/kube-proxy", "")) == port and not moves
-    return sorted(found) + [_KUBE_PROXY] * is_used
+    clients = sorted(name for name, ports in source.endpoint_use.get("loopback_clients", {}).items() if port in ports)
+    if loopback_port(source.servers.get("kube-system/kube-proxy", "")) == port and not moves:
+        clients.append(_KUBE_PROXY)
+    return clients
 
 
 def _advice(wanted: Wanted, users: Collection[str]) -> str:
     move = f"Run site.yml on all nodes with -e cluster_endpoint_confirm={wanted.endpoint}."
-    others = f"Give them the endpoint {wanted.endpoint}, restart them, and run site.yml again. See docs/kubespray.md."
-    return move if {*users} & {*_MOVED} else others
+    reconfigure = (
+        f"Give them the endpoint {wanted.endpoint}, restart them, and run site.yml again. See docs/kubespray.md."
+    )
+    return move if {*users} & {*_MOVED} else reconfigure
 
 
 def proxies(
     wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, *, moves: bool
 ) -> tuple[list[str], list[Problem]]:
-    """The nodes that no longer need kubespray's proxy at the end of the run, and warnings for those that keep it."""
+    """Return the nodes that no longer need kubespray's proxy after the run, and warnings for those that keep it."""
+    if "loopback_clients" not in source.endpoint_use:
+        return [], []  # the users of the proxies are unknown
     users = {}
-    for host, look in sorted(nodes.items()) if "loopback_clients" in source.endpoint_use else ():
-        proxy = look.endpoint_use.get("kubespray_proxy")
+    for host, observation in sorted(nodes.items()):
+        proxy = observation.endpoint_use.get("kubespray_proxy")
         if proxy and loopback_port(f"https://{wanted.endpoint}") != proxy["port"]:
-            own = {*proxy["users"]} - {*(_MOVED if moves else ())}
-            users[host] = (*dict.fromkeys([*_clients(wanted, source, proxy["port"], moves=moves), *sorted(own)]),)
+            users_on_node = {*proxy["users"]} - {*(_MOVED if moves else ())}
+            workloads = _clients(wanted, source, proxy["port"], moves=moves)
+            users[host] = tuple(dict.fromkeys([*workloads, *sorted(users_on_node)]))
     warnings = []
-    for found, hosts in by_value({host: names for host, names in users.items() if names}).items():
-        action = f"It stays, with its old list of control planes. {_advice(wanted, found)}"
+    for remaining_users, hosts in by_value({host: names for host, names in users.items() if names}).items():
+        action = f"It stays, with its old list of control planes. {_advice(wanted, remaining_users)}"
         subject = f"proxy of kubespray on {some(hosts)}"
-        warnings.append(Problem(CLUSTER, subject, f"{some(found)} among its users", "none", action, "StaleEndpoint"))
+        warnings.append(
+            Problem(CLUSTER, subject, f"{some(remaining_users)} among its users", "none", action, "StaleEndpoint")
+        )
     return [host for host, names in users.items() if not names], warnings
 
 
@@ -142,9 +162,9 @@ def check_joins(
     wanted: Wanted, nodes: Mapping[str, Observation], source: Observation, joining: Collection[str], *, moves: bool
 ) -> list[Problem]:
     """Refuse new nodes while workloads need kubespray's proxy, which no run installs."""
-    found = (look.endpoint_use.get("kubespray_proxy") for look in nodes.values())
+    kubespray_proxies = (observation.endpoint_use.get("kubespray_proxy") for observation in nodes.values())
     problems = []
-    for port in sorted({constants.API_PORT, *(proxy["port"] for proxy in found if proxy)}):
+    for port in sorted({constants.API_PORT, *(proxy["port"] for proxy in kubespray_proxies if proxy)}):
         hosts = sorted(host for host in joining if port != constants.API_PORT or host not in wanted.control_plane)
         if hosts and (users := _clients(wanted, source, port, moves=moves)):
             action = f"Only kubespray's nodes have a proxy there, and {some(hosts)} would not. {_advice(wanted, users)}"
@@ -154,12 +174,12 @@ def check_joins(
 
 
 def has_its_folder(source: Observation) -> bool:
-    """Whether kubeadm-config names kubespray's folder of certificates, which new nodes then need."""
+    """Return whether kubeadm-config names kubespray's folder of certificates, which new nodes then need."""
     return f"\ncertificatesDir: {constants.KUBESPRAY_CERTIFICATES}\n" in source.settings.get("cluster", "")
 
 
 def lines(hosts: Sequence[str], unused: Sequence[str], cluster_id: str) -> list[str]:
-    """The lines of the printed plan, for the pending nodes and for those with an unused proxy."""
+    """Return the lines of the printed plan for the pending nodes, and for those with an unused proxy."""
     last = [f"At its end, the run stops kubespray's proxy on {some(unused)}"] if unused else []
     if not hosts:
         return last
@@ -171,8 +191,8 @@ def lines(hosts: Sequence[str], unused: Sequence[str], cluster_id: str) -> list[
     ]
 
 
-def result(look: Observation) -> dict[str, str]:
-    """What the tasks of a pending node need."""
-    if "kubespray" not in look.kubelet_unit:
+def result(observation: Observation) -> dict[str, str]:
+    """Return what the tasks of a pending node need."""
+    if "kubespray" not in observation.kubelet_unit:
         return {}
-    return {"kubelet_folder": posixpath.dirname(look.programs.get("kubelet", {}).get("path", ""))}
+    return {"kubelet_folder": posixpath.dirname(observation.programs.get("kubelet", {}).get("path", ""))}

@@ -17,7 +17,10 @@ from . import build, checks
 
 
 def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
-    """Also return the ConfigMap with the record ``during`` and ``after`` the changes, unless it stays as it is."""
+    """Decide which settings the run takes back.
+
+    Also return the ConfigMap with the record ``during`` and ``after`` the changes, unless it stays as it is.
+    """
     details, cluster = run.wanted.details, run.source.settings
     if details.recovers or run.is_between_versions or not run.plan.api_host:
         return ownership.Decision(), {}  # the next site.yml does it
@@ -25,7 +28,7 @@ def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
     if run.doing(phases.RESUME) and not record:
         cluster = {}  # the interrupted kubeadm init has stored the settings of this inventory
     nodes = build.joined(run.plan, run.nodes)
-    made = ownership.decide(
+    decision = ownership.decide(
         details.applied,
         run.effective.applied,
         cluster,
@@ -35,25 +38,28 @@ def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
     )
     joining = {*build.joining(run.plan), *run.doing(phases.INITIALISE, phases.RESUME)}
     written = str(record.get("patches", "")).split()
-    made.patches = former_patches.decide(details.patches, nodes, joining, written, details.removed_settings)
+    decision.patches = former_patches.decide(details.patches, nodes, joining, written, details.removed_settings)
     written = str(record.get("kubelet flags", "")).split()
-    made.kubelet_flags = former_kubelet_flags.decide(
+    decision.kubelet_flags = former_kubelet_flags.decide(
         details.kubelet_flags, nodes, joining, written, details.removed_settings
     )
 
-    digests = {"patches": made.patches.record, "kubelet flags": made.kubelet_flags.record}
-    of_joins = {kind: " ".join(found) for kind, found in digests.items() if found}
-    records: dict[str, Document] = {"during": {**made.during, **of_joins}, "after": {**made.after, **of_joins}}
+    digests = {"patches": decision.patches.record, "kubelet flags": decision.kubelet_flags.record}
+    digest_fields = {kind: " ".join(kind_digests) for kind, kind_digests in digests.items() if kind_digests}
+    records: dict[str, Document] = {
+        "during": {**decision.during, **digest_fields},
+        "after": {**decision.after, **digest_fields},
+    }
     if records["during"] == records["after"] == record:
-        return made, {}
-    return made, {moment: described(constants.SETTINGS_RECORD, content) for moment, content in records.items()}
+        return decision, {}
+    return decision, {moment: described(constants.SETTINGS_RECORD, content) for moment, content in records.items()}
 
 
 def lines(plan: build.Plan, unwanted: Collection[str]) -> Iterator[str]:
     changing = {difference.setting for difference in plan.settings.differences}
-    of_joins = sorted(plan.ownership.patches.kept | plan.ownership.kubelet_flags.kept)
-    if kept := [name for name in (*plan.ownership.foreign, *of_joins) if name not in changing]:
+    kept_for_joins = sorted(plan.ownership.patches.kept | plan.ownership.kubelet_flags.kept)
+    if kept := [name for name in (*plan.ownership.foreign, *kept_for_joins) if name not in changing]:
         yield f"Not in the inventory, and kept: {', '.join(kept)}"
     # The differences name a volume by its path.
-    if idle := [name for name in unwanted if name not in changing and " volume " not in name]:
-        yield f"In cluster_removed_settings, but nothing to remove in this run: {', '.join(idle)}"
+    if without_effect := [name for name in unwanted if name not in changing and " volume " not in name]:
+        yield f"In cluster_removed_settings, but nothing to remove in this run: {', '.join(without_effect)}"

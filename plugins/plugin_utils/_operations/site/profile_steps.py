@@ -35,12 +35,12 @@ from ..._subjects.hosts import machine_checks
 from . import build
 from .effective import Effective
 
-_CONFS = (constants.ADMIN_CONF, constants.CONTROLLER_MANAGER_CONF, constants.SCHEDULER_CONF)
+_KUBECONFIGS = (constants.ADMIN_CONF, constants.CONTROLLER_MANAGER_CONF, constants.SCHEDULER_CONF)
 
 
 @dataclass
 class Steps:
-    """The decisions.
+    """What site.yml does for the profile.
 
     Attributes:
         groups: by group of site.yml, its hosts.
@@ -56,7 +56,7 @@ class Steps:
 
 
 def question(profile: Profile, cluster: Mapping[str, Any]) -> dict[str, Any]:
-    """The option ``security`` of ``node_info``."""
+    """Return the option ``security`` of ``node_info``."""
     paths = {_on_host(cluster, section, path) for section, _flag, path in _named_files(cluster)}
     return {
         "paths": sorted(paths | {file.path for file in profile.files}),
@@ -66,7 +66,7 @@ def question(profile: Profile, cluster: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _named_files(cluster: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
-    """The section, name and value of each flag that names a file to read."""
+    """Yield the section, name and value of each flag that names a file to read."""
     for section in SECTIONS.values():
         for flag, path in arguments(find(cluster, f"{section}.extraArgs")):
             if READS.search(flag) and path.startswith("/") and not re.search("[:,$]", path):
@@ -74,155 +74,204 @@ def _named_files(cluster: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
 
 
 def _on_host(cluster: Mapping[str, Any], section: str, path: str) -> str:
-    volumes = {one["mountPath"].rstrip("/"): one["hostPath"] for one in find(cluster, f"{section}.extraVolumes") or ()}
-    mount = max((one for one in volumes if files.is_below(path, [one])), key=len, default=None)
-    return path if mount is None else posixpath.normpath(volumes[mount] + path[len(mount) :])
+    """Translate a path in a pod to the path on its host."""
+    volumes = find(cluster, f"{section}.extraVolumes") or ()
+    host_paths = {volume["mountPath"].rstrip("/"): volume["hostPath"] for volume in volumes}
+    mount = max((mount for mount in host_paths if files.is_below(path, [mount])), key=len, default=None)
+    return path if mount is None else posixpath.normpath(host_paths[mount] + path[len(mount) :])
 
 
 def decide(effective: Effective, plan: build.Plan) -> Steps:
-    """For a plan with its steps and its changed settings."""
-    wanted, made = effective.wanted, Steps()
-    planes = {host: step.action for host, step in plan.steps.items() if step.role == build.CONTROL_PLANE}
-    first = {host for host, action in planes.items() if action in (phases.INITIALISE, phases.RESUME)}
-    joining = planes.keys() & build.joining(plan)
-    cluster, listed = effective.applied["cluster_configuration"], wanted.profile.all_files()
-    has_files = any(find(cluster, f"{section}.extraVolumes") for section in SECTIONS.values()) or [
-        *_named_files(cluster)
-    ]
+    """Decide the steps for the profile. The plan must already have its steps and its changed settings."""
+    wanted, steps = effective.wanted, Steps()
+    control_planes = {host: step.action for host, step in plan.steps.items() if step.role == build.CONTROL_PLANE}
+    first = {host for host, action in control_planes.items() if action in (phases.INITIALISE, phases.RESUME)}
+    joining = control_planes.keys() & build.joining(plan)
+    cluster, profile_files = effective.applied["cluster_configuration"], wanted.profile.all_files()
+    has_volumes = any(find(cluster, f"{section}.extraVolumes") for section in SECTIONS.values())
+    has_files = has_volumes or bool(list(_named_files(cluster)))
     changing = {*plan.settings.control_planes}
-    made.groups["plan_files"] = first | changing if listed else set()
-    made.groups["plan_copy_files"] = joining if has_files or effective.source.security.files else set()
-    _hosts(made, effective, plan)
-    _encryption(made, effective, planes.keys() - joining, is_new=bool(first))
-    if any(KUBELET_CERTIFICATES in parts["during"] for parts in made.parts.values()):
-        _kubelet_names(made, effective, plan)
-        made.groups["plan_kubelet_names"] = {*made.parts} - wanted.etcd if made.objects else set()
+    steps.groups["plan_files"] = first | changing if profile_files else set()
+    steps.groups["plan_copy_files"] = joining if has_files or effective.source.security.files else set()
+    _plan_hosts(steps, effective, plan)
+    _plan_encryption(steps, effective, control_planes.keys() - joining, is_new=bool(first))
+    if any(KUBELET_CERTIFICATES in parts["during"] for parts in steps.parts.values()):
+        _plan_kubelet_names(steps, effective, plan)
+        steps.groups["plan_kubelet_names"] = {*steps.parts} - wanted.etcd if steps.objects else set()
     flag = dict(arguments(find(effective.additions, "apiServer.extraArgs"))).get(KUBELET_CA)
     if flag and any(KUBELET_CA not in effective.nodes[host].flags_of() for host in changing):
-        made.groups["plan_kubelets_first"] = {*build.joined(plan, effective.nodes)}
+        steps.groups["plan_kubelets_first"] = {*build.joined(plan, effective.nodes)}
     approvers = {
-        host for host in planes.keys() & made.groups["plan_security"] if KUBELET_CERTIFICATES in wanted.profile.on
+        host
+        for host in control_planes.keys() & steps.groups["plan_security"]
+        if KUBELET_CERTIFICATES in wanted.profile.on
     }
-    sealed = made.groups["plan_files"] if any(file.secret for file in listed) else set()
-    made.groups["plan_cryptography"] = approvers | sealed
-    return made
+    sealed = steps.groups["plan_files"] if any(file.secret for file in profile_files) else set()
+    steps.groups["plan_cryptography"] = approvers | sealed
+    return steps
 
 
-def _hosts(made: Steps, effective: Effective, plan: build.Plan) -> None:
+def _plan_hosts(steps: Steps, effective: Effective, plan: build.Plan) -> None:
+    """Decide the parts of each host, and whether it gets them early in the run, at its end, or both."""
     wanted, on = effective.wanted, effective.wanted.profile.on.keys() - {ENCRYPTION}
     early, late, turned_on = set[str](), set[str](), set[str]()
     is_complete = not effective.absent()
     for host, step in plan.steps.items():
-        look = effective.seen[host]
-        if look is None or step.role == build.LOAD_BALANCER:
+        observation = effective.seen[host]
+        if observation is None or step.role == build.LOAD_BALANCER:
             continue
-        found, own = {*look.security.parts}, on & {BENCHMARK} if host in wanted.etcd else on
-        during = own | found | (set() if is_complete or host in wanted.etcd else effective.former)
-        made.parts[host] = {"during": sorted(during), "after": sorted(own if is_complete else during)}
+        present_parts = set(observation.security.parts)
+        wanted_parts = on & {BENCHMARK} if host in wanted.etcd else on
+        during = wanted_parts | present_parts
+        if not is_complete and host not in wanted.etcd:
+            during |= effective.former  # only a run with all nodes turns a part off
+        after = wanted_parts if is_complete else during
+        steps.parts[host] = {"during": sorted(during), "after": sorted(after)}
         is_new = step.action != phases.NOTHING
-        differs = during != found or look.security.faults or (during and not step.prepared)
-        if (differs and not (is_new and step.role == build.WORKER)) or (is_new and step.role != build.WORKER):
+        differs = during != present_parts or bool(observation.security.faults) or (bool(during) and not step.prepared)
+        is_early = step.role != build.WORKER if is_new else differs
+        if is_early:
             early.add(host)
-        if during and (differs or is_new or made.parts[host]["after"] != sorted(during)):
+        if during and (differs or is_new or after != during):
             late.add(host)
-        turned_on |= own - found
-        for subject, (before, after) in look.security.faults.items():
-            made.lines.append(f"  {host}: {subject}: {before} → {after}")
-    made.groups |= {"plan_security": early, "plan_security_end": late}
-    for words, parts in (("off", effective.former if is_complete else ()), ("on", turned_on)):
-        made.lines[:0] = [f"  turn {words}: {', '.join(sorted(parts))}"] if parts else []
+        turned_on |= wanted_parts - present_parts
+        for subject, (old_value, new_value) in observation.security.faults.items():
+            steps.lines.append(f"  {host}: {subject}: {old_value} → {new_value}")
+    steps.groups |= {"plan_security": early, "plan_security_end": late}
+    if is_complete and effective.former:
+        steps.lines.insert(0, f"  turn off: {', '.join(sorted(effective.former))}")
+    if turned_on:
+        steps.lines.insert(0, f"  turn on: {', '.join(sorted(turned_on))}")
 
 
-def _encryption(made: Steps, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
-    rings = {host: effective.nodes[host].security.keyring for host in hosts}
+def _plan_encryption(steps: Steps, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
+    keyrings = {host: effective.nodes[host].security.keyring for host in hosts}
     provider = effective.wanted.profile.on.get(ENCRYPTION, key_rotation.NONE)
-    if not effective.encrypts or not rings or key_rotation.is_finished(provider, rings):
+    if not effective.encrypts or not keyrings or key_rotation.is_finished(provider, keyrings):
         return
-    made.groups["plan_encryption_keys"] = hosts
-    is_bare = is_new and all(ring.configuration is None and not ring.labels for ring in rings.values())
-    if is_bare:
-        made.lines.append(f"  encrypt Secrets with {provider}")
+    steps.groups["plan_encryption_keys"] = hosts
+    has_no_keys_yet = is_new and all(
+        keyring.configuration is None and not keyring.labels for keyring in keyrings.values()
+    )
+    if has_no_keys_yet:
+        steps.lines.append(f"  encrypt Secrets with {provider}")
     elif not effective.absent(only_control_planes=True):
-        made.groups["plan_encryption"] = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
-        made.lines.append(f"  {ENCRYPTION}: give all API servers one key, and write the Secrets again with it")
+        steps.groups["plan_encryption"] = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
+        steps.lines.append(f"  {ENCRYPTION}: give all API servers one key, and write the Secrets again with it")
     else:
-        made.lines.append(f"  {ENCRYPTION}: copy missing keys. A run with all control planes does the rest.")
+        steps.lines.append(f"  {ENCRYPTION}: copy missing keys. A run with all control planes does the rest.")
 
 
-def _kubelet_names(made: Steps, effective: Effective, plan: build.Plan) -> None:
-    """They come from the inventory and from SSH. A Node object cannot be trusted, because its kubelet writes it."""
+def _plan_kubelet_names(steps: Steps, effective: Effective, plan: build.Plan) -> None:
+    """Record the names that the certificate of each kubelet may have.
+
+    They come from the inventory and from SSH. A Node object cannot be trusted, because its kubelet writes it.
+    """
     present = effective.source.security.kubelets or {}
     names = {name: present[name] for name in effective.absent() if name in present}
-    for host, look in effective.nodes.items():
+    for host, observation in effective.nodes.items():
         if host in plan.steps:
-            addresses = (look.address, look.machine.get("second_address"))
-            own = (look.node_name, *addresses, *effective.wanted.profile.names.get(host, ()))
-            names[look.node_name] = " ".join(dict.fromkeys(filter(None, own)))
+            addresses = (observation.address, observation.machine.get("second_address"))
+            certified = (observation.node_name, *addresses, *effective.wanted.profile.names.get(host, ()))
+            names[observation.node_name] = " ".join(dict.fromkeys(filter(None, certified)))
     if names != present:
-        others = sorted(name for name in names if names[name] != present.get(name))
-        made.lines += [f"  record the names in the certificates of the kubelets {some(others)}"] if others else []
+        changed = sorted(name for name in names if names[name] != present.get(name))
+        if changed:
+            steps.lines.append(f"  record the names in the certificates of the kubelets {some(changed)}")
         metadata = {"name": posixpath.basename(constants.KUBELET_NAMES), "namespace": "kube-system"}
-        made.objects = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": names}]
+        steps.objects = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": names}]
 
 
 def check(effective: Effective, plan: build.Plan) -> tuple[list[Problem], list[Problem]]:
-    """The errors and the warnings."""
+    """Return the errors and the warnings about the profile and the files."""
     if not plan.api_host:
         return [], []
     missing = [*each(FAIL, _missing_files(effective, plan))]
-    errors, warnings = machine_checks.sort_out(missing, {one.problem.host for one in missing}, effective.wanted.needs)
-    unchanged = {host: look for host, look in effective.planes.items() if host not in plan.settings.control_planes}
+    errors, warnings = machine_checks.sort_out(
+        missing, {finding.problem.host for finding in missing}, effective.wanted.needs
+    )
+    unchanged = {
+        host: observation
+        for host, observation in effective.control_planes.items()
+        if host not in plan.settings.control_planes
+    }
     warnings += audit_policy.warnings(unchanged)
     return [*errors, *_contradictions(effective, plan)], [*warnings, *_warnings(effective)]
 
 
 def _missing_files(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
+    """Refuse a new flag that names a file which its pod could not read."""
     wanted, cluster = effective.wanted, effective.applied["cluster_configuration"]
-    written = {file.path for file in wanted.profile.files} | {*pki.paths(pki.ALL), *_CONFS}
+    written = {file.path for file in wanted.profile.files} | {*pki.paths(pki.ALL), *_KUBECONFIGS}
     written |= {*pki.etcd_client_files(wanted.foreign_etcd)}
     source = effective.nodes[plan.api_host or ""].security
+    pod_by_section = {section: pod for pod, section in SECTIONS.items()}
     for host, step in plan.steps.items():
-        look, patches = effective.nodes.get(host), str(wanted.details.patches.get(host, ""))
-        if not look or step.role != build.CONTROL_PLANE:
+        observation = effective.nodes.get(host)
+        if not observation or step.role != build.CONTROL_PLANE:
             continue
-        for section, flag, path in _named_files(effective.given):
-            pod = {name: pod for pod, name in SECTIONS.items()}[section]
-            if look.flags_of(pod).get(flag) == path or flag in look.control_plane.get("patched", {}).get(pod, ()):
+        for section, flag, path in _named_files(effective.configured):
+            pod = pod_by_section[section]
+            is_patched = flag in observation.control_plane.get("patched", {}).get(pod, ())
+            if observation.flags_of(pod).get(flag) == path or is_patched:
                 continue  # the health checks judge what runs
-            volumes = (
-                one for body in (cluster, effective.recorded) for one in find(body, f"{section}.extraVolumes") or ()
-            )
-            mounts = {one["mountPath"] for one in volumes if one["name"] not in effective.removed.volumes[pod]}
-            mounts |= {*control_plane.MOUNTS_OF_KUBEADM.split(), *re.findall(r"/[\w./-]+", patches)}
-            mounts |= {*look.control_plane.get("patched", {}).get(pod, ())}
-            mounts |= {posixpath.dirname(one) for one in pki.etcd_client_files(wanted.foreign_etcd)}
-            place, subject = _on_host(cluster, section, path), f"{pod} --{flag}"
-            copied = {*source.kinds, *source.files} if host in build.joining(plan) else set()
+            host_path, subject = _on_host(cluster, section, path), f"{pod} --{flag}"
+            available = {*written, *observation.security.kinds}
+            if host in build.joining(plan):
+                available |= {*source.kinds, *source.files}  # it gets a copy
             action = f"Add it to cluster_control_plane_files, with {pod} among its pods."
-            if not files.is_below(path, mounts):
+            if not files.is_below(path, _mounted_paths(effective, host, pod)):
                 yield Problem(host, subject, f"no volume with {path}", "one", action, "MissingFiles")
-            elif place not in {*written, *look.security.kinds, *copied} and not files.is_below(
-                place, [constants.OWN_FILES]
-            ):
-                yield Problem(host, subject, f"no file {place}", "one", action, "MissingFiles")
+            elif host_path not in available and not files.is_below(host_path, [constants.OWN_FILES]):
+                yield Problem(host, subject, f"no file {host_path}", "one", action, "MissingFiles")
+
+
+def _mounted_paths(effective: Effective, host: str, pod: str) -> set[str]:
+    """Return the paths that a pod on this host may have mounted after the run. Any path in a patch counts."""
+    wanted, paths = effective.wanted, set(control_plane.MOUNTS_OF_KUBEADM.split())
+    for configuration in (effective.applied["cluster_configuration"], effective.recorded):
+        for volume in find(configuration, f"{SECTIONS[pod]}.extraVolumes") or ():
+            if volume["name"] not in effective.removed.volumes[pod]:
+                paths.add(volume["mountPath"])
+    paths.update(re.findall(r"/[\w./-]+", str(wanted.details.patches.get(host, ""))))
+    paths.update(effective.nodes[host].control_plane.get("patched", {}).get(pod, ()))
+    paths.update(posixpath.dirname(path) for path in pki.etcd_client_files(wanted.foreign_etcd))
+    return paths
 
 
 def _contradictions(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
-    profile = effective.wanted.profile
+    yield from _excluded_flags(effective)
+    yield from _encryption_conflicts(effective, plan)
+    for host, observation in effective.nodes.items():
+        for file in effective.wanted.profile.files:
+            if observation.security.kinds.get(file.path) == "folder":
+                action = "Add the name of the file."
+                yield Problem(host, file.path, "a folder", "a file, or nothing", action, "FileExists")
+
+
+def _excluded_flags(effective: Effective) -> Iterator[Problem]:
+    """Refuse a part of the profile if the running API servers have a flag that cannot be combined with it."""
     for name, part in effective.parts.items():
         variable, ours = VARIABLES[name][0], part.flags.get(constants.CONTROL_PLANE_PODS[0], {})
-        for flag, value in sorted(effective.present() if part.excludes else ()):
+        if not part.excludes:
+            continue
+        for flag, value in sorted(effective.present()):
             if re.fullmatch(part.excludes, flag) and flag != "anonymous-auth" and ours.get(flag) != value:
                 action = (
                     f"Turn this part off with {variable}, or remove the flag from the manifests and kubeadm-config."
                 )
                 found = f"--{flag} in the running cluster"
                 yield Problem(CLUSTER, name, found, "no such flag beside it", action, "ConflictingVariables")
-    rings = {host: look.security.keyring for host, look in effective.planes.items()}
+
+
+def _encryption_conflicts(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
+    """Refuse a run after which an API server could not read the Secrets, or would have two configurations."""
+    profile = effective.wanted.profile
+    keyrings = {host: observation.security.keyring for host, observation in effective.control_planes.items()}
     if effective.encrypts:
-        yield from key_rotation.problems(rings)
+        yield from key_rotation.problems(keyrings)
     elif effective.has_own_encryption and any(
-        ring.in_use and {*ring.labels} != {"identity"} for ring in rings.values()
+        keyring.in_use and {*keyring.labels} != {"identity"} for keyring in keyrings.values()
     ):
         action = "Remove that flag. Or turn encryption off with encryption.yml first."
         found, expected = f"another --{encryption.FLAG}", "the one with the keys of the present Secrets"
@@ -236,9 +285,6 @@ def _contradictions(effective: Effective, plan: build.Plan) -> Iterator[Problem]
         after = settings.with_sections(effective.recorded, effective.applied["cluster_configuration"])
         by_hand = control_plane.added_by_hand(after, effective.source.control_plane)
         yield from settings.lost_encryption(plan.api_host or CLUSTER, by_hand)
-    for host, look in effective.nodes.items():
-        for path in (file.path for file in profile.files if look.security.kinds.get(file.path) == "folder"):
-            yield Problem(host, path, "a folder", "a file, or nothing", "Add the name of the file.", "FileExists")
 
 
 def _warnings(effective: Effective) -> Iterator[Problem]:
@@ -255,7 +301,10 @@ def _warnings(effective: Effective) -> Iterator[Problem]:
         action = "This run turns them off. If you have not meant this, stop it, and add the missing variables."
         found = f"{', '.join(sorted(effective.former))} in the cluster"
         yield Problem(CLUSTER, "security profile", found, "these parts in the inventory", action, "SecurityProfile")
-    writers = {look.security.keyring.writer for look in effective.planes.values()} - {None, "identity"}
+    writers = {observation.security.keyring.writer for observation in effective.control_planes.values()} - {
+        None,
+        "identity",
+    }
     if writers and ENCRYPTION not in profile.on:
         action = "Secrets stay encrypted. To decrypt them, run encryption.yml with encryption_action=disable."
         expected = "no encryption, as in the inventory"

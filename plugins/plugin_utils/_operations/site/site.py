@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The complete plan of site.yml, which recover.yml also previews; its text, and its return values. Pure."""
+"""Make the complete plan of site.yml, its text and its return values. recover.yml also previews this plan. Pure."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ _NODES = (build.CONTROL_PLANE, build.WORKER)
 
 def make(
     wanted: Wanted,
-    seen: Mapping[str, Observation | None],
+    observations: Mapping[str, Observation | None],
     looked_for_seconds: float = 0.0,
     *,
     failed: Sequence[Problem] = (),
@@ -53,7 +53,7 @@ def make(
 
     Args:
         wanted: the state that the user wants.
-        seen: observations by inventory name, of every host in scope, of every control plane, and of every etcd host if
+        observations: by inventory name, of every host in scope, of every control plane, and of every etcd host if
             ``etcd_hosts.are_asked``. None is a host that did not answer.
         looked_for_seconds: time between the first and the last observation. Clocks may seem to differ by it.
         failed: the errors of hosts that answer, but on which ``node_info`` failed.
@@ -61,21 +61,14 @@ def make(
         expiring: its warnings.
         takes_over: the run can move kubelets from the files of kubespray. Otherwise it refuses them.
     """
-    plan, keeps_settings = build.Plan(), _keeps_settings(wanted, seen)
+    plan, keeps_settings = build.Plan(), _keeps_settings(wanted, observations)
     if keeps_settings:
-        wanted = replace(wanted, profile=Effective(wanted, seen).present_profile)
-        plan.warnings.append(_waiting("settings"))
-    run = checks.Run(wanted, seen, plan, looked_for_seconds, expiring, takes_over)
+        wanted = replace(wanted, profile=Effective(wanted, observations).present_profile)
+        plan.warnings.append(_unapplied_change("settings"))
+    run = checks.Run(wanted, observations, plan, looked_for_seconds, expiring, takes_over)
     _check(run, checks.CONFLICTS)
     if not plan.refusals:
-        build.decide(plan, wanted, seen)
-        if run.source.api_answers:
-            plan.move = endpoint_move.decide(wanted, seen, build.joined(plan, run.nodes), run.source)
-            _keep_load_balancers(run)
-            _check(run, checks.OF_RECORDS)
-            if not build.has_other_topology(wanted, run.source):
-                _check(run, checks.OF_MEMBERS)
-        _check(run, checks.OF_STEPS)
+        _plan_steps(run)
     if plan.refusals:
         plan.api_host = None  # its cluster may not be the wanted one, so its settings are not compared
     plan.of_kubespray, plan.unused_proxies = sorted(run.of_kubespray), run.proxies_of_kubespray[0]
@@ -89,28 +82,56 @@ def make(
     movable = {} if wanted.details.recovers and not plan.settings.kube_proxy else build.joined(plan, run.nodes)
     plan.proxy_mode = proxy_move.decide(plan.settings.kube_proxy, wanted.version, run.source, movable)
     plan.coredns = coredns.lines(wanted, run.source)
-    plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
-    if wanted.details.only_repairs:
-        needed = {host for host in plan.labels if host in wanted.control_plane or not plan.steps[host].prepared}
-        plan.warnings += [_waiting("labels and taints")] if plan.labels.keys() - needed else []
-        plan.labels = {host: plan.labels[host] for host in needed}
+    _plan_labels(run)
     _check(run, checks.OF_EVERY_RUN)
     plan.refusals = certificates.explained(_with_failures(plan.refusals, failed), expired)
     plan.warnings = variables.merge(plan.warnings, wanted.scope)
     if plan.refusals:
         plan.api_host = None
     else:
-        made = profile_steps.decide(run.effective, plan)
-        plan.security = {"additions": run.effective.additions, "objects": made.objects, "parts": made.parts}
-        plan.security_lines = made.lines
-        for host in plan.steps:
-            more = (name for name, hosts in made.groups.items() if host in hosts)
-            plan.groups[host] = [*groups(wanted, plan, host, seen[host]), *more]
-            if "plan_backup" in plan.groups[host] and (change := _backup_change(wanted, seen[host])):
-                plan.backup_changes[host] = change
-            if "plan_renewal" in plan.groups[host] and (change := _renewal_change(wanted, seen[host])):
-                plan.renewal_changes[host] = change
+        _plan_profile_and_groups(run)
     return plan
+
+
+def _plan_steps(run: checks.Run) -> None:
+    """Decide the step of each host, and check these steps against the running cluster if there is one."""
+    wanted, plan = run.wanted, run.plan
+    build.decide(plan, wanted, run.seen)
+    if run.source.api_answers:
+        plan.move = endpoint_move.decide(wanted, run.seen, build.joined(plan, run.nodes), run.source)
+        _keep_load_balancers(run)
+        _check(run, checks.OF_RECORDS)
+        if not build.has_other_topology(wanted, run.source):
+            _check(run, checks.OF_MEMBERS)
+    _check(run, checks.OF_STEPS)
+
+
+def _plan_labels(run: checks.Run) -> None:
+    """Decide the labels and taints. A repair sets only those of control planes and of the hosts that it prepares."""
+    wanted, plan = run.wanted, run.plan
+    plan.labels = labels.decide(_node_labels(wanted, plan), run.source.labels)
+    if not wanted.details.only_repairs:
+        return
+    needed = {host for host in plan.labels if host in wanted.control_plane or not plan.steps[host].prepared}
+    if plan.labels.keys() - needed:
+        plan.warnings.append(_unapplied_change("labels and taints"))
+    plan.labels = {host: plan.labels[host] for host in needed}
+
+
+def _plan_profile_and_groups(run: checks.Run) -> None:
+    """Complete a plan without errors by the security profile, the groups of each host, and its timers."""
+    wanted, plan = run.wanted, run.plan
+    profile = profile_steps.decide(run.effective, plan)
+    plan.security = {"additions": run.effective.additions, "objects": profile.objects, "parts": profile.parts}
+    plan.security_lines = profile.lines
+    for host in plan.steps:
+        observation = run.seen[host]
+        profile_groups = (name for name, hosts in profile.groups.items() if host in hosts)
+        plan.groups[host] = [*groups(wanted, plan, host, observation), *profile_groups]
+        if "plan_backup" in plan.groups[host] and (change := _backup_change(wanted, observation)):
+            plan.backup_changes[host] = change
+        if "plan_renewal" in plan.groups[host] and (change := _renewal_change(wanted, observation)):
+            plan.renewal_changes[host] = change
 
 
 def _backup_change(wanted: Wanted, observation: Observation | None) -> str:
@@ -131,43 +152,50 @@ def _renewal_change(wanted: Wanted, observation: Observation | None) -> str:
     return ""
 
 
-def _keeps_settings(wanted: Wanted, seen: Mapping[str, Observation | None]) -> bool:
-    """Whether this is a repair, and the inventory has other settings than the cluster's ConfigMaps."""
-    now = Effective(wanted, seen)
-    if not wanted.details.only_repairs or wanted.details.confirmed_endpoint or not now.recorded:
+def _keeps_settings(wanted: Wanted, observations: Mapping[str, Observation | None]) -> bool:
+    """Return whether this is a repair, and the inventory has other settings than the cluster's ConfigMaps."""
+    effective = Effective(wanted, observations)
+    if not wanted.details.only_repairs or wanted.details.confirmed_endpoint or not effective.recorded:
         return False
     return bool(
-        settings.decide(now.applied, wanted.version, now.source.settings, {}, {}, [], removed=now.removed).differences
+        settings.decide(
+            effective.applied, wanted.version, effective.source.settings, {}, {}, [], removed=effective.removed
+        ).differences
     )
 
 
 def _keep_load_balancers(run: checks.Run) -> None:
-    """A repair gives working load balancers no new settings. Another port would close the API to its clients."""
-    steps, looks = run.plan.steps, {host: run.seen.get(host) for host in run.wanted.load_balancers}
+    """Give working load balancers no new settings in a repair. Another port would close the API to its clients."""
+    steps, balancers = run.plan.steps, {host: run.seen.get(host) for host in run.wanted.load_balancers}
     if not run.wanted.details.only_repairs or not run.source.endpoint_answers:
         return
-    are_whole = all(host in steps and steps[host].action in (phases.NOTHING, build.BALANCE) for host in looks)
-    if are_whole and preparation.only_settings_differ(look.preparation if look else None for look in looks.values()):
-        steps |= {host: replace(steps[host], prepared=True, reason="it works") for host in looks}
-        run.plan.warnings.append(_waiting("load balancers"))
+    are_installed = all(host in steps and steps[host].action in (phases.NOTHING, build.BALANCE) for host in balancers)
+    if are_installed and preparation.only_settings_differ(
+        observation.preparation if observation else None for observation in balancers.values()
+    ):
+        steps |= {host: replace(steps[host], prepared=True, reason="it works") for host in balancers}
+        run.plan.warnings.append(_unapplied_change("load balancers"))
 
 
-def _waiting(subject: str) -> Problem:
+def _unapplied_change(subject: str) -> Problem:
     action = "The repair keeps the present ones. Run site.yml afterwards."
     return Problem(CLUSTER, subject, "a change that site.yml has not applied", "none", action, "UnappliedChange")
 
 
-def _check(run: checks.Run, each: Iterable[checks.Check]) -> None:
-    for check in each:
+def _check(run: checks.Run, selected_checks: Iterable[checks.Check]) -> None:
+    for check in selected_checks:
         errors, warnings = check(run)
         run.plan.refusals += errors
         run.plan.warnings += warnings
 
 
 def _with_failures(refusals: Iterable[Problem], failed: Sequence[Problem]) -> list[Problem]:
-    """A host on which ``node_info`` failed has no observation, but is not unreachable."""
+    """Add the errors of ``node_info``. A host on which it failed has no observation, but is not unreachable."""
     hosts = {problem.host for problem in failed}
-    return [*failed, *(one for one in refusals if one.code != conflicts.UNREACHABLE or one.host not in hosts)]
+    return [
+        *failed,
+        *(refusal for refusal in refusals if refusal.code != conflicts.UNREACHABLE or refusal.host not in hosts),
+    ]
 
 
 def _changed_settings(run: checks.Run) -> settings.Decision:
@@ -191,7 +219,7 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
 
 
 def _node_labels(wanted: Wanted, plan: build.Plan) -> dict[str, dict[str, Any]]:
-    """The name, labels and taints of each node in this run, by host."""
+    """Return by host the name, labels and taints of each node in this run."""
     return {
         host: {"name": step.node_name, **wanted.details.nodes.get(host, {})}
         for host, step in plan.steps.items()
@@ -199,15 +227,15 @@ def _node_labels(wanted: Wanted, plan: build.Plan) -> dict[str, dict[str, Any]]:
     }
 
 
-def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None) -> list[str]:
-    """The groups of a host that has a step. CONTRIBUTING.md describes them."""
+def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation | None) -> list[str]:
+    """Return the groups of a host that has a step. CONTRIBUTING.md describes them."""
     step = plan.steps[host]
     is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
-    nodes = (name for name, one in plan.steps.items() if one.role in _NODES)
-    has_backup = wanted.details.backup or (look and look.backup.get("installed"))
-    has_renewal = wanted.certificate_renewal or (look and look.certificate_timer)
-    found = {
+    nodes = (name for name, other_step in plan.steps.items() if other_step.role in _NODES)
+    has_backup = wanted.details.backup or (observation and observation.backup.get("installed"))
+    has_renewal = wanted.certificate_renewal or (observation and observation.certificate_timer)
+    membership = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
         "plan_local_proxy": host in plan.proxies.hosts,
@@ -234,24 +262,27 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, look: Observation | None
         "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
         "plan_initialise": step.action in (phases.INITIALISE, phases.RESUME),
         "plan_prepare": not step.prepared,
-        "plan_kubelet_start": is_node and look and _starts_kubelet(step, look, plan.voters),
+        "plan_kubelet_start": is_node and observation and _starts_kubelet(step, observation, plan.voters),
         "plan_etcd_endpoints": step.follows,
         "plan_node_address": step.changes_address,
-        "plan_interrupted_packages": look and look.packages_interrupted,
-        "plan_expired_keys": look and look.expired_keys,
+        "plan_interrupted_packages": observation and observation.packages_interrupted,
+        "plan_expired_keys": observation and observation.expired_keys,
     }
-    return [name for name, belongs in found.items() if belongs]
+    return [name for name, belongs in membership.items() if belongs]
 
 
-def _starts_kubelet(step: build.Step, look: Observation, voters: int) -> bool:
-    """kubeadm starts the kubelet of a node that joins. No kubelet may start a member of etcd without its data."""
-    lacks_data = look.etcd.flags and look.etcd.lacks_data(voters)
-    has_changed = "kubelet.service" in host_changes.since_preparation(look)
+def _starts_kubelet(step: build.Step, observation: Observation, voters: int) -> bool:
+    """Return whether the run starts a kubelet whose service has changed since the host was prepared.
+
+    kubeadm starts the kubelet of a node that joins. No kubelet may start a member of etcd without its data.
+    """
+    lacks_data = observation.etcd.flags and observation.etcd.lacks_data(voters)
+    has_changed = "kubelet.service" in host_changes.since_preparation(observation)
     return step.action == phases.NOTHING and has_changed and not lacks_data
 
 
 def text(wanted: Wanted, plan: build.Plan) -> str:
-    """The printed plan: a line for each host with the reason, warnings, and changes. With errors, only warnings."""
+    """Return the printed plan: a line for each host, warnings, and changes. With errors, it has only the warnings."""
     kind = "external" if wanted.external_etcd else "stacked"
     cluster = f", cluster {pki.cluster_id(plan.ca)}" if plan.ca else ""
     version = versions.described(wanted.version)
@@ -275,11 +306,12 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines += kubespray.lines(plan.of_kubespray, plan.unused_proxies, pki.cluster_id(plan.ca))
     lines += rolling.uncordon_lines(plan.cordoned)
     rows = grouped({host: (str(step), step.reason) for host, step in sorted(plan.steps.items())})
-    width = max((len(hosts) for hosts, _row in rows), default=0)
-    act = max((len(str(step)) for step in plan.steps.values()), default=0)
-    lines += [f"  {hosts:<{width}}  {step:<{act}}  {reason}" for hosts, (step, reason) in rows]
+    host_width = max((len(hosts) for hosts, _row in rows), default=0)
+    step_width = max((len(str(step)) for step in plan.steps.values()), default=0)
+    lines += [f"  {hosts:<{host_width}}  {step:<{step_width}}  {reason}" for hosts, (step, reason) in rows]
     lines += open_firewalls.lines(plan.firewalls)
-    lines += ["Security:", *plan.security_lines] if plan.security_lines else []
+    if plan.security_lines:
+        lines += ["Security:", *plan.security_lines]
     if timers := sorted(host for host, names in plan.groups.items() if "plan_backup" in names):
         lines.append(
             f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
@@ -291,8 +323,8 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
 
-def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan) -> dict[str, Any]:
-    """The return values of the module ``cluster_plan``, for a plan without errors."""
+def result(wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan) -> dict[str, Any]:
+    """Build the return values of the module ``cluster_plan``, for a plan without errors."""
     nodes = _node_labels(wanted, plan)
     role = build.ETCD_MEMBER if wanted.external_etcd else build.CONTROL_PLANE
     return {
@@ -329,12 +361,18 @@ def result(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.P
         "manifests": plan.manifests,
         "changed_settings": plan.settings.lines(),
         "warnings_found": [str(problem) for problem in plan.warnings],
-        "hosts": {host: _host(wanted, seen, plan, host) for host in plan.steps},
+        "hosts": {host: _host_result(wanted, observations, plan, host) for host in plan.steps},
     }
 
 
-def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:
-    step, look, runtime = plan.steps[host], seen[host], wanted.runtime_of(host)
+def _host_result(
+    wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan, host: str
+) -> dict[str, Any]:
+    step, observation, runtime = plan.steps[host], observations[host], wanted.runtime_of(host)
+    runtime_version = ""
+    if observation:
+        is_member = observation.is_member or observation.is_reused
+        runtime_version = runtime.for_site(observation.release_of(runtime), is_member=is_member)
     return {
         "action": step.action,
         "plan": str(step),
@@ -342,60 +380,66 @@ def _host(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Pl
         "reason": step.reason,
         "node_name": step.node_name,
         "address": step.address,
-        "package_manager": look.package_manager if look else "auto",
+        "package_manager": observation.package_manager if observation else "auto",
         "join_role": f"{step.role.replace(' ', '_')}_join",
         "groups": plan.groups[host],
         "packages": _packages(wanted, plan, host),
-        "kernel_packages": list(look.machine.get("kernel_packages", ())) if look else [],
-        "upstream_runtime": host_software.needs_upstream(look, wanted.details.packaged_runtimes.get(host)),
-        "has_runtime": host_software.has_runtime(look, wanted.details.runtimes.get(host, CONTAINERD)),
-        "runtime_version": runtime.for_site(look.release_of(runtime), is_member=look.is_member or look.is_reused)
-        if look
-        else "",
-        **_kubelet(wanted, step, host, seen),
+        "kernel_packages": list(observation.machine.get("kernel_packages", ())) if observation else [],
+        "upstream_runtime": host_software.needs_upstream(observation, wanted.details.packaged_runtimes.get(host)),
+        "has_runtime": host_software.has_runtime(observation, wanted.details.runtimes.get(host, CONTAINERD)),
+        "runtime_version": runtime_version,
+        **_kubelet_result(wanted, step, host, observations),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         "removed_patches": plan.ownership.patches.removed.get(host, []),
         "removed_kubelet_flags": plan.ownership.kubelet_flags.removed.get(host, []),
         "settings_parts": plan.settings.parts(host),
-        "firewall": _firewall(wanted, seen, plan, host),
+        "firewall": _firewall(wanted, observations, plan, host),
         "former_endpoint": plan.move.kept(host),
         "images": plan.images.get(host, []),
-        "etcd_folder": _etcd_folder(wanted, seen, plan, host),
+        "etcd_folder": _etcd_folder(wanted, observations, plan, host),
     }
 
 
-def _etcd_folder(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> str:
-    """The data folder of the etcd member that a host gets. In check mode, no manifest names it yet."""
+def _etcd_folder(wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan, host: str) -> str:
+    """Return the data folder of the etcd member that a host gets. In check mode, no manifest names it yet."""
     if host in wanted.etcd:
         return wanted.etcd_of(host).data_dir
     if wanted.external_etcd or host not in wanted.control_plane:
         return ""
-    source = seen.get(plan.api_host or "")
-    named = find(wanted.details.applied["cluster_configuration"], "etcd.local.dataDir")
-    return str(named or (source and source.etcd.folder) or constants.ETCD_DATA_DIR)
+    source = observations.get(plan.api_host or "")
+    configured = find(wanted.details.applied["cluster_configuration"], "etcd.local.dataDir")
+    return str(configured or (source and source.etcd.folder) or constants.ETCD_DATA_DIR)
 
 
-def _firewall(wanted: Wanted, seen: Mapping[str, Observation | None], plan: build.Plan, host: str) -> dict[str, Any]:
-    look = seen[host]
-    if look is None or host not in plan.firewalls:
+def _firewall(
+    wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan, host: str
+) -> dict[str, Any]:
+    observation = observations[host]
+    if observation is None or host not in plan.firewalls:
         return {}
-    is_new = build.is_new(plan.steps[host], look)
-    return open_firewalls.options(wanted, seen, host, plan.firewalls[host], is_new=is_new)
+    is_new = build.is_new(plan.steps[host], observation)
+    return open_firewalls.options(wanted, observations, host, plan.firewalls[host], is_new=is_new)
 
 
-def _kubelet(wanted: Wanted, step: build.Step, host: str, seen: Mapping[str, Observation | None]) -> dict[str, str]:
-    """The kubelet's ``--node-ip`` and ``--resolv-conf``, and new flags for a node with another address."""
-    look = seen[host]
-    if look is None:
+def _kubelet_result(
+    wanted: Wanted, step: build.Step, host: str, observations: Mapping[str, Observation | None]
+) -> dict[str, str]:
+    """Return the kubelet's ``--node-ip`` and ``--resolv-conf``, and new flags for a node with another address."""
+    observation = observations[host]
+    if observation is None:
         return {}
-    node_ip = node_registration.node_ip(look, wanted.pods)
-    flags = {"kubelet_flags": node_registration.flags(look.kubelet["flags"], node_ip)} if step.changes_address else {}
-    resolv_conf = "" if wanted.needs.resolver else host_software.resolv_conf(look, seen)
-    return {"node_ip": node_ip, "resolv_conf": resolv_conf, **flags, **kubespray.result(look)}
+    node_ip = node_registration.node_ip(observation, wanted.pods)
+    flags = (
+        {"kubelet_flags": node_registration.flags(observation.kubelet["flags"], node_ip)}
+        if step.changes_address
+        else {}
+    )
+    resolv_conf = "" if wanted.needs.resolver else host_software.resolv_conf(observation, observations)
+    return {"node_ip": node_ip, "resolv_conf": resolv_conf, **flags, **kubespray.result(observation)}
 
 
 def _packages(wanted: Wanted, plan: build.Plan, host: str) -> list[str]:
-    """Packages for later steps. They are installed together with those for the first step."""
+    """Return the packages for later steps. They are installed together with those for the first step."""
     packages = ["python3-cryptography"] if host in {*plan.etcd.clients, *wanted.etcd} else []
     if wanted.virtual_ip and not wanted.virtual_ip.in_pods and host in plan.virtual_ip_hosts:
         packages.append("keepalived")
