@@ -50,7 +50,8 @@ options:
     version_added: 1.2.0
   removed_patches:
     description:
-      - Names of files in C(/etc/kubernetes/patches). The module deletes those for its pods when these are healthy.
+      - Names of files in C(/etc/kubernetes/patches). The module deletes those for its pods and for CoreDNS when these
+        pods are healthy without them.
     type: list
     elements: str
     default: []
@@ -97,7 +98,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     finish_together,
     read_text,
@@ -106,6 +107,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import patch_removal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     api_servers,
     facts,
@@ -124,6 +126,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     differences,
     missing_names,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]
@@ -151,10 +154,14 @@ class ControlPlane:
         changed = []
         if "etcd" in self._module.params["parts"]:
             run, removed = self._module.run_command, self._module.params["removed_flags"]
-            self._diffs += stacked_etcd.apply(self._kubeadm, run, self._host, self._cluster, self._seconds, removed)
+            former = _removed_patches(self._module, "etcd")
+            self._diffs += stacked_etcd.apply(
+                self._kubeadm, run, self._host, self._cluster, self._seconds, removed, former
+            )
             changed += ["etcd"] if self._diffs else []
         if "kubernetes" in self._module.params["parts"]:
             changed += self._kubernetes()
+            self._remove_patches_of_coredns()
         return {"changed": bool(self._diffs), "pods": changed, "diff": self._diffs}
 
     def _kubernetes(self) -> list[str]:
@@ -174,10 +181,19 @@ class ControlPlane:
                     pod_restart.restart_locked(pod, self._host, self._module.run_command, self._seconds)
             # An interrupted run may have left a manifest with which a pod does not start.
             pod_restart.wait_until_healthy(self._host, self._seconds)
-            for change in _former_patches(self._module):
+            for change in patches.removal(_removed_patches(self._module, "kube-")):
                 change.apply()
                 self._diffs.append(change.diff())
         return changed
+
+    def _remove_patches_of_coredns(self) -> None:
+        names = _removed_patches(self._module, patches.COREDNS)
+        deletions = patches.removal(names)
+        if deletions:
+            patch_removal.take_back(client.local_admin(), names, self._seconds)
+        for deletion in deletions:
+            deletion.apply()
+            self._diffs.append(deletion.diff())
 
     def _certify(self) -> None:
         """Replace the API server's certificate if it lacks names."""
@@ -228,8 +244,8 @@ class ControlPlane:
         init_phase.run(self._kubeadm, phase, config, folder)
 
 
-def _former_patches(module: AnsibleModule) -> list[Change]:
-    return patches.removal([name for name in module.params["removed_patches"] if name.startswith("kube-")])
+def _removed_patches(module: AnsibleModule, *targets: str) -> list[str]:
+    return [name for name in module.params["removed_patches"] if name.startswith(targets)]
 
 
 def _unhealthy(host: str, pod: str, message: str, restored: bool) -> Problem:
@@ -266,7 +282,8 @@ def main() -> None:
                 found += differences(cluster, own)
                 found += [one for one in added_by_hand(cluster, own) if one.setting in removed]
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
-            diffs += [change.diff() for change in _former_patches(module)]
+            former = _removed_patches(module, "kube-", "etcd", patches.COREDNS)
+            diffs += [change.diff() for change in patches.removal(former)]
             diffs += files.Replacement(module.params["files"]).diffs
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)
         with alone(check_mode=False) as lock:

@@ -10,6 +10,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 
 pytestmark = pytest.mark.state("empty")
 
+COREDNS = "/apis/apps/v1/namespaces/kube-system/deployments/coredns"
+RESOURCES = {"limits": {"memory": "300Mi"}}
 SETTINGS = {
     "cluster_configuration": {
         "apiServer": {"extraArgs": {"event-ttl": "2h", "enable-admission-plugins": "NodeRestriction,PodNodeSelector"}},
@@ -23,13 +25,23 @@ SETTINGS = {
     "cluster_patches": {
         "kube-controller-manager.yaml": {"metadata": {"labels": {"team": "platform"}}},
         "kubeletconfiguration.yaml": {"containerLogMaxFiles": 7},
+        "etcd.yaml": {"metadata": {"labels": {"team": "platform"}}},
+        "corednsdeployment.yaml": {
+            "spec": {
+                "template": {
+                    "metadata": {"labels": {"team": "platform"}},
+                    "spec": {"containers": [{"name": "coredns", "resources": RESOURCES}]},
+                }
+            }
+        },
     },
 }
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    built = Cluster(tmp_path_factory.mktemp("removed"), {"control_plane": ["cp1"], "workers": ["w1"]}).empty()
+    groups = {"control_plane": ["cp1"], "workers": ["w1"]}
+    built = Cluster(tmp_path_factory.mktemp("removed"), groups, cluster_coredns={"resources": RESOURCES}).empty()
     succeed(built.run("site", **beside_the_lab(**SETTINGS)))
     return built
 
@@ -43,15 +55,34 @@ def kubelet(cluster, name):
     return found["maxPods"], found.get("featureGates"), found["containerLogMaxFiles"], found.get("podsPerCore")
 
 
+def labels_of_coredns(cluster):
+    return cluster.api.get(COREDNS)["spec"]["template"]["metadata"]["labels"]
+
+
 def test_check_mode_shows_the_removal_and_changes_nothing(cluster):
     run = succeed(cluster.run("site", "--check", "--diff"))
     assert {("cp1", "kube-apiserver --event-ttl"), ("cp1", "etcd --log-level")} <= run.subjects
     assert "kubelet maxPods: 77 → none" in run.output
     assert "--event-ttl=2h" in flags("kube-apiserver")
+    assert "patch etcd.yaml: applied → none" in run.output
+    assert "platform" in host("cp1").file(constants.ETCD_MANIFEST).content_string
+    assert labels_of_coredns(cluster)["team"] == "platform"
 
 
 def test_run_on_the_control_plane_takes_its_settings_back(cluster):
+    by_hand = {"spec": {"template": {"metadata": {"labels": {"owner": "dns"}}}}}
+    cluster.api.request("PATCH", COREDNS, by_hand, "application/merge-patch+json")
     succeed(cluster.run("site", "--limit=cp1"))
+    assert labels_of_coredns(cluster) == {"k8s-app": "kube-dns", "owner": "dns"}
+    (container,) = cluster.api.get(COREDNS)["spec"]["template"]["spec"]["containers"]
+    assert container["resources"]["limits"] == RESOURCES["limits"]
+    assert "platform" not in host("cp1").file(constants.ETCD_MANIFEST).content_string
+    cluster.api.request(
+        "PATCH",
+        COREDNS,
+        {"spec": {"template": {"metadata": {"labels": {"owner": None}}}}},
+        "application/merge-patch+json",
+    )
     assert "--event-ttl=2h" not in flags("kube-apiserver")
     assert "--enable-admission-plugins=NodeRestriction" in flags("kube-apiserver")
     assert "--log-level=warn" not in flags("etcd")

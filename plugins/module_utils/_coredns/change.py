@@ -62,7 +62,7 @@ class Change:
         if config_map != before.config_map or before.is_unfinished:
             version = self._api.replace(installed.CONFIG_MAP, config_map)["metadata"]["resourceVersion"]
         self._api.request("PATCH", installed.DEPLOYMENT, self._patch(version), "application/strategic-merge-patch+json")
-        self._wait_for_pods(seconds)
+        wait_for_pods(self._api, seconds)
         kept = {name: original[name] for name in self._wanted}
         records.write(self._api, installed.RECORD, {"original": kept} if kept else {})
 
@@ -82,13 +82,14 @@ class Change:
             spec["replicas"] = int(replicas)
         return {"spec": spec}
 
-    def _wait_for_pods(self, seconds: int) -> None:
-        if not wait.until(lambda: _is_rolled_out(self._api.get(installed.DEPLOYMENT)), seconds, 1):
-            starting = dns.describe(self._api.get(dns.PODS)["items"], self._api.nodes())["starting"]
-            reasons = "; ".join(sorted({*starting.values()})) or "see the events of its Deployment"
-            found = f"an unfinished rollout after {seconds} s ({reasons})"
-            action = "Correct cluster_coredns or this cause, and run again."
-            raise Refusal([Problem(CLUSTER, "CoreDNS", found, "only new and Ready pods", action, settings.CODE)])
+
+def wait_for_pods(api: KubeApi, seconds: float) -> None:
+    if not wait.until(lambda: _is_rolled_out(api.get(installed.DEPLOYMENT)), seconds, 1):
+        starting = dns.describe(api.get(dns.PODS)["items"], api.nodes())["starting"]
+        reasons = "; ".join(sorted({*starting.values()})) or "see the events of its Deployment"
+        found = f"an unfinished rollout after {seconds:g} s ({reasons})"
+        action = "Correct cluster_coredns or this cause, and run again."
+        raise Refusal([Problem(CLUSTER, "CoreDNS", found, "only new and Ready pods", action, settings.CODE)])
 
 
 def _is_rolled_out(deployment: Document) -> bool:

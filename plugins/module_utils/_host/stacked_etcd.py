@@ -31,12 +31,13 @@ _COPY = "member.incomplete"
 
 
 @contextlib.contextmanager
-def patched(configuration: str, image: str = "") -> Iterator[str]:
+def patched(configuration: str, image: str = "", removed_patches: Collection[str] = ()) -> Iterator[str]:
     """Yield a folder with the host's patches and one more, with which etcd starts no new cluster after a loss of data.
 
     Args:
         configuration: the text of the ClusterConfiguration. If it sets the flag itself, it has precedence.
         image: the image that the member keeps; empty for that of kubeadm.
+        removed_patches: the names of the host's patches that the folder lacks.
     """
     flag = {"op": "add", "path": "/spec/containers/0/command/-", "value": "--initial-cluster-state=existing"}
     operations = [] if "initial-cluster-state" in configuration else [flag]
@@ -44,7 +45,8 @@ def patched(configuration: str, image: str = "") -> Iterator[str]:
         operations.append({"op": "replace", "path": "/spec/containers/0/image", "value": image})
     with tempfile.TemporaryDirectory(prefix="kubeadm-patches-") as folder:
         for path in glob.glob(f"{patches.FOLDER}/*"):
-            shutil.copy2(path, folder)
+            if os.path.basename(path) not in removed_patches:
+                shutil.copy2(path, folder)
         if operations:
             with open(f"{folder}/etcd-kubeadm-ha+json.json", "w", encoding="utf-8") as file:
                 json.dump(operations, file)
@@ -68,8 +70,9 @@ def apply(
     cluster: Mapping[str, Any],
     timeout_seconds: float,
     removed: Collection[str] = (),
+    removed_patches: Collection[str] = (),
 ) -> list[dict[str, str]]:
-    """Restart the member if it has such differences, and return the diff.
+    """Restart the member if it has such differences or one of the removed patches, and return the diff.
 
     Raises:
         Refusal: its data cannot be moved, or see ``pod_restart.change_member``.
@@ -77,7 +80,8 @@ def apply(
         RequestFailed: see ``pod_restart.change_member``.
     """
     member, changes = facts.etcd_files(), differences(cluster, removed)
-    if not changes:
+    deletions = patches.removal(removed_patches)
+    if not changes and not deletions:
         return []
     old_folder, old_manifest = member["folder"], read_text(constants.ETCD_MANIFEST) or ""
     new_folder = control_plane.etcd_folder(cluster, old_folder, member["patched"])
@@ -93,7 +97,7 @@ def apply(
         with _moved(run, host, source, target, backup_name) if moves else contextlib.nullcontext():
             write()
 
-    with patched(text, static_pods.image_of(old_manifest)) as folder:
+    with patched(text, static_pods.image_of(old_manifest), removed_patches) as folder:
         config = init_phase.configuration(kubeadm, host, text, folder)
         name, members = pod_restart.own_member(host, timeout_seconds)
         is_full = any(space.FLAG in change.setting for change in changes) and space.is_full(members)
@@ -123,7 +127,10 @@ def apply(
             raise
     if moves:
         shutil.rmtree(f"{old_folder}/{backup_name}")
-    return [difference(constants.ETCD_MANIFEST, old_manifest, read_text(constants.ETCD_MANIFEST) or "")]
+    for deletion in deletions:
+        deletion.apply()
+    manifest_diff = difference(constants.ETCD_MANIFEST, old_manifest, read_text(constants.ETCD_MANIFEST) or "")
+    return [manifest_diff, *(deletion.diff() for deletion in deletions)]
 
 
 def _check_folder(host: str, old: str, new: str) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import glob
 import os
+import re
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -14,18 +15,25 @@ from typing import Any
 from .._kubeadm import patches
 from .._security import files
 
+_IMAGE_OR_STORAGE = re.compile(rb"\bimage\b|\bvolume(s|Mounts)\b|ETCD_|--[a-z-]+-dir\b")
+
 
 @lru_cache  # the plan asks for the same patch of each host
 def digest(name: str, content: bytes) -> str:
     return files.digest(name, content)
 
 
+def describe(name: str, content: bytes) -> dict[str, Any]:
+    """Return the ``digest`` of a patch, and whether it names an image, a volume, a folder or a variable of etcd."""
+    return {"digest": digest(name, content), "sets_image_or_storage": bool(_IMAGE_OR_STORAGE.search(content))}
+
+
 def observe() -> dict[str, dict[str, Any]]:
-    """Return by file name each patch's ``digest``, and the names of the flags or kubelet fields that it ``sets``."""
-    described = {}
+    """Describe each patch, with the names of the flags or of the kubelet's fields that it ``sets``."""
+    descriptions = {}
     for path in filter(os.path.isfile, glob.glob(f"{patches.FOLDER}/*")):
         name = os.path.basename(path)
         if name != patches.OF_NODE and name.startswith(tuple(patches.TARGETS)):
             names = patches.kubelet_fields(target=name) if name.startswith(patches.KUBELET) else patches.flags(name)
-            described[name] = {"digest": digest(name, Path(path).read_bytes()), "sets": names}
-    return described
+            descriptions[name] = {**describe(name, Path(path).read_bytes()), "sets": names}
+    return descriptions

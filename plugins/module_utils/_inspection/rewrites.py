@@ -15,13 +15,14 @@ import re
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
 
 from .._common import constants, versions
 from .._common.files import find_program, read_text
 from .._common.https_json import Document, RequestFailed
+from .._common.problems import Problem, Refusal
 from .._common.proxy import without_proxy
 from .._host import cluster_ca, own_node, static_pods
 from .._kubeadm import patches
@@ -29,7 +30,7 @@ from .._kubernetes import components, object_diff
 from .._kubernetes.client import KubeApi
 from .._kubernetes.kept_changes import ADDONS
 
-TARGETS = {"coredns": "corednsdeployment", "kube-proxy": "kubeproxydaemonset"}
+TARGETS = {"coredns": patches.COREDNS, "kube-proxy": "kubeproxydaemonset"}
 _FIRST_MINOR = 27  # older phases lack --dry-run or --print-manifest
 _VARYING_FOR_ETCD = re.compile(
     r"--(initial-cluster|experimental-|watch-progress-|feature-gates=InitialCorruptCheck=true$)"
@@ -96,14 +97,32 @@ def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
+def coredns_deployment(api: KubeApi, added: Mapping[str, Any] | None = None, removed: Collection[str] = ()) -> Document:
+    """Return what kubeadm would write with this host's patches, after some were added and removed."""
+    cluster = own_node.cluster_configuration(api)
+    try:
+        version = versions.parse(_run("kubeadm", "version", "-o", "short").strip())
+        printed = _render_with_kubeadm("coredns", cluster, version, added or {}, removed)
+    except subprocess.SubprocessError:  # its message can quote a secret
+        action = f"Check the files in {patches.FOLDER} with `kubeadm init phase addon coredns --print-manifest`."
+        problem = Problem("", "CoreDNS", "no manifest from kubeadm", "its Deployment", action, "SettingsRejected")
+        raise Refusal([problem]) from None
+    return _with_defaults(api, "coredns", "Deployment", printed)
+
+
+def _with_defaults(api: KubeApi, add_on: str, kind: str, printed: str) -> Document:
+    """Return the workload among the printed objects, as the API server would store it."""
+    documents = re.split(r"(?m)^---", printed)
+    text = [document for document in documents if f"\nkind: {kind}\n" in document].pop()
+    return api.request("PUT", f"{ADDONS[add_on]}?dryRun=All", text, "application/yaml")
+
+
 def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, files: dict[str, Any]) -> Change:
     no_change = Change([], {}, files)
     if name in ADDONS:
         if not (present := api.find(ADDONS[name])):
             return no_change
-        documents = re.split(r"(?m)^---", _render_with_kubeadm(name, cluster, version, files))
-        text = [document for document in documents if f"\nkind: {present['kind']}\n" in document].pop()
-        written = api.request("PUT", f"{ADDONS[name]}?dryRun=All", text, "application/yaml")  # for the defaults
+        written = _with_defaults(api, name, present["kind"], _render_with_kubeadm(name, cluster, version, files))
     else:
         manifest = read_text(f"{constants.MANIFESTS}/{name}.yaml")
         if not manifest:
@@ -144,11 +163,14 @@ def _drop_varying_etcd_fields(present: Document, written: Document) -> None:
             container.get(probe, {}).pop("httpGet", None)
 
 
-def _render_with_kubeadm(name: str, cluster: str, version: versions.Version, files: Mapping[str, Any]) -> str:
+def _render_with_kubeadm(
+    name: str, cluster: str, version: versions.Version, files: Mapping[str, Any], removed: Collection[str] = ()
+) -> str:
     """Return the manifest that kubeadm would write, with the host's patches and these further ones."""
     with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as folder:
         for path in filter(os.path.isfile, glob.glob(f"{patches.FOLDER}/*")):
-            shutil.copy(path, folder)
+            if os.path.basename(path) not in removed:
+                shutil.copy(path, folder)
         for file, content in files.items():
             with open(f"{folder}/{os.path.basename(file)}", "w", encoding="utf-8") as patch:
                 patch.write(content if isinstance(content, str) else json.dumps(content))

@@ -29,6 +29,7 @@ from .values import show
 
 FOLDER = "/etc/kubernetes/patches"
 KUBELET = "kubeletconfiguration"
+COREDNS = "corednsdeployment"
 OF_NODE = "kubeletconfigurationzz-kubeadm-ha+merge.json"
 """It has ``cluster_node_kubelet_configuration``. kubeadm applies the files in the order of their names."""
 

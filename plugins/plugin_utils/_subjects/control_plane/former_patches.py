@@ -67,8 +67,15 @@ def _may_have_moved(name: str, named: Mapping[str, Any], node: Observation) -> b
 
 
 def _is_removable(name: str, node: Observation) -> bool:
-    """A patch of etcd can mount its data. The add-ons belong to no host."""
-    target, names = _target(name), node.patch_files[name]["sets"]
+    """Return whether the program can do without this patch."""
+    target, patch = _target(name), node.patch_files[name]
     if target == patches.KUBELET:
-        return not any(setting_names.is_essential(f"kubelet {setting}") or setting == "resolvConf" for setting in names)
-    return target in SECTIONS and not any(setting_names.is_essential(f"{target} --{flag}") for flag in names)
+        return not any(setting_names.is_essential(f"kubelet {key}") or key == "resolvConf" for key in patch["sets"])
+    if any(setting_names.is_essential(f"{target} --{flag}") for flag in patch["sets"]):
+        return False
+    # etcd would start without its data, and CoreDNS without a file that its Corefile names.
+    if target == "etcd":
+        return bool(node.etcd.flags) and not patch["sets_image_or_storage"]
+    if target == patches.COREDNS:
+        return not patch["sets_image_or_storage"]
+    return target in SECTIONS

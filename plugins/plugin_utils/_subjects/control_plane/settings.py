@@ -34,7 +34,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     missing_names,
     mounts_by_hand,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.patches import KUBELET
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.patches import COREDNS, KUBELET
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, arguments, find, show
 
 from ..._input.documents import ManifestLoader
@@ -265,7 +265,7 @@ def _control_planes(
         # A removed flag that kubeadm also writes itself is still in the manifest, with kubeadm's value.
         surplus = {one.setting for one in added_by_hand(after, look.control_plane)} if taken else set()
         own += [one for one in taken if " --" not in one.setting or one.setting in surplus]
-        own += removed.patches_of(host, *SECTIONS).values()
+        own += removed.patches_of(host, *SECTIONS, COREDNS).values()
         if look.control_plane and not own:
             paths = (path for path, digest in files.items() if look.security.files.get(path) != digest)
             paths = (path for path in paths if not audit_policy.is_former(look, path))
@@ -280,6 +280,7 @@ def _control_planes(
         member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
         surplus = {one.setting for one in etcd_by_hand(after, *member)}
         dropped = [one for one in removed.of_etcd(look.etcd.flags) if one in of_etcd or one.setting in surplus]
+        dropped += removed.patches_of(host, "etcd").values()
         if made.add(host, wanted := etcd_differences(etcd, *member) + dropped):
             made.members.append(host)
             settled = {one.setting for one in wanted}
