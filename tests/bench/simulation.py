@@ -43,7 +43,7 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
 
     is_built = bool(recorded["control_plane"]["api"])
     api, members = _cluster(recorded, variables, groups, of) if is_built else ({}, [])
-    plan = preparation.given(addresses, {name: addresses[name] for name in groups["control_plane"]}, ())
+    plan = preparation.given({}, {name: addresses[name] for name in groups["control_plane"]}, ())
     answers = folder / "answers"
     (answers / "node_info").mkdir(parents=True)
     (answers / "ping.json").write_text(json.dumps({"ping": "pong"}))

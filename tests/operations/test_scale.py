@@ -102,6 +102,12 @@ def test_worker_joins_without_an_existing_token(inventory: Path) -> None:
     eventually(lambda: node_is_ready(NEW), f"{NEW} is Ready")
 
 
+def test_run_after_the_new_worker_prepares_no_host(inventory: Path) -> None:
+    run = succeed(playbook(inventory=inventory))
+    assert run.changes == set()
+    assert "prepares it again" not in flat(run)
+
+
 @pytest.fixture(scope="module")
 def dead() -> list[str]:
     """The hosts that these tests powered off."""

@@ -16,6 +16,7 @@ from typing import Any
 
 import yaml
 from ansible import constants, errors, template
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 
@@ -525,7 +526,7 @@ class Inventory:
             nodes=self.nodes,
             runtimes={host: self.runtime(host) for host in self.scope},
             packaged_runtimes=self.packaged_runtimes(),
-            hosts_entries=self.having("cluster_hosts_entries"),
+            hosts_entries=self._with_hosts_entries(),
             open_firewalls=frozenset(host for host in self.scope if self.value(host, "cluster_firewall") == "open"),
             balancer_ports=self._balancer_ports(),
             name=cluster["cluster_name"] if "cluster_name" in named else "",
@@ -551,6 +552,13 @@ class Inventory:
                 *etcd_settings.unread(self.set_in_run(etcd_settings.VARIABLES), self.groups),
             ),
         )
+
+    def _with_hosts_entries(self) -> frozenset[str]:
+        hosts = self.having("cluster_hosts_entries")
+        if self._is_of_role("preflight_hosts_entries"):
+            values = self._by_host("preflight_hosts_entries", self.with_kubelet)
+            hosts |= {host for host, value in values.items() if boolean(value, strict=False)}
+        return hosts
 
     def _lost_values(self) -> Iterator[Problem]:
         yield from lost_values.in_patches(self._by_host("cluster_patches", self.with_kubelet))

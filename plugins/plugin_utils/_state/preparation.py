@@ -19,7 +19,7 @@ def given(addresses: Mapping[str, str], control_plane: Mapping[str, str], virtua
     """All that the preparing roles get from the plan.
 
     Args:
-        addresses: see ``Plan.addresses``.
+        addresses: those of ``Plan.addresses`` that a role writes into a file.
         control_plane: see ``Plan.control_plane_addresses``.
         virtual_ip_hosts: see ``Plan.virtual_ip_hosts``.
     """
@@ -52,12 +52,12 @@ def current(plan: Collection[str], found: Iterable[Mapping[str, Any] | None], *,
     return frozenset({_digest(now), *(_digest(before) for before in whole if now <= {*before})})
 
 
-def changes(found: Mapping[str, Any] | None, plans: Collection[str]) -> list[str] | None:
+def changes(found: Mapping[str, Any] | None, plans: Collection[str] | None) -> list[str] | None:
     """What has changed on a host since a run prepared it, for the printed plan.
 
     Args:
         found: what ``node_info`` returned as ``preparation``.
-        plans: see ``current``.
+        plans: see ``current``. None for a host whose roles get no address from the plan.
 
     Returns:
         Nothing where the host is prepared. None where no run has prepared it.
@@ -66,7 +66,7 @@ def changes(found: Mapping[str, Any] | None, plans: Collection[str]) -> list[str
         return None
     named = list(found["differences"][:MOST_NAMED])
     more = len(found["differences"]) - len(named)
-    moved = _digest(found["plan"]) not in plans and named != [INTERRUPTED]
+    moved = plans is not None and _digest(found["plan"]) not in plans and named != [INTERRUPTED]
     return [*named, *([f"{more} more"] if more else []), *(["addresses of hosts"] if moved else [])]
 
 

@@ -228,7 +228,7 @@ def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -
         plan.spreads_dns = _spreads_dns(plan, wanted, nodes[plan.api_host].dns) or _dns_waits_for_network(
             wanted, nodes[plan.api_host], nodes
         )
-    _pass_over_prepared(plan, seen)
+    _pass_over_prepared(plan, wanted, seen)
     for host in with_other_version(plan, wanted, seen):  # only upgrade.yml changes their binaries
         plan.steps[host] = replace(
             plan.steps[host], prepared=True, reason="a member of the cluster, with another version"
@@ -294,15 +294,21 @@ def choose_api_host(nodes: Mapping[str, Observation], control_planes: Collection
     return min(live, key=lambda host: (nodes[host].node_name not in nodes[host].nodes, host), default=None)
 
 
-def _pass_over_prepared(plan: Plan, seen: Mapping[str, Observation | None]) -> None:
+def _pass_over_prepared(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
     """Prepare only new hosts, and those on which something has changed since they were prepared."""
-    plan.given = preparation.given(plan.addresses, plan.control_plane_addresses, plan.virtual_ip_hosts)
+    # Only the entries in /etc/hosts need the addresses of workers, so a new worker changes no other host.
+    with_peers = [seen.get(host) for host in wanted.load_balancers | wanted.etcd]
+    peers = {peer.node_name: peer.address for peer in with_peers if peer}
+    addresses = plan.addresses if wanted.details.hosts_entries else peers
+    without_addresses = wanted.workers - wanted.control_plane - wanted.load_balancers - wanted.etcd
+    without_addresses -= wanted.details.hosts_entries
+    plan.given = preparation.given(addresses, plan.control_plane_addresses, plan.virtual_ip_hosts)
     plans = preparation.current(
         plan.given, (look.preparation for look in seen.values() if look), complete=plan.is_complete
     )
     for host, step in plan.steps.items():
         look = seen.get(host)
-        changes = preparation.changes(look.preparation, plans) if look else None
+        changes = preparation.changes(look.preparation, None if host in without_addresses else plans) if look else None
         if changes is None or look.packages_interrupted or step.action not in (phases.NOTHING, BALANCE):
             continue
         reason = (

@@ -159,3 +159,8 @@ def test_variable_without_an_effect_in_its_group_is_reported() -> None:
 def test_misspelt_code_to_ignore_is_a_warning_of_the_plan() -> None:
     given = {"cluster_kubeadm_ignore_preflight_errors": ["ChangeByHand"]}
     assert "Did you mean ChangedByHand?" in [one.action for one in load(w1=given).details({}).warnings]
+
+
+def test_variable_of_the_role_also_counts_for_entries_in_the_hosts_file() -> None:
+    inventory = load(w1={"preflight_hosts_entries": "yes"}, w2={"preflight_hosts_entries": "false"})
+    assert inventory.details({}).hosts_entries == {"w1"}
