@@ -30,9 +30,12 @@ def site(boot, tmp_path_factory):
         theirs.prepare(["cp1"], [])
         inventory = yaml.safe_load(theirs.inventory.read_text())
         inventory["all"]["children"]["kube_node"]["hosts"] = {"cp1": None}
+        theirs.inventory.write_text(yaml.safe_dump(inventory))
+        # With the cache, this part would load the kernel module dummy, which the lab's hosts cannot do.
+        theirs.play("cluster.yml", "--tags", "bootstrap_os,preinstall")
         inventory["all"]["vars"] |= WITH_CACHE
         theirs.inventory.write_text(yaml.safe_dump(inventory))
-        theirs.play("cluster.yml")
+        theirs.play("cluster.yml", "--skip-tags", "bootstrap_os")
     folder = theirs.export()
     confirmation = re.search(r"[0-9a-f]{12}", (folder / "report.txt").read_text())[0]
 

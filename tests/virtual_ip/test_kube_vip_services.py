@@ -12,7 +12,7 @@ from traffic import PODS, SERVICES, pod, service
 
 CHART = stack.folder(stack.KUBE_VIP) / "chart.tgz"
 OF_API, OF_SERVICE = "10.210.0.10", "10.210.0.99"
-NODES = ["cp1", "cp2", "cp3"]
+NODES = ["cp1", "cp3", "w1"]  # the example needs one name of the interface on all nodes, and cp2 has another
 
 pytestmark = [
     pytest.mark.state("empty"),
@@ -53,7 +53,7 @@ def cluster(boot, tmp_path_factory):
     web["metadata"]["annotations"] = {"kube-vip.io/loadbalancerIPs": OF_SERVICE}
     web["spec"]["type"] = "LoadBalancer"
     built.api.create(SERVICES, web)
-    built.api.create(PODS, pod("web", "cp2", ["httpd", "-f", "-p", "8080", "-h", "/bin"]))
+    built.api.create(PODS, pod("web", "cp3", ["httpd", "-f", "-p", "8080", "-h", "/bin"]))
     eventually(lambda: download().succeeded, "the Service answers")
     return built
 
