@@ -37,7 +37,7 @@ from .._subjects.hosts import host_changes
 from . import repairs
 from .site import build, site
 
-# Kinds of problems; see docs/operations/recover.md.
+# Kinds of problems; see docs/reference/recover.md.
 DEAD = "dead"
 REINSTALLED = "reinstalled"
 INTERRUPTED_JOIN = "interrupted join"
