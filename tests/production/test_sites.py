@@ -83,6 +83,12 @@ def expect_complete_export(cluster, folder):
     succeed(cluster.run("export", export_path=str(folder)))
     exported = yaml.safe_load((folder / "group_vars/all.yml").read_text())
     assert exported.get("cluster_dns_cache") == cluster.variables.get("cluster_dns_cache")
+    report = (folder / "report.txt").read_text()
+    assert "Add the release demo/web" in report
+    assert "haproxy.service" not in report
+    assert ("may delete their images" in report) == ("cluster_bundle" in cluster.variables)
+    supplied = {name: cluster.variables.get(name, []) for name in ("cluster_charts", "cluster_manifests")}
+    (folder / "group_vars/all.yml").write_text(yaml.safe_dump(exported | supplied))
     run = succeed(playbook("--check", "--diff", inventory=folder / "hosts.yml"))
     assert run.changes == set(), run.output
 
@@ -109,6 +115,7 @@ def test_site_works_after_its_build_an_upgrade_and_a_restore(site, worker, tmp_p
         expect_answer_of_forwarder(cluster)
 
         snapshot = cluster.snapshot()
+        assert "UnappliedChange" not in succeed(cluster.run("recover", **snapshot)).output
         cluster.restore(**snapshot)
         assert (cluster.has("before"), cluster.has("later")) == (True, False)
         expect_answer_of_forwarder(cluster)

@@ -97,11 +97,11 @@ def _is_idle(service: str) -> bool:
     Debian starts HAProxy with its package, also on a node that needs only the program.
     """
     configuration = read_text(constants.HAPROXY) if service == "haproxy.service" else None
-    return bool(configuration) and "bind" not in str(configuration)
+    return bool(configuration) and not re.search(r"(?m)^\s*bind\s", str(configuration))
 
 
 def _cluster_objects(timeout: float) -> dict[str, Any]:
-    """Return the workloads in kube-system, the users of ``cluster_users``, CoreDNS, and the names of manifests."""
+    """Return the workloads in kube-system, the users of ``cluster_users``, CoreDNS, manifests and releases."""
     observed: dict[str, Any] = {"workloads": [], "users": []}
     with contextlib.suppress(RequestFailed):
         api = kube_api.local_admin(timeout)
@@ -114,7 +114,17 @@ def _cluster_objects(timeout: float) -> dict[str, Any]:
             objects = api.get(f"{users.RBAC_PATH}/{kind}?labelSelector={users.LABEL}")["items"]
             observed["users"] += [subject["name"] for binding in objects for subject in binding.get("subjects", ())]
         observed["dns_cache"] = _has_plain_dns_cache(api)
+        observed["releases"] = _own_releases(api)
     return observed
+
+
+def _own_releases(api: kube_api.KubeApi) -> list[str]:
+    """Return ``namespace/name`` of each release of Helm whose last revision a run has made."""
+    keys = []
+    for key, metadata in sorted(helm_releases.last_secrets(api).items()):
+        if helm_releases.revision(metadata, helm_releases.stored(api, metadata)).digest:
+            keys.append(key)
+    return keys
 
 
 def _has_plain_dns_cache(api: kube_api.KubeApi) -> bool:

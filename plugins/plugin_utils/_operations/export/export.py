@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import settings as coredns_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import FILE_VARIABLES
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import DNS_CACHE
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -73,6 +74,7 @@ def make(sources: Mapping[str, hosts.Source]) -> Export:
     ):
         export.note(SUPPLY, f"Add the setting {name}, which a run has made. Otherwise site.yml can remove it")
     _move_shared_variables(export, states)
+    _charts_and_manifests(export, api)
     version = export.variables["cluster_kubernetes_version"]
     export.title = f"Export of cluster {pki.cluster_id(states[api_host]['ca'])}, Kubernetes {version}"
     export.variables = {name: value for name, value in export.variables.items() if value not in ("", [], {})}
@@ -184,12 +186,24 @@ def _objects(export: Export, recorded: Mapping[str, Any], api: HostState) -> Non
     coredns = api.get("coredns", {})
     changed = {name: value for name, value in coredns.get("present", {}).items() if name in coredns["original"]}
     export.variables["cluster_coredns"] = coredns_settings.as_variable(changed)
-    for name in api.get("manifests", ()):
+    if api["users"]:
+        export.note(SUPPLY, "Set cluster_users. Otherwise site.yml removes the rights of these users", api["users"])
+
+
+def _charts_and_manifests(export: Export, api: HostState) -> None:
+    """Name the entries that the inventory lacks. Their values can be secrets, so no export has them."""
+    releases = list(api.get("releases", ()))
+    if api.get("dns_cache"):
+        releases = [key for key in releases if key != f"kube-system/{DNS_CACHE}"]
+    for key in releases:
+        export.note(SUPPLY, f"Add the release {key}, or its preset, to manage it again. It stays without an entry")
+    manifests = api.get("manifests", ())
+    for name in manifests:
         export.note(
             SUPPLY, f"Add the entry {name} to cluster_manifests to manage it again. Its objects stay without it"
         )
-    if api["users"]:
-        export.note(SUPPLY, "Set cluster_users. Otherwise site.yml removes the rights of these users", api["users"])
+    if export.variables.get("cluster_bundle") and (releases or manifests):
+        export.note(SUPPLY, "Add these entries before you run site.yml. Otherwise the kubelets may delete their images")
 
 
 def _move_shared_variables(export: Export, states: Mapping[str, HostState]) -> None:

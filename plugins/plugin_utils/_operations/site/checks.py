@@ -523,6 +523,8 @@ def _coredns(run: Run) -> ErrorsAndWarnings:
     if not run.plan.api_host:
         return [], []
     is_new = bool(run.doing(phases.INITIALISE, phases.RESUME))
+    if is_new and run.wanted.details.recovers:
+        return [], []  # a restore compares CoreDNS in its second plan, when the API answers
     return coredns.errors(run.wanted, run.source, is_new=is_new), coredns.postponed(run.wanted, run.source)
 
 

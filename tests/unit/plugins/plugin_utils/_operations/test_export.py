@@ -285,3 +285,11 @@ def test_coredns_of_kubespray_is_named_if_kubeadm_will_replace_it(folder, dns, i
     seen["cp1"]["api"]["settings"]["cluster"] += f"certificatesDir: /etc/kubernetes/{folder}\ndns: {dns}\n"
     assert ("CoreDNS" in writing.report(made_of(seen))) == is_named
     assert ("addon/coredns" in made_of(seen).variables["cluster_kubeadm_skip_phases"]) == (folder == "ssl")
+
+
+def test_report_names_the_releases_that_the_inventory_lacks():
+    seen = cluster()
+    seen["cp1"]["api"] |= {"releases": ["demo/web", "kube-system/node-local-dns"], "dns_cache": True}
+    exported = made_of(seen)
+    assert exported.variables["cluster_dns_cache"] is True
+    assert [line.split()[3] for line in exported.lines()["supply"] if "release" in line] == ["demo/web,"]
