@@ -27,7 +27,6 @@ from .observation import EtcdLook, Observation
 
 Observations = Mapping[str, Observation]
 """The hosts that answer, by inventory name."""
-Looks = Observations
 Record = Mapping[str, Any]
 
 # A host keeps these fields of its observation when it leaves its cluster.
