@@ -99,7 +99,7 @@ def _probe_findings(state: State, options: Mapping[str, Any], task_vars: Mapping
     probe_results: list[Mapping[str, Any]] = []
     if options["probes"]:
         results = action.registered({**options, "observation": options["probes"]}, task_vars)
-        findings += pod_checks.of_probes(state, results, options["probes_end"])
+        findings += pod_checks.probe_findings(state, results, options["probes_end"])
         probe_results = [*results.values(), *(task_vars.get(name, {}) for name in _PROBE_STEP_VARIABLES)]
     findings += attempts.findings(state, probe_results)
     return findings

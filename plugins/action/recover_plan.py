@@ -89,7 +89,7 @@ class ActionModule(PlanAction):
         )
         seconds = time.time() - (options["looked_since"] or time.time())
 
-        def repair(state: diagnosis.Seen, asked: recover.Ask) -> recover.Recovery:
+        def repair(state: diagnosis.AllHosts, asked: recover.Ask) -> recover.Recovery:
             expired, expiring = certificates.check_looks(state)
             return recover.diagnose(wanted, state, asked, seconds, expired=expired, expiring=expiring)
 
@@ -99,24 +99,24 @@ class ActionModule(PlanAction):
             found = diagnosis.diagnose(wanted, seen, ask, read, repair)
         else:
             found = diagnosis.Diagnosis(repair(seen, ask))
-        made, restore, lines = found.made, found.restore, []
+        made, restore, lines = found.recovery, found.restore, []
         if restore and not restore.refusals:
             charts_and_images.add_to_site(restore.built, inventory, restore.wanted, restore.seen, repairs=True)
             restore.refusals += restore.built.refusals
         if restore:
-            made.refusals += restore.refusals if found.restores else ()
+            made.refusals += restore.refusals if found.is_confirmed else ()
             others = {*restore.refusals} - {*made.refusals}
             lines = [
                 *restore_report.lines(restore, time.time()),
                 *report({*restore.warnings} - {*(made.after or build.Plan()).warnings}, others),
             ]
-        if not found.restores:
+        if not found.is_confirmed:
             made.refusals += charts_and_images.of_site(
                 inventory, wanted, seen, made.after or build.Plan(), repairs=True
             ).errors
         Display().display(recover.text(wanted, made, apply=options["apply"], restore=lines))
         planned = steps.of_repair(made)
-        if restore and not restore.refusals and (found.restores or not options["apply"]):
+        if restore and not restore.refusals and (found.is_confirmed or not options["apply"]):
             revision = f" with the revision {restore.source.revision}" if restore.source.path else ""
             texts = [f"use {restore.source.title}{revision}", *restore_report.steps(restore)]
             planned = (steps.Step(CLUSTER, text, rebuilds=True) for text in texts)
@@ -135,7 +135,7 @@ def _of_restore(
     found: diagnosis.Diagnosis,
     inventory: Inventory,
     wanted: recover.Wanted,
-    seen: diagnosis.Seen,
+    seen: diagnosis.AllHosts,
     result: Mapping[str, Any],
 ) -> dict[str, Any]:
     """The return values for the module cluster_restore."""
@@ -143,14 +143,14 @@ def _of_restore(
     looks = {host: look for host, look in seen.items() if look and host in inventory.with_kubelet}
     if restore and not restore.refusals:
         values["restore"] = restore_report.result(restore, time.time(), inventory.values(restore.data_host))
-    if restore and found.restores and result["applied"]:
+    if restore and found.is_confirmed and result["applied"]:
         values["restore"]["build"] = site.result(restore.wanted, restore.seen, restore.built)
         values["groups"] = result["groups"] | restore_report.groups(restore)
-    elif found.back.record and result["applied"]:
+    elif found.returned_hosts.record and result["applied"]:
         open_records = {host for host, record in split_brain.records(looks).items() if record.get("unfinished")}
-        told = looks.keys() if found.back.hosts else open_records
+        told = looks.keys() if found.returned_hosts.hosts else open_records
         hosts = {host: restore_report.of_host(wanted, host, looks[host]) for host in told}
-        values["returned"] = {"plan": {"record": found.back.record}, "hosts": hosts}
+        values["returned"] = {"plan": {"record": found.returned_hosts.record}, "hosts": hosts}
         values["groups"] = {
             host: [*names, *["recover_record"] * (host in told)] for host, names in result["groups"].items()
         }

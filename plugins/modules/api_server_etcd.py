@@ -98,7 +98,9 @@ def follow(endpoints: list[str], timeout: float, check_mode: bool) -> dict[str, 
     # In check mode, the new member may not run yet, because the same run starts it first.
     if changes and not check_mode:
         refuse(etcd_problems(manifest, before, endpoints))
-        with guarded.turn(timeout, api_servers.own_etcd(endpoints), api_server=bool(restarts), others_seconds=60):
+        with guarded.turn(
+            timeout, api_servers.own_etcd(endpoints), stops_api_server=bool(restarts), other_api_servers_seconds=60
+        ):
             for change in records:
                 change.apply()
             for change in restarts:

@@ -69,7 +69,14 @@ def lock(patience: float, *, check_mode: bool) -> str:
         name, cluster = "", api_servers.own_etcd()
     if not check_mode:
         serves = pod_restart.has_api_server()
-        with guarded.turn(patience, cluster, api_server=serves, member=name, waits=True, expires=True):
+        with guarded.turn(
+            patience,
+            cluster,
+            stops_api_server=serves,
+            stops_member=name,
+            wait_until_safe=True,
+            keep_lock_until_expiry=True,
+        ):
             pass  # the host stops before the lock expires
     return name
 

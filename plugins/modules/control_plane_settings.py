@@ -252,8 +252,8 @@ def _unhealthy(host: str, pod: str, message: str, restored: bool) -> Problem:
     return Problem(
         host=host,
         subject=pod,
-        found=f"not healthy with its changed settings (its log ends with: {message})",
-        expected="healthy",
+        found=f"an unhealthy pod with its changed settings (its log ends with: {message})",
+        expected="a healthy one",
         action=f"Its old manifest and files are restored. The pod is {'healthy again' if restored else 'still down'}. "
         "The next hosts keep their old settings. Correct the settings, and run the same command again.",
         code="SettingsRejected",

@@ -226,7 +226,7 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
         if dns.stays_in_upgrade(configuration, version.minor):
             options += flags(skip_phases=["addon/coredns"])
-        with guarded.turn(module.params["lock_timeout_seconds"], others_seconds=60):
+        with guarded.turn(module.params["lock_timeout_seconds"], other_api_servers_seconds=60):
             kubeadm.run(["upgrade", *command, *options])
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
         kept_changes.apply(api)

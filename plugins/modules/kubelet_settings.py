@@ -138,8 +138,8 @@ def apply(module: AnsibleModule, name: str, before: str, after: str, flags: list
     problem = Problem(
         host=name,
         subject="kubelet",
-        found=f"not healthy {seconds} s after its settings changed",
-        expected="healthy",
+        found=f"an unhealthy kubelet {seconds} s after its settings changed",
+        expected="a healthy one",
         action="The run has restored its old configuration, and the next hosts keep theirs. See the kubelet's "
         "journal, correct the settings, and run the same command again.",
         code="SettingsRejected",

@@ -322,8 +322,8 @@ CALLS = [
         CONTROL_PLANE,
         {"endpoint": "10.210.0.11:9", "nodes": ["nowhere"], "members": ["nobody"], "timeout_seconds": 1},
         refused=(
-            "nowhere: node: found no such node, expected Ready [NodeNotReady]. See ",
-            "nobody: etcd member: found not healthy, expected a healthy voter [EtcdMemberUnhealthy]. See ",
+            "nowhere: node: found no such node, expected a Ready node [NodeNotReady]. See ",
+            "nobody: etcd member: found no such member, expected a healthy voter [EtcdMemberUnhealthy]. See ",
             "cluster: control plane endpoint 10.210.0.11:9: found ",
         ),
     ),

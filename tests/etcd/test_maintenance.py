@@ -136,7 +136,9 @@ def test_parallel_hosts_raise_the_quota_of_a_full_etcd_in_turn(local_etcd, run):
     def raise_quota(name):
         cluster, own = local_etcd.cluster(), local_etcd.processes[name]
         space.let_others_go_first(cluster, name)
-        with guarded.turn(60, cluster, api_server=False, member=name, waits=True, full=True):
+        with guarded.turn(
+            60, cluster, stops_api_server=False, stops_member=name, wait_until_safe=True, etcd_is_full=True
+        ):
             steps.append((name, space.is_full(cluster)))
             own.kill()
             if name == "m0":
@@ -145,7 +147,7 @@ def test_parallel_hosts_raise_the_quota_of_a_full_etcd_in_turn(local_etcd, run):
                 )
                 with (
                     pytest.raises(Refusal, match="EtcdQuorum"),
-                    guarded.turn(0, cluster, api_server=False, member="m1", full=True),
+                    guarded.turn(0, cluster, stops_api_server=False, stops_member="m1", etcd_is_full=True),
                 ):
                     pass
             own.arguments = [f"--quota-backend-bytes={16 * QUOTA}"]

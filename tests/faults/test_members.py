@@ -113,7 +113,7 @@ def test_plan_reports_a_control_plane_without_connection_to_its_peers(cluster: C
         eventually(lambda: not is_ready("cp3"), "cp3 is not ready without its peers")
         planned = succeed(playbook(inventory=inventory, book="playbooks/plan.yml"))
         assert answers()
-    assert "Warning: cluster: etcd member node100: found not healthy (" in flat(planned), planned.output
+    assert "Warning: cluster: etcd member node100: found an unhealthy member (" in flat(planned), planned.output
     assert re.search(r"Warning: cp3: clock: found (59|60)\d s ahead of the other hosts", flat(planned)), planned.output
     assert "initialise" not in planned.output
     wait_until_healthy()
@@ -183,7 +183,7 @@ def test_plan_reports_a_full_disk_of_one_etcd_member(cluster: Cluster) -> None:
         node.check_output("mount -o remount,size=2300m /var/lib/etcd")
     output = flat(planned)
     assert "Warning: cp3: disk: found 0 MB free of " in output, planned.output
-    assert "Warning: cluster: etcd member node100: found not healthy (" in output
+    assert "Warning: cluster: etcd member node100: found an unhealthy member (" in output
 
 
 def test_next_run_joins_the_host_that_froze(frozen: FrozenJoin) -> None:

@@ -389,7 +389,7 @@ def test_what_would_not_start_again_is_found_and_not_restarted(undo, tmp_path):
         expected.add(f"{name}: {path}: found")
     for name, service in (("w2", "kubelet"), ("lb2", "keepalived")):
         run_on(undo, name, f"systemctl disable {service}", f"systemctl enable {service}")
-        expected.add(f"{name}: {service}.service: found disabled")
+        expected.add(f"{name}: {service}.service: found a disabled service")
     binding = kubectl("get clusterrolebinding kubeadm:node-autoapprove-certificate-rotation -o yaml")
     kubectl("delete -f -", binding)
     undo(kubectl, "create -f -", binding)

@@ -66,7 +66,7 @@ def test_file_with_which_the_pod_does_not_start_is_rolled_back(hardened, token):
     before = {name: host(name).file(MANIFEST).content for name in CONTROL_PLANES}
     run = both(hardened, f"{new_token()}\n").run()
     (failure,) = run.failures
-    assert "cp1: kube-apiserver: found not healthy with its changed settings" in failure
+    assert "cp1: kube-apiserver: found an unhealthy pod with its changed settings" in failure
     assert "healthy again" in failure
     assert {name: host(name).file(MANIFEST).content for name in CONTROL_PLANES} == before
     assert {host(name).file(TOKENS).mode for name in CONTROL_PLANES} == {0o600}

@@ -173,8 +173,8 @@ def test_etcd_stays_a_service_without_a_spare_member_or_if_its_pod_fails(cluster
     refused = cluster.play("take_over_etcd", *cluster.confirm)
     host(SECOND).check_output("systemctl start kubelet")
     assert (refused.code != 0, "quorum" in refused.output, refused.changes) == (True, True, set()), refused.output
-    assert f"{THIRD}: etcd member: found not healthy" in refused.output
-    assert f"{SECOND}: kubelet: found stopped" in refused.output
+    assert f"{THIRD}: etcd member: found an unhealthy member" in refused.output
+    assert f"{SECOND}: kubelet: found a stopped kubelet" in refused.output
     assert host(FIRST).check_output("systemctl show --property MainPID etcd") == started
     host(THIRD).check_output("systemctl start etcd")
     eventually(lambda: all(map(etcd_service_is_healthy, CONTROL_PLANES)), "all etcd members are healthy")

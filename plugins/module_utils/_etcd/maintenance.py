@@ -95,7 +95,7 @@ def unhealthy(members: Iterable[Member]) -> list[Problem]:
         Problem(
             host=membership.title(one),
             subject="etcd member",
-            found=f"not healthy ({one.error or 'no answer'})",
+            found=f"an unhealthy member ({one.error or 'no answer'})",
             expected="a healthy member",
             action="Repair it with recover.yml, and run again to defragment it.",
             code="EtcdMemberUnhealthy",

@@ -7,7 +7,7 @@
 the cluster may have changed since the run was planned. ``change`` and ``kubelet`` make a change, wait until it works,
 and otherwise roll it back. A caller usually combines them::
 
-    with guarded.turn(timeout_seconds, cluster, api_server=False, member="cp1"):
+    with guarded.turn(timeout_seconds, cluster, stops_api_server=False, stops_member="cp1"):
         guarded.change("etcd", timeout_seconds, write=..., works=..., put_back=..., problem=...)
 """
 
@@ -42,13 +42,13 @@ def turn(
     timeout_seconds: float,
     cluster: EtcdCluster | None = None,
     *,
-    api_server: bool = True,
-    others_seconds: float | None = None,
-    member: str = "",
-    unavoidable: bool = True,
-    waits: bool = False,
-    expires: bool = False,
-    full: bool = False,
+    stops_api_server: bool = True,
+    other_api_servers_seconds: float | None = None,
+    stops_member: str = "",
+    allow_two_member_outage: bool = True,
+    wait_until_safe: bool = False,
+    keep_lock_until_expiry: bool = False,
+    etcd_is_full: bool = False,
 ) -> Iterator[None]:
     """Let the body of the ``with`` statement stop an API server or an etcd member of this host, if that is safe.
 
@@ -62,16 +62,16 @@ def turn(
     Args:
         timeout_seconds: how long to wait for the lock.
         cluster: the etcd cluster that keeps the lock; by default, the one that this host's API server uses.
-        api_server: whether the body stops this host's API server.
-        others_seconds: how long to wait for another ready API server; by default ``timeout_seconds``.
-        member: the name of the etcd member that the body stops; empty if it stops none.
-        unavoidable: whether to accept an outage of an etcd with exactly two voting members, both healthy.
+        stops_api_server: whether the body stops this host's API server.
+        other_api_servers_seconds: how long to wait for another ready API server; by default ``timeout_seconds``.
+        stops_member: the name of the etcd member that the body stops; empty if it stops none.
+        allow_two_member_outage: whether to accept an outage of an etcd with exactly two voting members, both healthy.
             Neither of them can ever restart without the loss of the quorum.
-        waits: whether to wait, before step 1, until etcd can spare the member. Step 2 itself does not wait.
-        expires: whether to leave the lock until it expires, if the body succeeds. This is for a host that shuts down
-            after the body, and so cannot hold the lock itself.
-        full: whether etcd has the alarm NOSPACE. It then grants no lease, so step 1 only checks that no other run holds
-            the lock. The caller must make sure that the hosts restart one at a time.
+        wait_until_safe: whether to wait, before step 1, until etcd can spare the member. Step 2 itself does not wait.
+        keep_lock_until_expiry: whether to leave the lock until it expires, if the body succeeds. This is for a host
+            that shuts down after the body, and so cannot hold the lock itself.
+        etcd_is_full: whether etcd has the alarm NOSPACE. It then grants no lease, so step 1 only checks that no other
+            run holds the lock. The caller must make sure that the hosts restart one at a time.
 
     Raises:
         Refusal: the other members have no quorum, no other API server is ready, or another run holds the lock.
@@ -82,28 +82,28 @@ def turn(
     def quorum_problem(members: list[Member]) -> Problem | None:
         # A member whose only error is the alarm NOSPACE still votes.
         members = maintenance.despite_alarm(members)
-        return membership.restart_problem(member, members, unavoidable=unavoidable)
+        return membership.restart_problem(stops_member, members, unavoidable=allow_two_member_outage)
 
-    if others_seconds is None:
-        others_seconds = timeout_seconds
+    if other_api_servers_seconds is None:
+        other_api_servers_seconds = timeout_seconds
     cluster = cluster or api_servers.own_etcd()
-    if waits:
+    if wait_until_safe:
         cluster.wait(quorum_problem)
 
     lock = Lock(cluster.ask)
     holding_lock: contextlib.AbstractContextManager[None]
-    if full:
+    if etcd_is_full:
         lock.check_free()
         holding_lock = contextlib.nullcontext()
     else:
-        holding_lock = lock.kept(timeout_seconds, expires=expires)
+        holding_lock = lock.kept(timeout_seconds, expires=keep_lock_until_expiry)
 
     with holding_lock:
-        if member:
+        if stops_member:
             refuse([quorum_problem(cluster.members())])
-        if api_server:
-            spare_api_server(others_seconds)
-        if api_server or member:
+        if stops_api_server:
+            spare_api_server(other_api_servers_seconds)
+        if stops_api_server or stops_member:
             hand_over_virtual_ip()
         yield
 

@@ -28,7 +28,7 @@ def replace(before: str, after: str) -> None:
     if not _is_steady() or not kube_api.local_is_ready():
         _write(after)  # nothing depends on this kube-vip, and the change may be its repair
         return
-    with guarded.turn(_LOCK_SECONDS, api_server=False):
+    with guarded.turn(_LOCK_SECONDS, stops_api_server=False):
         if kube_vip_manifest.image(after) == kube_vip_manifest.image(before):
             guarded.hand_over_virtual_ip()
         else:  # the standbys may run the new image, and be unable to take the address with it

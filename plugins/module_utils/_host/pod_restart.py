@@ -73,7 +73,7 @@ def restart(pod: str, host: str, run: systemd.Runner, patience: float, also_read
     if pod == stopped_pods.ETCD:
         _restart_member(host, run, patience)
     elif kube_api.local_is_ready():
-        with guarded.turn(patience, api_server=pod == _API_SERVER):
+        with guarded.turn(patience, stops_api_server=pod == _API_SERVER):
             if pod == kube_vip.POD:
                 guarded.hand_over_virtual_ip()
             _restart(pod, host, run, patience, also_reads)
@@ -135,17 +135,23 @@ def change_member(
         return is_healthy_member(name, cluster, full=full)
 
     def problem(log: str, is_back: bool) -> Problem:
-        found = f"it not healthy after a change of its manifest (its log ends with: {log})"
+        found = f"an unhealthy member after a change of its manifest (its log ends with: {log})"
         if is_back:
             outcome = "and the member is healthy again"
         else:
             outcome = "but the member is still down. Restart no other member. recover.yml shows how to repair it"
         action = f"Its old manifest was restored, {outcome}. See the kubelet's journal and etcd's log for the cause."
-        return Problem(name, f"etcd member {name}", found, "it healthy", action, "EtcdMemberUnhealthy")
+        return Problem(name, f"etcd member {name}", found, "a healthy one", action, "EtcdMemberUnhealthy")
 
     serves = bool(_pids(_API_SERVER))
     turn = guarded.turn(
-        patience, cluster, api_server=serves, member=name, unavoidable=unavoidable, waits=full, full=full
+        patience,
+        cluster,
+        stops_api_server=serves,
+        stops_member=name,
+        allow_two_member_outage=unavoidable,
+        wait_until_safe=full,
+        etcd_is_full=full,
     )
     with turn, _without_api_server(name, run, patience):
         old = _pids(stopped_pods.ETCD)
@@ -238,7 +244,9 @@ def _restart_member(host: str, run: systemd.Runner, patience: float) -> None:
     if not wait.until(lambda: is_healthy_member(name, cluster), 0.0):
         _restart(stopped_pods.ETCD, host, run, patience)
         return
-    turn = guarded.turn(patience, cluster, api_server=bool(_pids(_API_SERVER)), member=name, waits=True)
+    turn = guarded.turn(
+        patience, cluster, stops_api_server=bool(_pids(_API_SERVER)), stops_member=name, wait_until_safe=True
+    )
     with turn, _without_api_server(host, run, patience):
         _restart(stopped_pods.ETCD, host, run, patience)
         if not wait.until(lambda: is_healthy_member(name, cluster), patience):
@@ -310,8 +318,8 @@ def _unhealthy(host: str, pod: str, patience: float) -> Problem:
     return Problem(
         host=host,
         subject=pod,
-        found=f"not healthy {patience:.0f} s after its restart",
-        expected="healthy",
+        found=f"an unhealthy pod {patience:.0f} s after its restart",
+        expected="a healthy one",
         action="See its log in /var/log/pods and the kubelet's journal, and run again.",
         code="PodNotHealthy",
     )

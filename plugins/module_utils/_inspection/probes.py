@@ -122,7 +122,7 @@ def connection(address: str, port: int, timeout: float) -> str:
             repeated.note(f"connection to port {port} of {address}", errors)
             return ""
         except (OSError, UnicodeError) as failure:
-            errors.append(str(failure))
+            errors.append(f"no answer ({failure})" if isinstance(failure, socket.timeout) else str(failure))
     return errors[-1]
 
 

@@ -82,7 +82,9 @@ def _disabled(service: str) -> Iterator[Problem]:
         state = unit.get("UnitFileState", "")
         if state == "masked" or (state == "disabled" and not any(map(unit.get, _PULLED_IN))):
             action = f"Run `systemctl {'unmask' if state == 'masked' else 'enable'} {service}`."
-            yield Problem("", f"{service}.service", state, "a service that starts at boot", action, "ChangedHost")
+            yield Problem(
+                "", f"{service}.service", f"a {state} service", "one that starts at boot", action, "ChangedHost"
+            )
 
 
 def _refused(path: str, program: str, *arguments: str) -> Iterator[Problem]:

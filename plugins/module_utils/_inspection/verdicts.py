@@ -16,16 +16,16 @@ _REPAIR = "recover.yml"
 
 
 def not_ready(
-    host: str, name: str, found: str = "not Ready", code: str = "NodeNotReady", repair: str = _REPAIR
+    host: str, name: str, found: str = "a node that is not Ready", code: str = "NodeNotReady", repair: str = _REPAIR
 ) -> Problem:
     action = f"See `kubectl describe node {name}`, and the kubelet's journal. If its host is dead, run {repair}."
-    return Problem(host, "node", found, "Ready", action, code)
+    return Problem(host, "node", found, "a Ready node", action, code)
 
 
 def of_nodes(nodes: Mapping[str, Mapping[str, Any]], names: Iterable[str], *, ready: bool = True) -> list[Problem]:
     """Return a problem for each of these names that has no node or, with ``ready``, no Ready one."""
     failing = (name for name in sorted({*names}) if name not in nodes or (ready and not nodes[name]["ready"]))
-    return [not_ready(name, name, "not Ready" if name in nodes else "no such node") for name in failing]
+    return [not_ready(name, name) if name in nodes else not_ready(name, name, "no such node") for name in failing]
 
 
 def healthy_voters(members: Iterable[Member]) -> list[str]:
@@ -37,12 +37,12 @@ def of_members(
 ) -> list[Problem]:
     """Return a problem for each of these names that is not a healthy voting member."""
     states = {
-        member.name: "a learner" if member.healthy else f"not healthy ({member.error or 'no answer'})"
+        member.name: "a learner" if member.healthy else f"an unhealthy member ({member.error or 'no answer'})"
         for member in members
     }
     problems = []
     for name in sorted({*names} - {*healthy_voters(members)}):
-        host, found = name or CLUSTER, states.get(name, "not healthy")
+        host, found = name or CLUSTER, states.get(name, "no such member")
         action = f"See etcd's log. If it has just restarted, wait a minute. Otherwise, run {repair_of(host)}."
         problems.append(Problem(host, "etcd member", found, "a healthy voter", action, "EtcdMemberUnhealthy"))
     return problems

@@ -134,7 +134,7 @@ class Change:
     def enter(self, plan: Plan) -> None:
         """Replace the static pods. If a new pod does not work, the host gets all of them back."""
         api = kube_api.local_admin()
-        turn = guarded.turn(self._timeout_seconds, others_seconds=60)
+        turn = guarded.turn(self._timeout_seconds, other_api_servers_seconds=60)
         with turn if COMPONENTS[0] in plan.switch else contextlib.nullcontext():
             for daemon_set in plan.create:
                 api.create(DAEMON_SETS, daemon_set)
@@ -181,7 +181,7 @@ class Change:
 
     def leave(self) -> None:
         """Delete the DaemonSets and this node's pods, and wait for the static pods. Their manifests are in place."""
-        with guarded.turn(self._timeout_seconds, api_server=False):  # this also repairs the last control plane
+        with guarded.turn(self._timeout_seconds, stops_api_server=False):  # this also repairs the last control plane
             self._leave()
 
     def _leave(self) -> None:

@@ -111,16 +111,14 @@ class Service:
 
     def _health_problems(self, *, is_ready: bool) -> Iterator[Problem]:
         if not (is_ready and systemd.show(self._run, "kubelet.service").active):
-            found, expected = (
-                "stopped, or not Ready",
-                "a working kubelet, to run the member's pod",
-            )
+            found = "a stopped kubelet, or a node that is not Ready"
+            expected = "a working kubelet, to run the member's pod"
             yield Problem(self._host, "kubelet", found, expected, "Start it, and see its journal.", "NodeNotReady")
         is_moving = os.path.exists(ENVIRONMENT) and not systemd.show(self._run, SERVICE).enabled
         if (member := self._own_member()) and not member.healthy and not is_moving:
             expected = "a healthy member, to keep the quorum while another one moves"
             action = f"Start {SERVICE if os.path.exists(ENVIRONMENT) else 'its pod'}, and see its log."
-            yield Problem(self._host, "etcd member", "not healthy", expected, action, "EtcdMemberUnhealthy")
+            yield Problem(self._host, "etcd member", "an unhealthy member", expected, action, "EtcdMemberUnhealthy")
 
     def by_hand(self, recorded: Mapping[str, Any]) -> Iterator[Problem]:
         """Refuse changes by hand in the manifests, because kubeadm writes them again."""
@@ -205,14 +203,16 @@ class Service:
             return True
 
         def problem(log: str, _restored: bool) -> Problem:
-            found = f"not healthy as a pod (its log ends with: {log})"
+            found = f"an unhealthy member in its new pod (its log ends with: {log})"
             is_back = wait.until(lambda: self._is_healthy(self._flags["name"]), 0.0)
             outcome = "runs it again" if is_back else "was started again, but the member is still down"
             action = f"{SERVICE} {outcome}, and the next members stay. Correct the cause, and run again."
             return Problem(self._host, "etcd member", found, "a healthy member", action, "EtcdMemberUnhealthy")
 
         name = member.name if (member := self._own_member()) else ""
-        with guarded.turn(self._timeout_seconds, self._etcd, api_server=False, member=name, unavoidable=False):
+        with guarded.turn(
+            self._timeout_seconds, self._etcd, stops_api_server=False, stops_member=name, allow_two_member_outage=False
+        ):
             guarded.change(
                 "etcd",
                 self._timeout_seconds,

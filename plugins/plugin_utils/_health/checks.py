@@ -102,7 +102,7 @@ ALL: Sequence[Check] = (
     drift.endpoints,
     drift.kubeconfigs,
     drift.cgroup_drivers,
-    *restarts.OF_HOSTS,
+    *restarts.HOST_CHECKS,
     restarts.next_start,
     restarts.permissions,
     next_upgrade.rewritten,

@@ -96,7 +96,7 @@ def token_keys(state: State) -> Iterator[Finding]:
             yield Finding(FAIL, Problem(host, "running API server", found, expected, action, "TokenRejected"))
 
 
-def of_probes(
+def probe_findings(
     state: State, results: Mapping[str, Mapping[str, Any]], last_step_findings: Iterable[Mapping[str, str]]
 ) -> set[Finding]:
     """Return the findings of the probe pods, from the results of ``pod_probe`` on each host and of its last step."""

@@ -147,4 +147,4 @@ def permissions(state: State) -> Iterator[Finding]:
             yield Finding(FAIL if need.phase.startswith("addon") else WARN, problem)
 
 
-OF_HOSTS = (missing_files, keys, configurations, services)
+HOST_CHECKS = (missing_files, keys, configurations, services)

@@ -60,7 +60,7 @@ def _is_sources_list(lines: object) -> bool:
     return isinstance(lines, list) and all(re.fullmatch(r"deb [^\n]+", str(line)) for line in lines)
 
 
-def ask(inventory: Inventory, options: Mapping[str, Any], newest_release: Callable[[int], str]) -> needs.Ask:
+def ask(inventory: Inventory, options: Mapping[str, Any], newest_release: Callable[[int], str]) -> needs.Request:
     """Return the platforms, versions and charts that the bundle is for. The options must have passed ``check``.
 
     ``newest_release`` returns the last release of a minor version.
@@ -77,7 +77,7 @@ def ask(inventory: Inventory, options: Mapping[str, Any], newest_release: Callab
     older_cluster = {**inventory.cluster, "cluster_kubernetes_version": str(start)}
     releases = list(inventory.charts)
     releases += [release for release in inventory.charts_of(older_cluster) if release not in inventory.charts]
-    return needs.Ask(
+    return needs.Request(
         platforms={host: platforms(host) for host in inventory.scope},
         versions=sorted({start, target}),
         between=between,

@@ -115,7 +115,7 @@ def of_site(
         observations,
         cluster=cluster,
         store=store,
-        request=needs.Ask({}, [wanted.version], releases=releases),
+        request=needs.Request({}, [wanted.version], releases=releases),
         changing_hosts=[host for host, step in plan.steps.items() if not step.prepared],
     )
     if is_postponed:  # the images of a postponed chart may differ from those that run, so none is deleted
@@ -153,7 +153,7 @@ def of_upgrade(
     except Refusal as refusal:
         return ContentPlan(errors=refusal.problems)
 
-    request = needs.Ask(
+    request = needs.Request(
         platforms={},
         versions=[wanted.version],
         between=[version for version in plan.path if version != wanted.version],

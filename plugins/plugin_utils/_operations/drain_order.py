@@ -32,7 +32,7 @@ KINDS = (_SERVERS, _WORKERS, _BALANCERS)
 
 
 @dataclass
-class Turns:
+class DrainOrder:
     """The order of one run. All hosts are inventory names.
 
     Attributes:
@@ -175,7 +175,7 @@ class _Position(NamedTuple):
         return KINDS[self.kind_index]
 
 
-def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, begins_here: bool = True) -> Turns:
+def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, begins_here: bool = True) -> DrainOrder:
     """Put these hosts in order, and decide what happens to the leftovers of interrupted runs.
 
     Args:
@@ -191,7 +191,7 @@ def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, 
     count = int(max_nodes) if max_nodes else len(hosts)
     this_run, later = ordered[:count], ordered[count:]
     size = _batch_size(batch, len(state.wanted.workers & set(hosts)))
-    turns = Turns(batches=_batches(this_run, positions, size), size=size, later=later)
+    turns = DrainOrder(batches=_batches(this_run, positions, size), size=size, later=later)
 
     # A half-done host can wait for its batch only if that is the first thing that the run does.
     continued = set()
@@ -205,7 +205,9 @@ def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, 
     return turns
 
 
-def _handle_leftovers(turns: Turns, state: State, leftovers: _Leftovers, hosts: set[str], continued: set[str]) -> None:
+def _handle_leftovers(
+    turns: DrainOrder, state: State, leftovers: _Leftovers, hosts: set[str], continued: set[str]
+) -> None:
     """Resume the unfinished hosts that do not continue in their batch, and report hooks that the run cannot repeat.
 
     Such a hook stops a run that has ``hosts`` to take down, unless the inventory no longer has its node.

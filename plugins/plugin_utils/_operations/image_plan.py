@@ -27,7 +27,7 @@ def add_images(
     *,
     cluster: Observation,
     store: Store,
-    request: needs.Ask,
+    request: needs.Request,
     changing_hosts: Collection[str],
 ) -> None:
     """Add the images of each host, and an error for each artifact that the bundle lacks.

@@ -99,7 +99,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     drained = {looks[host].node_name for host in made.hosts}
     rolling.check_budgets(made, cluster, drained, wanted.needs)
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
-    found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], made.hosts))
+    found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.HOST_CHECKS], made.hosts))
     surprises = (one for one in restarts.next_start.function(state) if one.problem.host in made.hosts)
     rolling.look_first(made, state, without_harm([*found, *surprises]), drained & cluster.nodes.keys())
     made.add(standby.before_reboots(state, made.hosts), wanted.needs)

@@ -55,7 +55,7 @@ class Rolling:
     cordoned: list[str] = field(default_factory=list)
     nodes: list[str] = field(default_factory=list)
     members: list[str] = field(default_factory=list)
-    order: drain_order.Turns = field(default_factory=drain_order.Turns)
+    order: drain_order.DrainOrder = field(default_factory=drain_order.DrainOrder)
     refusals: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
 
@@ -106,7 +106,7 @@ def begin(made: Rolling, state: State) -> Observation | None:
 def _not_back(name: str) -> Problem:
     """A node that an interrupted run has drained, and that is not Ready."""
     action = "The run waits for it. If it stays down, repair it, or leave its host out with --limit."
-    return replace(not_ready(name), found="not Ready since an interrupted run", action=action)
+    return replace(not_ready(name), found="a node that is not Ready since an interrupted run", action=action)
 
 
 def missing_control_planes(made: Rolling, state: State, awaited: Collection[str] = ()) -> list[Problem]:

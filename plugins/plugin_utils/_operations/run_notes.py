@@ -7,7 +7,7 @@ Each task runs in a process of its own, and a task that fails can set no variabl
 folder that Ansible creates for a run, and deletes at its end. The folder has these files:
 
 * ``run``: the state of the present operation. ``RunNotes`` describes it.
-* ``turns``: the order in which the operation takes hosts down, from ``drain_order.Turns.answer``.
+* ``turns``: the order in which the operation takes hosts down, from ``drain_order.DrainOrder.answer``.
 * ``lease-*``, ``order-*`` and ``expired``: only ``frame/lease.py`` uses them.
 """
 

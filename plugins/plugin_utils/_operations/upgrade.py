@@ -292,7 +292,7 @@ def _look_first(made: Upgrade, state: State) -> None:
         made.refusals = [problem for problem in made.refusals if problem.code != "UnknownVersion"]
     findings = [Finding(FAIL, problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
     restarted = {*rewritten, *made.kubelets, *made.etcd}
-    for problem in health.problems(state, [drift.stray_manifests, *restarts.OF_HOSTS], restarted):
+    for problem in health.problems(state, [drift.stray_manifests, *restarts.HOST_CHECKS], restarted):
         findings.append(Finding(FAIL if problem.code != "ChangedHost" else WARN, problem))
     for problem in health.problems(state, [drift.changed_by_hand], rewritten):
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])

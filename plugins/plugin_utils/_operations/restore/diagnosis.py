@@ -44,14 +44,14 @@ TOTAL_LOSS = "total loss"
 RETURNED = "missed a restore"
 
 ON_CONTROLLER = ""
-"""The key in ``Found.sources`` of a snapshot on the controller."""
-Seen = Mapping[str, "Observation | None"]
+"""The key in ``AvailableSources.sources`` of a snapshot on the controller."""
+AllHosts = Mapping[str, "Observation | None"]
 """The observations by host. None is a host that did not answer."""
-Repair = Callable[[Seen, recover.Ask], Recovery]
+Repair = Callable[[AllHosts, recover.Ask], Recovery]
 
 
 @dataclass(frozen=True)
-class Found:
+class AvailableSources:
     """What the run has read about the data that it could restore.
 
     Attributes:
@@ -72,16 +72,16 @@ class Diagnosis:
     """What recover.yml does.
 
     Attributes:
-        made: the problems of the cluster, the refusals, and the actions of the repair or of the restore.
+        recovery: the problems of the cluster, the refusals, and the actions of the repair or of the restore.
         restore: the plan of a restore. It is also there without a confirmation, so that the user can read it first.
-        restores: the user has confirmed that plan. A refusal in ``made`` still stops the run.
-        back: the hosts that were off during an earlier restore, and have returned.
+        is_confirmed: the user has confirmed that plan. A refusal in ``recovery`` still stops the run.
+        returned_hosts: the hosts that were off during an earlier restore, and have returned.
     """
 
-    made: Recovery
+    recovery: Recovery
     restore: Restore | None = None
-    restores: bool = False
-    back: returned.Returned = field(default_factory=returned.Returned)
+    is_confirmed: bool = False
+    returned_hosts: returned.Returned = field(default_factory=returned.Returned)
 
 
 @dataclass(frozen=True)
@@ -99,13 +99,15 @@ class _Situation:
     wanted: Wanted
     observations: split_brain.Observations
     options: recover.Ask
-    available: Found
+    available: AvailableSources
     interrupted: split_brain.Record
     returned_hosts: returned.Returned
     repair: Recovery
 
 
-def diagnose(wanted: Wanted, all_hosts: Seen, options: recover.Ask, available: Found, plan_repair: Repair) -> Diagnosis:
+def diagnose(
+    wanted: Wanted, all_hosts: AllHosts, options: recover.Ask, available: AvailableSources, plan_repair: Repair
+) -> Diagnosis:
     """Choose between a repair, a restore and a refusal. ``plan_repair`` is ``recover.diagnose`` for this inventory."""
     observations = {host: observation for host, observation in all_hosts.items() if observation}
     if _cannot_be_rebuilt(wanted, observations, available):
@@ -129,7 +131,7 @@ def diagnose(wanted: Wanted, all_hosts: Seen, options: recover.Ask, available: F
     return _decide_without_snapshot(situation)
 
 
-def _cannot_be_rebuilt(wanted: Wanted, observations: split_brain.Observations, available: Found) -> bool:
+def _cannot_be_rebuilt(wanted: Wanted, observations: split_brain.Observations, available: AvailableSources) -> bool:
     """Return whether the control planes need their present files, because the collection cannot make them again."""
     if wanted.foreign_etcd:
         return True
@@ -190,7 +192,7 @@ def _decide_without_snapshot(situation: _Situation) -> Diagnosis:
         action = "Restore a snapshot: add -e recover_snapshot=FILE -e recover_private_key=FILE. The file can be latest."
         subject = "control planes or etcd hosts"
         return _refuse(situation, [Problem(CLUSTER, subject, "only empty ones", "the cluster", action, "EtcdDataLost")])
-    return Diagnosis(repair, back=situation.returned_hosts)
+    return Diagnosis(repair, returned_hosts=situation.returned_hosts)
 
 
 def _has_lost_quorum(repair: Recovery) -> bool:
@@ -291,7 +293,7 @@ def _leave_snapshot_unused(situation: _Situation, restore: Restore, live_member:
     situation.repair.cases.append(case)
     # With a confirmation that does not fit, this is usually the command of a finished restore. It needs no preview.
     preview = None if confirm else restore
-    return Diagnosis(situation.repair, preview, back=situation.returned_hosts)
+    return Diagnosis(situation.repair, preview, returned_hosts=situation.returned_hosts)
 
 
 def _repeats_finished_restore(confirm: str, source: Source, last_restore: split_brain.Record) -> bool:
@@ -310,7 +312,7 @@ def _overwrite_broken_cluster(situation: _Situation, restore: Restore, *, is_tot
     if not situation.interrupted and restore.source.path:
         problem = _check_hosts_still_joining(restore, confirm)
         if problem:
-            return Diagnosis(Recovery(ca=restore.keys.ca, refusals=[problem]), back=situation.returned_hosts)
+            return Diagnosis(Recovery(ca=restore.keys.ca, refusals=[problem]), returned_hosts=situation.returned_hosts)
     is_confirmed = confirm.partition("-")[0] in restore.keys.clusters
     if restore.keys.refusals:
         return Diagnosis(_recovery_for(situation, restore), restore, is_confirmed, situation.returned_hosts)
@@ -373,7 +375,7 @@ def _ask_for_confirmation(situation: _Situation, restore: Restore, kind: str, ev
     found, expected = situation.options.confirm or "nothing", f"{restore.cluster_id}, the ID of this cluster"
     action = "Read the plan of the restore, and confirm it. You cannot undo it."
     recovery.refusals.append(Problem(CLUSTER, "recover_confirm", found, expected, action, "Confirmation"))
-    return Diagnosis(recovery, restore, back=situation.returned_hosts)
+    return Diagnosis(recovery, restore, returned_hosts=situation.returned_hosts)
 
 
 def _carry_out(situation: _Situation, restore: Restore, kind: str, evidence: str) -> Diagnosis:
@@ -390,7 +392,7 @@ def _carry_out(situation: _Situation, restore: Restore, kind: str, evidence: str
     actions += [Action(recover.REJOIN, host, host, host) for host in restore.cleared if host != restore.data_host]
     actions += [Action(recover.DELETE_NODE, name, name, restore.first) for name in restore.deleted]
     actions.append(Action(recover.BUILD, "", "", ""))
-    return Diagnosis(recovery, restore, restores=True, back=situation.returned_hosts)
+    return Diagnosis(recovery, restore, is_confirmed=True, returned_hosts=situation.returned_hosts)
 
 
 def _recovery_for(situation: _Situation, restore: Restore) -> Recovery:
@@ -404,7 +406,7 @@ def _recovery_for(situation: _Situation, restore: Restore) -> Recovery:
 
 
 def _refuse(situation: _Situation, refusals: list[Problem]) -> Diagnosis:
-    return Diagnosis(Recovery(ca=situation.repair.ca, refusals=refusals), back=situation.returned_hosts)
+    return Diagnosis(Recovery(ca=situation.repair.ca, refusals=refusals), returned_hosts=situation.returned_hosts)
 
 
 def _options_to_confirm(confirmation: str) -> str:

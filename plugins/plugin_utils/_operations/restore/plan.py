@@ -97,10 +97,6 @@ class Restore:
     warnings: list[Problem] = field(default_factory=list)
 
     @property
-    def looks(self) -> Observations:
-        return self.observations
-
-    @property
     def cluster_id(self) -> str:
         return pki.cluster_id(self.keys.ca)
 

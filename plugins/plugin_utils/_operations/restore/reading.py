@@ -18,11 +18,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from ..action import registered
 from . import encrypted
-from .diagnosis import ON_CONTROLLER, Found, Seen
+from .diagnosis import ON_CONTROLLER, AllHosts, AvailableSources
 from .source import Source
 
 
-def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], all_hosts: Seen, passphrase: str) -> Found:
+def read(
+    options: Mapping[str, Any], task_vars: Mapping[str, Any], all_hosts: AllHosts, passphrase: str
+) -> AvailableSources:
     """Read the sources that the options of ``recover_plan`` name.
 
     Raises:
@@ -43,7 +45,7 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], all_hosts: Se
         sources = {ON_CONTROLLER: _on_controller(path, private_key, passphrase, cluster_id)}
     silent = [host for host, observation in all_hosts.items() if not observation]
     absent = [*task_vars["groups"].get("cluster_dead", ()), *silent]
-    return Found(
+    return AvailableSources(
         sources,
         problems=[Problem(host, *fields) for host, result in results.items() for fields in result.get("problems", ())],
         key_names={host: result.get("key_names", ()) for host, result in results.items()},

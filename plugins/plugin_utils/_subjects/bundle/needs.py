@@ -30,7 +30,7 @@ from .store import Store
 
 
 @dataclass(frozen=True)
-class Ask:
+class Request:
     """The platforms and versions for which to list the downloads. The inventory does not say them.
 
     Attributes:
@@ -83,7 +83,7 @@ class Needs:
         return sorted(distinct.values(), key=lambda artifact: (artifacts.KINDS.index(artifact.kind), artifact))
 
 
-def collect(inventory: Inventory, request: Ask, store: Store) -> Needs:
+def collect(inventory: Inventory, request: Request, store: Store) -> Needs:
     """List all downloads. kubeadm and Helm name the images, so this runs them. They and charts come from the store."""
     needs = Needs()
     pod_images = _pod_images(inventory.cluster, _objects(inventory, request, store, needs), needs)
@@ -123,7 +123,7 @@ def _normalized(images: Iterable[str]) -> set[str]:
 
 
 def _host_images(
-    inventory: Inventory, request: Ask, host: str, list_kubeadm_images: Callable[[Version, str], list[str]]
+    inventory: Inventory, request: Request, host: str, list_kubeadm_images: Callable[[Version, str], list[str]]
 ) -> tuple[set[str], set[str], set[str]]:
     """Return the system images that a host keeps, those for the steps of an upgrade, and those for a restore."""
     lasting: set[str] = set()
@@ -143,7 +143,7 @@ def _host_images(
     return _normalized(lasting), _normalized(passing), _normalized(for_restores)
 
 
-def _host_software(inventory: Inventory, request: Ask, host: str, platform: Platform) -> Iterator[Artifact]:
+def _host_software(inventory: Inventory, request: Request, host: str, platform: Platform) -> Iterator[Artifact]:
     """Yield the packages and programs of a host."""
     cpu = platform.architecture
     for version in request.versions:
@@ -169,7 +169,7 @@ def _record_refusal(needs: Needs, function: Callable[[], list[Any]]) -> list[Any
         return []
 
 
-def _objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> Sequence[Mapping[str, Any]]:
+def _objects(inventory: Inventory, request: Request, store: Store, needs: Needs) -> Sequence[Mapping[str, Any]]:
     """Return the objects of all manifests and charts, and add their downloads to ``needs``."""
     return [
         *_network_objects(inventory, request, store, needs),
@@ -178,7 +178,7 @@ def _objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> 
     ]
 
 
-def _network_objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> Iterator[Mapping[str, Any]]:
+def _network_objects(inventory: Inventory, request: Request, store: Store, needs: Needs) -> Iterator[Mapping[str, Any]]:
     sources: list[pod_network.Source] = []
     for version in request.networks:
         sources += manifests.sources({**inventory.cluster, "cluster_kubernetes_version": version})
@@ -211,7 +211,7 @@ def _manifest_objects(inventory: Inventory, store: Store, needs: Needs) -> list[
     return objects
 
 
-def _chart_objects(inventory: Inventory, request: Ask, store: Store, needs: Needs) -> Iterator[Mapping[str, Any]]:
+def _chart_objects(inventory: Inventory, request: Request, store: Store, needs: Needs) -> Iterator[Mapping[str, Any]]:
     helm = Helm(inventory.cluster, store)
     for release in request.releases:
         if release.state == ABSENT:

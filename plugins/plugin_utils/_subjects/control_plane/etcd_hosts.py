@@ -431,7 +431,7 @@ def _step(
         action = "See the log of its container: `crictl ps -a --name etcd`."
         subject = f"etcd member {member.name}"
         decision.warnings.append(
-            Problem(host, subject, "not healthy", "a healthy member", action, "EtcdMemberUnhealthy")
+            Problem(host, subject, "an unhealthy member", "a healthy one", action, "EtcdMemberUnhealthy")
         )
     return phases.NOTHING, "a member of the etcd cluster"
 

@@ -440,23 +440,23 @@ class Life(Damaged):
             else {host: self._saved("", host) for host in sorted(self.data) if seen.get(host)}
         )
         absent = {host: host for host in self.control_plane | self.workers if not seen.get(host)}
-        read = diagnosis.Found({host: one[0] for host, one in saved.items()}, absent=absent)
+        read = diagnosis.AvailableSources({host: one[0] for host, one in saved.items()}, absent=absent)
         found = self.diagnosis = diagnosis.diagnose(
             wanted, seen, ask, read, lambda *given: recover.diagnose(wanted, *given)
         )
-        yield found.made.refusals
+        yield found.recovery.refusals
         if not self.options.get("recover_apply"):
             return
-        if found.restores:
+        if found.is_confirmed:
             yield from self._restore(found.restore, *saved[found.restore.source.host][1:])
-        for action in () if found.restores else found.made.actions[:-1]:
+        for action in () if found.is_confirmed else found.recovery.actions[:-1]:
             self._act(action)
             if action.kind == recover.CLEAR:
                 self.reinstall(action.on)
-                self.records[action.on] = {**found.back.record, "reused": True}
+                self.records[action.on] = {**found.returned_hosts.record, "reused": True}
             yield
         self.pass_time()
-        self.given_up |= found.made.skipped_hosts
+        self.given_up |= found.recovery.skipped_hosts
         joins = self._play_site()
         refusals = next(joins)  # pylint: disable=stop-iteration-return  # it always yields them first
         assert not refusals, "site.yml refuses what the diagnosis has planned"
@@ -473,7 +473,9 @@ class Life(Damaged):
         for name in made.cleared:
             self.reinstall(name)
         first.ca, first.files, self.members = made.keys.ca, {*pki.SHARED}, []
-        self.records |= {name: {**record, "unfinished": name in self.control_plane or None} for name in made.looks}
+        self.records |= {
+            name: {**record, "unfinished": name in self.control_plane or None} for name in made.observations
+        }
         if made.source.path:
             yield
         self.nodes = {name: {**node} for name, node in nodes.items() if name not in made.deleted}
@@ -485,5 +487,5 @@ class Life(Damaged):
         for name in made.staying:
             self.disks[name].endpoint = self.endpoint
             self._register(self.hosts[name])
-        self.records |= {name: {**record, "unfinished": False} for name in made.looks}
+        self.records |= {name: {**record, "unfinished": False} for name in made.observations}
         yield

@@ -590,7 +590,7 @@ def test_unhealthy_member_is_a_warning_with_its_error() -> None:
     made = site.make(cluster.wanted(), sick(cluster, "cp2", "no answer"))
     assert made.refusals == []
     problem = only(made.warnings)
-    assert (problem.subject, problem.found) == ("etcd member cp2", "not healthy (no answer, seen from cp1)")
+    assert (problem.subject, problem.found) == ("etcd member cp2", "an unhealthy member (no answer, seen from cp1)")
     assert problem.code == "EtcdMemberUnhealthy"
 
 

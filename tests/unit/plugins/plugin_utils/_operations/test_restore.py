@@ -89,7 +89,7 @@ class World:
 
     def diagnose(self, confirm=ID, *, snapshot=True, **asked):
         sources = {"": self.source} if snapshot else {one: replace(self.source, path="", host=one) for one in PLANES}
-        found = diagnosis.Found(sources, absent={host: host for host, look in self.seen.items() if not look})
+        found = diagnosis.AvailableSources(sources, absent={host: host for host, look in self.seen.items() if not look})
         ask = recover.Ask(confirm=confirm, snapshot=snapshot, private_key=snapshot, **asked)
         return diagnosis.diagnose(
             self.wanted, self.seen, ask, found, lambda *given: recover.diagnose(self.wanted, *given)
@@ -97,11 +97,11 @@ class World:
 
     def restore(self, confirm=ID, **asked):
         found = self.diagnose(confirm, **asked)
-        assert (found.restores, found.made.refusals) == (True, [])
+        assert (found.is_confirmed, found.recovery.refusals) == (True, [])
         return found.restore
 
     def codes(self, *given, **asked):
-        return {one.code for one in self.diagnose(*given, **asked).made.refusals}
+        return {one.code for one in self.diagnose(*given, **asked).recovery.refusals}
 
 
 @pytest.fixture
@@ -129,12 +129,12 @@ def test_snapshot_restores_after_any_loss_that_leaves_a_machine_for_a_control_pl
 
 def test_total_loss_without_a_snapshot_asks_for_one(world):
     world.lose(*PLANES)
-    (problem,) = world.diagnose("", snapshot=False).made.refusals
+    (problem,) = world.diagnose("", snapshot=False).recovery.refusals
     assert problem.code == "EtcdDataLost" and "recover_snapshot" in problem.action
 
 
 def test_working_cluster_goes_back_only_with_the_id_of_its_etcd(world):
-    assert [world.diagnose(word).restores for word in ("", ID, f"{ID}-2")] == [False] * 3
+    assert [world.diagnose(word).is_confirmed for word in ("", ID, f"{ID}-2")] == [False] * 3
     assert world.restore(f"{ID}-1").backup_host == "cp1"
 
 
@@ -159,7 +159,7 @@ def test_host_of_another_cluster_is_never_cleared(world, host):
 @pytest.mark.parametrize(("saved", "works"), [("1.31.9", False), ("1.32.1", True), ("1.33.9", True), ("1.34.3", False)])
 def test_version_that_does_not_fit_is_refused_with_one_that_works(world, saved, works):
     world.saved(cluster=configuration(saved))
-    refusals = world.diagnose(f"{ID}-1").made.refusals
+    refusals = world.diagnose(f"{ID}-1").recovery.refusals
     assert [(one.code, saved in one.action) for one in refusals] == [("SnapshotVersion", True)] * (not works)
 
 
@@ -247,7 +247,7 @@ def test_control_planes_without_the_key_of_their_ca_are_restored_in_place(world)
     world.change("cp1", public_keys={})
     world.saved(public_keys={})
     found = world.diagnose()
-    assert (found.restore, found.made.restores, found.made.refusals) == (None, "cp1", [])
+    assert (found.restore, found.recovery.restores, found.recovery.refusals) == (None, "cp1", [])
 
 
 def interrupted(world, *, unfinished):
@@ -277,8 +277,8 @@ def test_repeated_command_says_that_the_restore_is_done(world):
     for path in ("/s.age", "/the-latest-one-now.age"):
         world.saved(path=path)
         found = world.diagnose(f"{ID}-1")
-        assert not found.restores
-        assert found.made.cases[0].remedy.startswith("The data is already restored from /s.age.")
+        assert not found.is_confirmed
+        assert found.recovery.cases[0].remedy.startswith("The data is already restored from /s.age.")
 
 
 def split(world, etcd="2", **record):
@@ -295,8 +295,8 @@ def split(world, etcd="2", **record):
 def test_hosts_that_return_never_win(world, replaces):
     split(world, replaces=replaces)
     found = world.diagnose("", snapshot=False)
-    assert (found.back.hosts, found.made.api_host, found.made.refusals) == ({"cp2", "cp3"}, "cp1", [])
-    assert [one.kind for one in found.made.actions] == [recover.CLEAR, recover.CLEAR, recover.BUILD]
+    assert (found.returned_hosts.hosts, found.recovery.api_host, found.recovery.refusals) == ({"cp2", "cp3"}, "cp1", [])
+    assert [one.kind for one in found.recovery.actions] == [recover.CLEAR, recover.CLEAR, recover.BUILD]
     assert {one.code for one in site.make(world.wanted, world.seen).refusals} == {"EtcdClusterMismatch"}
 
 
@@ -310,10 +310,10 @@ def test_they_do_not_win_while_the_restored_host_is_off(world):
 def test_user_chooses_between_two_quorums_without_a_record(world, etcd):
     split(world, etcd)
     found = world.diagnose(snapshot=False, survivor="cp1")
-    assert found.made.actions == []
-    assert f"recover_survivor=cp1 -e recover_confirm={ID}-{etcd}" in found.made.refusals[0].action
-    assert world.diagnose(f"{ID}-{etcd}", snapshot=False, survivor="cp1").back.hosts == {"cp2", "cp3"}
-    assert world.diagnose(f"{ID}-1", snapshot=False, survivor="cp3").back.hosts == {"cp1"}
+    assert found.recovery.actions == []
+    assert f"recover_survivor=cp1 -e recover_confirm={ID}-{etcd}" in found.recovery.refusals[0].action
+    assert world.diagnose(f"{ID}-{etcd}", snapshot=False, survivor="cp1").returned_hosts.hosts == {"cp2", "cp3"}
+    assert world.diagnose(f"{ID}-1", snapshot=False, survivor="cp3").returned_hosts.hosts == {"cp1"}
 
 
 def test_record_of_a_former_cluster_means_nothing(world):
@@ -326,7 +326,7 @@ def test_mixed_versions_block_no_repair_and_it_changes_no_binary(world):
     world.change(*PLANES, settings={"cluster": configuration("1.34.3")})
     for version, others in (("1.33.4", {"cp1"}), ("1.34.3", {"cp2", "cp3", "w1", "w2"})):
         world.wanted = replace(world.wanted, version=versions.parse(version))
-        made = world.diagnose("", snapshot=False).made
+        made = world.diagnose("", snapshot=False).recovery
         assert made.refusals == []
         assert not any("plan_prepare" in made.after.groups[host] for host in others)
         assert site.make(world.wanted, world.seen).refusals

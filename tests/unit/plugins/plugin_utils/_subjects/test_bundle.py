@@ -26,7 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifa
     Artifact,
     Reference,
 )
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.needs import Ask, Needs, collect
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.needs import Needs, Request, collect
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
 
@@ -201,7 +201,7 @@ def test_manifests_name_images_too(tmp_path):
     settings = {**head, "kind": "ConfigMap", "data": {"pod": "containers: [{image: example.com/tool:1}]"}}
     (tmp_path / "a.yml").write_text(f"{pod}\n---\n{ {'apiVersion': 'v1', 'kind': 'List', 'items': [settings]} }")
     found = inventory(cluster_network="manifest", cluster_network_manifests=[str(tmp_path / "a.yml")])
-    made = collect(found, Ask({}, [Version(34, 3)], networks=["1.34.3"]), Store(str(tmp_path / "b"), online=True))
+    made = collect(found, Request({}, [Version(34, 3)], networks=["1.34.3"]), Store(str(tmp_path / "b"), online=True))
     assert (made.problems, made.always_pulled, made.optional) == ([], {"web"}, {"example.com/tool:1"})
 
 
