@@ -107,6 +107,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     cilium_bpf,
     container_runtimes,
     iptables,
+    kube_vip,
     leftovers,
     local_proxy,
     mounts,
@@ -177,6 +178,7 @@ class Reset:
         looks: tuple[Callable[[], Iterator[Change]], ...] = (
             self._balancers,
             self._services,
+            self._addresses_of_services,
             self._images,
             self._mounts,
             self._node,
@@ -215,6 +217,16 @@ class Reset:
         yield from backup.removal(self._module.run_command)
         for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):
             yield from self._stopped(name)
+
+    def _addresses_of_services(self) -> Iterator[Change]:
+        """kubeadm kills the pods, and a killed kube-vip would leave the addresses of Services on the interface."""
+        pids = set()
+        for pid in kube_vip.processes_for_services():
+            with contextlib.suppress(OSError):  # the process has ended
+                if _is_of_pod(str(pid)):
+                    pids.add(pid)
+        if pids:
+            yield Change("kube-vip for Services", "running", "stopped", lambda: kube_vip.withdraw_services(pids))
 
     def _images(self) -> Iterator[Change]:
         socket = container_runtimes.socket_path(self._module.params["cri_socket"])

@@ -29,6 +29,7 @@ _OFFER_SECONDS = 3.0
 _NOTICE_SECONDS = 1.5
 _SEARCH_SECONDS = 30.0
 _START_SECONDS = 15.0
+_END_SECONDS = 15.0
 
 
 def held_address() -> str:
@@ -81,9 +82,7 @@ def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:
 def _restart() -> None:
     """End kube-vip, which would announce the address for some more seconds, and wait until it is a standby again."""
     former = processes()
-    for pid in former:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGTERM)
+    _terminate(former)
 
     def has_started() -> bool:
         return bool(processes() - former)
@@ -98,10 +97,31 @@ def _restart() -> None:
 
 def processes() -> set[int]:
     """Return the processes of the static pod. Another kube-vip on this host may announce Services."""
+    return _processes_with(b"cp_enable=true")
+
+
+def processes_for_services() -> set[int]:
+    """Return the processes of kube-vip that announce the addresses of Services."""
+    return _processes_with(b"svc_enable=true")
+
+
+def withdraw_services(pids: set[int]) -> None:
+    """End these processes in order, so that they delete their addresses from the interface."""
+    _terminate(pids)
+    wait.until(lambda: not pids & processes_for_services(), _END_SECONDS)
+
+
+def _terminate(pids: set[int]) -> None:
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGTERM)
+
+
+def _processes_with(variable: bytes) -> set[int]:
     pids = set()
     for pid, _flags in static_pods.processes(POD):
         with contextlib.suppress(OSError):
-            if b"cp_enable=true" in Path(f"/proc/{pid}/environ").read_bytes().split(b"\0"):
+            if variable in Path(f"/proc/{pid}/environ").read_bytes().split(b"\0"):
                 pids.add(pid)
     return pids
 
