@@ -12,7 +12,7 @@
     - name: Delete the decrypted snapshot
       ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
 
-- name: Repair members and nodes
+- name: Repair members and nodes, or restore etcd in place if the control planes cannot be rebuilt
   ansible.builtin.import_playbook: phases/recover_repairs.yml
 
 - name: Plan the rest of a repair

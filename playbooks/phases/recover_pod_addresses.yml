@@ -8,7 +8,7 @@
     # Otherwise the run is a restore, which has reached its aim even if this play fails.
     __recover_is_planned: "{{ 'restart pods' in recover_made.actions | map(attribute='kind') }}"
   tasks:
-    - name: End a run that has lost a host or its lease
+    - name: End a run that has lost a host
       kubeadm.ha.operation:
         step: gate
 

@@ -20,7 +20,7 @@
       kubeadm.ha.node_drain:
         name: "{{ hook_node }}"
         state: schedulable
-        owner: reboot
+        owner: reboot # each playbook may remove the cordon of the others, also that of an upgrade
       delegate_to: "{{ __resume_plan.api_host }}"
 
     - name: Repeat the hooks that have not succeeded

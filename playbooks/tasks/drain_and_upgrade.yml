@@ -23,7 +23,7 @@
     - name: Test the node with a probe pod
       ansible.builtin.import_tasks: probe_drained_node.yml
   always:
-    - name: Uncordon the node, unless it has failed the probe
+    - name: Uncordon the node, unless the probe has run and reported errors
       ansible.builtin.import_tasks: uncordon.yml
 
 - name: Wait until the evicted workloads are available again

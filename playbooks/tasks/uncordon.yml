@@ -1,5 +1,6 @@
 ---
 # A node that has failed the probe stays cordoned, and the next run repeats the probe. probe.yml registers __probe_tried.
+# After an error before the probe, the node is uncordoned without one. The option hook names any step that is still due.
 - name: Record that the node has to pass the probe first
   kubeadm.ha.node_drain:
     name: "{{ __drain.names[inventory_hostname] }}"

@@ -10,7 +10,8 @@ A playbook calls this action once or more for each step, in this order:
 3. ``check`` refuses a state of the cluster in which the operation cannot begin. Only some plans need it this early.
 4. ``approve`` does the same, prints the digest of the plan, and compares it with ``cluster_approved_plan``.
 5. ``report`` publishes ``operation_result``, also after a refusal. Then the playbook makes its changes.
-6. ``gate`` stands between these changes, and ends a run that has lost a host or its lease.
+6. ``gate`` ends a run that has lost a host or its lease. A repair goes on without the lease. Playbooks that take hosts
+   down call it before each one. The others, such as site.yml, notice a lost lease only in ``close``.
 7. ``close`` releases the lease, and publishes the final result.
 
 Each step is a process of its own. ``run_notes.RunNotes`` describes what the steps share, and

@@ -187,7 +187,7 @@ def certificate_requests(state: State) -> Iterator[Finding]:
 
 
 @check("DiskSpace", "disks, clocks and reboots", "enough space, the same time, and no reboot due")
-def machines(state: State) -> Iterator[Finding]:
+def disks_clocks_and_reboots(state: State) -> Iterator[Finding]:
     machine_by_host = {host: observation.machine for host, observation in state.looks.items() if observation.machine}
     for host, machine in machine_by_host.items():
         yield from machine_checks.check_disks(host, machine)

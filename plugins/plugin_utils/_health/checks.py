@@ -13,7 +13,7 @@ To add a check:
    - ``liveness``: hosts, programs, nodes and critical pods run.
    - ``connectivity``: pods can be created and evicted, and requests pass through the networks.
    - ``pod_checks``, ``pod_networks``: why pods do not start or do not reach each other.
-   - ``capacity``: what is left of etcd's quorum, of space, and of the lifetime of certificates.
+   - ``capacity``: what is left of etcd's quorum, of space, and of the lifetime of certificates; also clocks.
    - ``drift``: what differs from the manifests and from kubeadm's configuration.
    - ``restarts``, ``next_upgrade``: what works now, but would fail after a restart or an upgrade.
    - ``security``: the security profile, the files of the control planes, and encryption at rest.
@@ -89,7 +89,7 @@ ALL: Sequence[Check] = (
     capacity.load_balancers,
     capacity.certificates,
     capacity.certificate_requests,
-    capacity.machines,
+    capacity.disks_clocks_and_reboots,
     capacity.skew,
     drift.stray_manifests,
     drift.processes,

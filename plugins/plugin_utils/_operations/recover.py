@@ -668,7 +668,7 @@ def _alive(title: str) -> Problem:
 def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Sequence[Problem] = ()) -> None:
     """Faulty clocks, disks and certificates, and other problems of hosts."""
     state = State(diagnosis.wanted, diagnosis.seen, looked_for_seconds)
-    found = health.run(state, [liveness.settings, restarts.keys, capacity.machines])
+    found = health.run(state, [liveness.settings, restarts.keys, capacity.disks_clocks_and_reboots])
     for problem in sorted({*others, *(one.problem for one in found if one.status == FAIL)}):
         evidence = f"{problem.subject}: found {problem.found}, expected {problem.expected}"
         diagnosis.report(UNHEALTHY, problem.host, evidence, problem.action, repaired=False)

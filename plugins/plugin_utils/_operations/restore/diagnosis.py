@@ -248,7 +248,8 @@ def _find_live_member(situation: _Situation) -> Observation | None:
     api_is_empty = any(observation.api_emptied for observation in observations)
     if api_is_empty and any(refusal.code == "EtcdDataLost" for refusal in situation.repair.refusals):
         return None
-    live_etcd_id = situation.returned_hosts.record.get("etcd")  # None without a quorum
+    # The record describes the side with the quorum, also if no host has returned. Without a quorum, it is empty.
+    live_etcd_id = situation.returned_hosts.record.get("etcd")
     return next((observation for observation in observations if observation.etcd.cluster_id == live_etcd_id), None)
 
 
