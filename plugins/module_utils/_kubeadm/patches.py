@@ -127,7 +127,7 @@ def text_of(content: Any) -> str:
 
 
 def _written(name: str, content: Any) -> list[Change]:
-    return file_change(f"{FOLDER}/{name}", text_of(content), 0o600)
+    return list(file_change(f"{FOLDER}/{name}", text_of(content), 0o600))
 
 
 def _removed(name: str) -> list[Change]:
