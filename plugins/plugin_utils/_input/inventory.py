@@ -554,11 +554,9 @@ class Inventory:
         )
 
     def _with_hosts_entries(self) -> frozenset[str]:
-        hosts = self.having("cluster_hosts_entries")
-        if self._is_of_role("preflight_hosts_entries"):
-            values = self._by_host("preflight_hosts_entries", self.with_kubelet)
-            hosts |= {host for host, value in values.items() if boolean(value, strict=False)}
-        return hosts
+        of_role = self._by_host("preflight_hosts_entries", self.with_kubelet)
+        hosts = {host for host, value in of_role.items() if boolean(value, strict=False)}
+        return self.having("cluster_hosts_entries") | hosts
 
     def _lost_values(self) -> Iterator[Problem]:
         yield from lost_values.in_patches(self._by_host("cluster_patches", self.with_kubelet))

@@ -332,8 +332,10 @@ def _plan_build(restore: Restore, request: Request) -> None:
     for host in wanted.etcd - {restore.data_host}:
         plan.steps[host] = replace(plan.steps[host], action=phases.ADD)
     current = preparation.current(plan.given, (), complete=True)
+    without_addresses = build.hosts_without_addresses(wanted)
     for host, observation in restore.nodes.items():
-        if observation.has_run and preparation.changes(observation.preparation, current) == []:
+        plans = None if host in without_addresses else current
+        if observation.has_run and preparation.changes(observation.preparation, plans) == []:
             plan.groups[host].remove("plan_prepare")
 
 

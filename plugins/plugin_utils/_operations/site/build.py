@@ -294,14 +294,18 @@ def choose_api_host(nodes: Mapping[str, Observation], control_planes: Collection
     return min(live, key=lambda host: (nodes[host].node_name not in nodes[host].nodes, host), default=None)
 
 
+def hosts_without_addresses(wanted: Wanted) -> frozenset[str]:
+    """Return the hosts whose preparation gets no address of another host."""
+    return wanted.workers - wanted.control_plane - wanted.load_balancers - wanted.etcd - wanted.details.hosts_entries
+
+
 def _pass_over_prepared(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
     """Prepare only new hosts, and those on which something has changed since they were prepared."""
     # Only the entries in /etc/hosts need the addresses of workers, so a new worker changes no other host.
     with_peers = [seen.get(host) for host in wanted.load_balancers | wanted.etcd]
     peers = {peer.node_name: peer.address for peer in with_peers if peer}
     addresses = plan.addresses if wanted.details.hosts_entries else peers
-    without_addresses = wanted.workers - wanted.control_plane - wanted.load_balancers - wanted.etcd
-    without_addresses -= wanted.details.hosts_entries
+    without_addresses = hosts_without_addresses(wanted)
     plan.given = preparation.given(addresses, plan.control_plane_addresses, plan.virtual_ip_hosts)
     plans = preparation.current(
         plan.given, (look.preparation for look in seen.values() if look), complete=plan.is_complete

@@ -164,3 +164,4 @@ def test_misspelt_code_to_ignore_is_a_warning_of_the_plan() -> None:
 def test_variable_of_the_role_also_counts_for_entries_in_the_hosts_file() -> None:
     inventory = load(w1={"preflight_hosts_entries": "yes"}, w2={"preflight_hosts_entries": "false"})
     assert inventory.details({}).hosts_entries == {"w1"}
+    assert load({"preflight_hosts_entries": True}, w1={}).details({}).hosts_entries == {"w1"}
