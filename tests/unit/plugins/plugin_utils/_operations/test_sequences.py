@@ -88,12 +88,12 @@ class User:
         if name == "recover":  # as its diagnosis says
             gone = {
                 one
-                for one in cluster.diagnosis.made.skipped_hosts
+                for one in cluster.diagnosis.recovery.skipped_hosts
                 if one in cluster.workers or one not in cluster.nodes
             }
             cluster.given_up |= gone
-        if name == "recover" and (cluster.diagnosis.made.refusals or "recover_apply" not in variables):
-            return advice.of_diagnosis(cluster.diagnosis.made, work)
+        if name == "recover" and (cluster.diagnosis.recovery.refusals or "recover_apply" not in variables):
+            return advice.of_diagnosis(cluster.diagnosis.recovery, work)
         return advice.after(name, self.refusals, work) if self.refusals else None
 
     def health(self):
