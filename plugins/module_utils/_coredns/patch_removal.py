@@ -5,39 +5,51 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Collection
 
 from .._common.https_json import Document
+from .._common.problems import CLUSTER, Problem, Refusal, listed
 from .._inspection import rewrites
-from .._kubeadm import patches
 from .._kubernetes import object_diff
 from .._kubernetes.client import KubeApi
 from . import change, installed, settings
 
-# kubeadm applies patches in the order of their names, so these come last.
-_LATER_CHANGES = f"{patches.COREDNS}zz-kubeadm-ha-1+strategic.json"
-_OWN_RESOURCES = f"{patches.COREDNS}zz-kubeadm-ha-2+strategic.json"
-
 
 def take_back(api: KubeApi, names: Collection[str], timeout_seconds: float) -> None:
-    """Give the Deployment what kubeadm would write without these files, and wait for its pods."""
+    """Give the Deployment what kubeadm would write without these files.
+
+    Raises:
+        Refusal: its pods do not become Ready. It then has its former settings again.
+    """
     coredns = installed.read(api)
     if not coredns:
         return
     present = object_diff.essence(coredns.deployment)
     patched = object_diff.essence(rewrites.coredns_deployment(api))
-    kept = {_OWN_RESOURCES: _resources_of_inventory(coredns)}
-    if present != patched:
-        kept[_LATER_CHANGES] = object_diff.patch(present, patched)
-    wanted = object_diff.essence(rewrites.coredns_deployment(api, added=kept, removed=names))
-    if wanted != present:
-        patch = object_diff.patch(wanted, present)
-        api.request("PATCH", installed.DEPLOYMENT, patch, "application/strategic-merge-patch+json")
-    change.wait_for_pods(api, timeout_seconds)
+    plain = object_diff.essence(rewrites.coredns_deployment(api, removed=names))
+    wanted = copy.deepcopy(object_diff.without_patch(present, patched, plain))
+    _keep_resources_of_inventory(wanted, coredns)
+    if wanted == present:
+        return
+    _patch(api, wanted, present)
+    try:
+        change.wait_for_pods(api, timeout_seconds)
+    except Refusal as refusal:
+        _patch(api, present, wanted)
+        action = "CoreDNS has its former settings again. Put the patch back into cluster_patches, or correct the cause."
+        subject, found = f"CoreDNS without {listed(sorted(names))}", refusal.problems[0].found
+        raise Refusal([Problem(CLUSTER, subject, found, "Ready pods", action, "SettingsRejected")]) from None
 
 
-def _resources_of_inventory(coredns: installed.Installed) -> Document:
-    """Return a patch with the resources of ``cluster_coredns``, which stay even if a removed patch has the same."""
+def _patch(api: KubeApi, after: Document, before: Document) -> None:
+    patch = object_diff.patch(after, before)
+    api.request("PATCH", installed.DEPLOYMENT, patch, "application/strategic-merge-patch+json")
+
+
+def _keep_resources_of_inventory(deployment: Document, coredns: installed.Installed) -> None:
+    """Keep the resources of ``cluster_coredns``, even if a removed patch has the same values."""
     values = {name: value for name, value in coredns.present.items() if name in coredns.original}
-    container = {"name": "coredns", "resources": settings.resources(values)}
-    return {"spec": {"template": {"spec": {"containers": [container]}}}}
+    container = settings.container(deployment["spec"]["template"]["spec"])
+    for kind, amounts in settings.resources(values).items():
+        container.setdefault("resources", {}).setdefault(kind, {}).update(amounts)

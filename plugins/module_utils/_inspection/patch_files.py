@@ -15,7 +15,7 @@ from typing import Any
 from .._kubeadm import patches
 from .._security import files
 
-_IMAGE_OR_STORAGE = re.compile(rb"\bimage\b|\bvolume(s|Mounts)\b|ETCD_|--[a-z-]+-dir\b")
+_IMAGE_OR_STORAGE = re.compile(rb"\bimage(PullSecrets)?\b|\bvolume(s|Mounts)\b|ETCD_|--[a-z-]+-dir\b")
 
 
 @lru_cache  # the plan asks for the same patch of each host

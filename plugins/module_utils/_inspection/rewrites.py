@@ -97,12 +97,12 @@ def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def coredns_deployment(api: KubeApi, added: Mapping[str, Any] | None = None, removed: Collection[str] = ()) -> Document:
-    """Return what kubeadm would write with this host's patches, after some were added and removed."""
+def coredns_deployment(api: KubeApi, removed: Collection[str] = ()) -> Document:
+    """Return what kubeadm would write with this host's patches, except for the removed ones."""
     cluster = own_node.cluster_configuration(api)
     try:
         version = versions.parse(_run("kubeadm", "version", "-o", "short").strip())
-        printed = _render_with_kubeadm("coredns", cluster, version, added or {}, removed)
+        printed = _render_with_kubeadm("coredns", cluster, version, {}, removed)
     except subprocess.SubprocessError:  # its message can quote a secret
         action = f"Check the files in {patches.FOLDER} with `kubeadm init phase addon coredns --print-manifest`."
         problem = Problem("", "CoreDNS", "no manifest from kubeadm", "its Deployment", action, "SettingsRejected")

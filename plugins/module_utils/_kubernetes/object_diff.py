@@ -86,5 +86,25 @@ def patch(present: Any, written: Any, field: str = "") -> Any:
     return kept + [{_MERGED[field]: key, "$patch": "delete"} for key in written_entries if key not in present_entries]
 
 
+def without_patch(present: Any, patched: Any, plain: Any, field: str = "") -> Any:
+    """Return the present value without what a patch has made of kubeadm's plain one. Later changes stay.
+
+    None stands for a missing field. What the patch has added, and somebody has changed since, stays as a whole.
+    """
+    if present == patched:
+        return plain
+    if present is None or patched is None:
+        return present
+    if all(isinstance(value, dict) for value in (present, patched, plain)):
+        values = {
+            key: without_patch(present.get(key), patched.get(key), plain.get(key), key) for key in {**present, **plain}
+        }
+        return {key: value for key, value in values.items() if value is not None}
+    entries = [_by_key(field, value) for value in (present, patched, plain)]
+    if None in entries:  # no list with named entries
+        return present
+    return list(without_patch(entries[0], entries[1], entries[2]).values())
+
+
 def is_printable(merge_patch: Document) -> bool:
     return not _MAY_BE_SECRET.search(json.dumps(merge_patch))

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Changes by hand are named without secrets, and their patch changes nothing else."""
 
+import pytest
+
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import object_diff
 
 PORTS = [{"containerPort": 53, "protocol": "UDP"}, {"containerPort": 53, "protocol": "TCP"}]
@@ -27,3 +29,32 @@ def test_patch_has_additions_and_removals_but_not_the_image():
     assert object_diff.patch(pod(env=[{"name": "B"}], ports=PORTS[:1]), pod()) == {
         "containers": [{"name": "dns", **own}]
     }
+
+
+FROM_PATCH, BY_HAND, OF_KUBEADM = ({"name": name, "value": "1"} for name in ("FROM_PATCH", "BY_HAND", "OF_KUBEADM"))
+SPREAD = {"topologyKey": "zone", "maxSkew": 1, "whenUnsatisfiable": "ScheduleAnyway"}
+
+
+@pytest.mark.parametrize(
+    ("present", "patched", "plain", "expected"),
+    [
+        ({"a": 2, "b": 1}, {"a": 2, "b": 1}, {"a": 1, "c": 1}, {"a": 1, "c": 1}),
+        ({"a": 3, "b": 1, "d": 1}, {"a": 2, "b": 1}, {"a": 1, "c": 1}, {"a": 3, "c": 1, "d": 1}),
+        ({"b": 1}, {"a": 1, "b": 1}, {"a": 1}, {}),
+        ({"env": [FROM_PATCH, BY_HAND]}, {"env": [FROM_PATCH]}, {}, {"env": [BY_HAND]}),
+        (
+            {"env": [OF_KUBEADM, FROM_PATCH, BY_HAND]},
+            {"env": [OF_KUBEADM, FROM_PATCH]},
+            {"env": [OF_KUBEADM]},
+            {"env": [OF_KUBEADM, BY_HAND]},
+        ),
+        (
+            {"topologySpreadConstraints": [SPREAD | {"maxSkew": 2}]},
+            {"topologySpreadConstraints": [SPREAD]},
+            {},
+            {"topologySpreadConstraints": [SPREAD | {"maxSkew": 2}]},
+        ),
+    ],
+)
+def test_patch_leaves_and_later_changes_stay(present, patched, plain, expected):
+    assert object_diff.without_patch(present, patched, plain) == expected
