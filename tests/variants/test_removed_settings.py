@@ -3,6 +3,7 @@
 
 import pytest
 import yaml
+from kubelab.settings import HOSTS
 from restores import Cluster
 from support import INVENTORY, beside_the_lab, findings, host, succeed, variables
 
@@ -42,7 +43,7 @@ SETTINGS = {
 def cluster(tmp_path_factory):
     groups = {"control_plane": ["cp1"], "workers": ["w1"]}
     built = Cluster(tmp_path_factory.mktemp("removed"), groups, cluster_coredns={"resources": RESOURCES}).empty()
-    succeed(built.run("site", **beside_the_lab(**SETTINGS)))
+    succeed(built.run("site", cluster_expose_metrics=True, **beside_the_lab(**SETTINGS)))
     return built
 
 
@@ -55,6 +56,12 @@ def kubelet(cluster, name):
     return found["maxPods"], found.get("featureGates"), found["containerLogMaxFiles"], found.get("podsPerCore")
 
 
+def ports_of_metrics():
+    """Return those of the control plane that the worker reaches."""
+    connect = f"timeout 3 bash -c ': </dev/tcp/{HOSTS['cp1'].address}/%d'"
+    return [port for port in (2381, 10249, 10257, 10259) if host("w1").run(connect % port).succeeded]
+
+
 def labels_of_coredns(cluster):
     return cluster.api.get(COREDNS)["spec"]["template"]["metadata"]["labels"]
 
@@ -64,6 +71,7 @@ def test_check_mode_shows_the_removal_and_changes_nothing(cluster):
     assert {("cp1", "kube-apiserver --event-ttl"), ("cp1", "etcd --log-level")} <= run.subjects
     assert "kubelet maxPods: 77 → none" in run.output
     assert "--event-ttl=2h" in flags("kube-apiserver")
+    assert ports_of_metrics() == [2381, 10249, 10257, 10259]
     assert "patch etcd.yaml: applied → none" in run.output
     assert "platform" in host("cp1").file(constants.ETCD_MANIFEST).content_string
     assert labels_of_coredns(cluster)["team"] == "platform"
@@ -86,6 +94,7 @@ def test_run_on_the_control_plane_takes_its_settings_back(cluster):
     assert "--event-ttl=2h" not in flags("kube-apiserver")
     assert "--enable-admission-plugins=NodeRestriction" in flags("kube-apiserver")
     assert "--log-level=warn" not in flags("etcd")
+    assert ports_of_metrics() == []
     assert "/srv" not in host("cp1").file(f"{constants.MANIFESTS}/kube-scheduler.yaml").content_string
     assert "platform" not in host("cp1").file(f"{constants.MANIFESTS}/kube-controller-manager.yaml").content_string
     assert host("cp1").file("/etc/kubernetes/patches").listdir() == ["kube-apiserver.yaml"]

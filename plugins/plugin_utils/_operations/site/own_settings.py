@@ -35,6 +35,7 @@ def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
         details.removed_settings,
         is_complete=not run.effective.absent() and run.wanted.scope >= run.wanted.control_plane,
         kubelets={node.kubelet.get("configuration", "") for node in nodes.values()},
+        exposes_metrics=bool(run.wanted.needs.exposes_metrics),
     )
     joining = {*build.joining(run.plan), *run.doing(phases.INITIALISE, phases.RESUME)}
     written = str(record.get("patches", "")).split()

@@ -36,6 +36,13 @@ _CONTROLLER = Listener("bind-address", "0.0.0.0", "127.0.0.1")
 _ETCD = Listener("listen-metrics-urls", f"http://0.0.0.0:{METRICS_PORT}", f"http://127.0.0.1:{METRICS_PORT}")
 _KUBE_PROXY = Listener("metricsBindAddress", "0.0.0.0:10249", "127.0.0.1:10249")
 _KUBE_PROXY_IPV6 = Listener("metricsBindAddress", "[::]:10249", "[::1]:10249")
+LOOPBACK_VALUES = {
+    "etcd --listen-metrics-urls": [_ETCD.local],
+    "kube-controller-manager --bind-address": [_CONTROLLER.local],
+    "kube-scheduler --bind-address": [_CONTROLLER.local],
+    "kube-proxy metricsBindAddress": [_KUBE_PROXY.local, _KUBE_PROXY_IPV6.local],
+}
+"""The settings of ``cluster_expose_metrics`` by their names in plans, with the values that expose nothing."""
 
 
 def flags(

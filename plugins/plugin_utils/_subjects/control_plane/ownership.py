@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.secrecy impor
 
 from ..._input import setting_names
 from ..._input.wanted import APPLIED
-from . import former_patches, settings
+from . import former_patches, metrics, settings
 
 Variables = Mapping[str, Any]
 Record = dict[str, list[Variables]]
@@ -71,6 +71,7 @@ def decide(
     *,
     is_complete: bool,
     kubelets: Collection[str] = (),
+    exposes_metrics: bool = False,
 ) -> Decision:
     """Compare the inventory with the ConfigMaps and the record.
 
@@ -81,13 +82,18 @@ def decide(
         unwanted: ``cluster_removed_settings``.
         is_complete: the run has all nodes, so that none keeps an older value.
         kubelets: the configurations that the nodes have.
+        exposes_metrics: ``cluster_expose_metrics`` is true, so that its settings count as those of the user.
     """
     record = _readable(cluster.get("record", {}))
     present = of_cluster(cluster)
     named = fragments(effective)
     made = Decision(removed={*unwanted}, during=dict(record), errors=list(_contradictions(unwanted, named)))
 
-    for name, fragment in fragments(given).items():
+    of_user = fragments(given)
+    if exposes_metrics:
+        of_user |= {name: fragment for name, fragment in named.items() if name in metrics.LOOPBACK_VALUES}
+
+    for name, fragment in of_user.items():
         if _can_be_secret(name, fragment):
             continue  # an exported inventory lacks it, and must not remove it
         if name in record or _is_change(present.get(name, {}), fragment, kubelets):
@@ -184,6 +190,9 @@ def _volumes_in_use(found: Mapping[str, Variables], removed: Collection[str]) ->
 
 def _is_worth_naming(name: str, fragment: Variables) -> bool:
     """kubeadm writes an empty value for many fields that nobody has set."""
+    values = [value for _flag, value in arguments(_value(fragment))] if " --" in name else [_value(fragment)]
+    if all(value in metrics.LOOPBACK_VALUES.get(name, ()) for value in values):
+        return False  # cluster_expose_metrics: false writes kubeadm's own value
     has_zeros = name.startswith(("kube-proxy ", "kubelet logging.")) and "featureGates." not in name
     is_empty = _value(fragment) in ("", "0s", []) or (has_zeros and not _value(fragment))
     return not is_empty and not setting_names.is_of_kubeadm(name) and f" volume {OWN_VOLUME}" not in name

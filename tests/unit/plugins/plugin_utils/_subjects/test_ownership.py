@@ -107,3 +107,20 @@ def test_field_of_kubeadm_stays_and_each_plan_names_it():
     assert cluster.run().foreign == []
     cluster.run(kubelet={"clusterDNS": ["169.254.20.10"]})
     assert cluster.run().foreign == cluster.run().foreign == ["kubelet clusterDNS"]
+
+
+def scheduler_on(address):
+    return {"scheduler": {"extraArgs": [{"name": "bind-address", "value": address}]}}
+
+
+def test_exposed_metrics_leave_with_their_variable():
+    empty, exposed = {name: {} for name in APPLIED}, scheduler_on("0.0.0.0")
+    first = ownership.decide(empty, empty | {APPLIED[0]: exposed}, {}, (), is_complete=True, exposes_metrics=True)
+    stored = {"cluster": settings.dump(exposed), "record": first.after}
+    assert ownership.decide(empty, empty, stored, (), is_complete=True).removed == {"kube-scheduler --bind-address"}
+
+
+@pytest.mark.parametrize(("address", "named"), [("127.0.0.1", []), ("0.0.0.0", ["kube-scheduler --bind-address"])])
+def test_plan_names_only_an_open_port_that_the_inventory_lacks(address, named):
+    empty, stored = {name: {} for name in APPLIED}, {"cluster": settings.dump(scheduler_on(address))}
+    assert ownership.decide(empty, empty, stored, (), is_complete=True).foreign == named
