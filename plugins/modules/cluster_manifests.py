@@ -57,14 +57,31 @@ changed_objects:
 
 import base64
 import json
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    Refusal,
+    describe,
+    some,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply, client
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import redaction
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Change, Manifest
+
+
+def _apply_steps(change: Change, planned: dict[str, Any], entries: dict[str, Manifest], *, is_early: bool) -> None:
+    if not is_early:
+        change.hand_over(planned["charts"])
+    change.apply([entries[step["name"]] for step in planned["steps"] if step["action"] != "remove"])
+    # Removals come last, because an object may have moved to another entry.
+    for step in reversed(planned["steps"]):
+        if step["action"] == "remove":
+            change.remove(entries[step["name"]])
 
 
 def main() -> None:
@@ -86,13 +103,13 @@ def main() -> None:
         module.exit_json(changed=True, changed_objects=[apply.title(wanted) for wanted in objects], diff=diffs)
     with reported(module):
         change = Change(client.local_admin(35), check_mode=module.check_mode)  # a webhook may take 30 s
-        if not module.params["early"]:
-            change.hand_over(planned["charts"])
-        change.apply([entries[step["name"]] for step in planned["steps"] if step["action"] != "remove"])
-        # Removals come last, because an object may have moved to another entry.
-        for step in reversed(planned["steps"]):
-            if step["action"] == "remove":
-                change.remove(entries[step["name"]])
+        try:
+            _apply_steps(change, planned, entries, is_early=module.params["early"])
+        except Refusal as refusal:
+            if not change.objects or module.check_mode:
+                raise
+            message = f"{describe(refusal.problems)}\nBefore this error, the run has changed {some(change.objects)}."
+            module.fail_json(msg=message, changed=True, changed_objects=change.objects, diff=change.diffs)
     if change.untouched:
         action = "They stay as they are, because their entry has once. Check that they have the fields that you need."
         found = f"that {some(change.untouched)} existed already"

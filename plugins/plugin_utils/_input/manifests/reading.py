@@ -117,7 +117,8 @@ def _encode_string_data(subject: str, secret: Document) -> None:
     texts, data = secret.pop("stringData", None) or {}, secret.get("data") or {}
     for values in (texts, data):
         if not isinstance(values, dict) or not all(isinstance(value, str) for value in values.values()):
-            raise _invalid(subject, "other data in the Secret", "a mapping of texts", "Put numbers in quotes.")
+            action = "Put numbers in quotes. If a variable holds a number, add the filter `| string`."
+            raise _invalid(subject, "other data in the Secret", "a mapping of texts", action)
     if texts:
         secret["data"] = {**data, **{key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}}
 

@@ -202,6 +202,10 @@ def _charts_and_manifests(export: Export, api: HostState) -> None:
         export.note(
             SUPPLY, f"Add the entry {name} to cluster_manifests to manage it again. Its objects stay without it"
         )
+    if releases or manifests:
+        export.note(
+            SUPPLY, "Give once: true to each entry that had it. Otherwise site.yml undoes the changes of GitOps"
+        )
     if export.variables.get("cluster_bundle") and (releases or manifests):
         export.note(SUPPLY, "Add these entries before you run site.yml. Otherwise the kubelets may delete their images")
 
