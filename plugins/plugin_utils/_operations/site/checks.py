@@ -16,6 +16,7 @@ from functools import cached_property
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import POLICIES
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
@@ -627,6 +628,22 @@ def _changed_settings(run: Run) -> ErrorsAndWarnings:
     return conflicts.unfinished_ca(changing) + decision.refusals + errors, warnings
 
 
+def _restarts_of_members(run: Run) -> ErrorsAndWarnings:
+    """Warn if the guard of the quorum would stop the run. It decides later, so a member can still recover in time."""
+    members = maintenance.despite_alarm(list(run.source.members))
+    blocked = [
+        host
+        for host in run.plan.settings.members
+        if membership.restart_problem(run.nodes[host].etcd.flags.get("name", ""), members, unavoidable=True)
+    ]
+    if not blocked:
+        return [], []
+    unhealthy = sorted(member.name or member.id for member in members if not member.healthy)
+    found = f"no quorum without the member that restarts (unhealthy: {listed(unhealthy)})"
+    action = "The run will stop before this restart. Repair these members first, for example with recover.yml."
+    return [], [Problem(listed(blocked), "changed settings of etcd", found, "a quorum", action, "EtcdQuorum")]
+
+
 def _proxy_mode(run: Run) -> ErrorsAndWarnings:
     """Check what the mode of kube-proxy needs. That is an error only in the run that introduces the mode."""
     mode_change, present = run.plan.proxy_mode, run.source.settings.get("kube_proxy", "")
@@ -733,6 +750,7 @@ OF_EVERY_RUN: tuple[Check, ...] = (
     _inventory,
     _fixed_settings,
     _changed_settings,
+    _restarts_of_members,
     _proxy_mode,
     _profile,
     _drift,
