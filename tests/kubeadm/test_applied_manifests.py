@@ -133,6 +133,14 @@ def test_once_creates_only_what_is_missing(space):
     assert space.find("configmaps/a")["data"] == {"text": "theirs"}
 
 
+def test_once_corrects_the_objects_of_its_own_failed_run(space):
+    wrong = described("Service", "wrong", spec={"ports": "none"})
+    with pytest.raises(Refusal):
+        space.apply(space.entry(config_map("a", text="first"), wrong, once=True))
+    change = space.apply(space.entry(config_map("a", text="corrected"), once=True))
+    assert (space.find("configmaps/a")["data"], change.untouched) == ({"text": "corrected"}, [])
+
+
 def test_removal_keeps_data_and_the_objects_of_others(space):
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     claim = described("PersistentVolumeClaim", "data", spec=spec)

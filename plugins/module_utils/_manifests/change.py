@@ -117,7 +117,7 @@ class Change:
             self._create(manifest, wanted, path)
         elif before["metadata"].get("deletionTimestamp"):
             raise RequestFailed("its deletion still waits for a finalizer", 503)
-        elif manifest.once:
+        elif manifest.once and not _has_applied(manifest, before):
             self.untouched.append(apply.title(wanted))
         else:
             self._update(manifest, wanted, path, before)
@@ -147,7 +147,7 @@ class Change:
 
     def _send(self, manifest: Manifest, wanted: Document, path: str, *, dry_run: bool) -> Document:
         # With a shared field manager, a partial object would drop the fields that another entry has set.
-        query = f"fieldManager={apply.MANAGER}-{manifest.name}&force=true"
+        query = f"fieldManager={_field_manager(manifest)}&force=true"
         return apply.send(self._api, path, wanted, query, dry_run=dry_run)
 
     def _create_namespace(self, name: str) -> None:
@@ -189,6 +189,16 @@ class Change:
         title = apply.title(after or before or {})
         self.objects.append(title)
         self.diffs.append(redaction.difference(title, before, after))
+
+
+def _field_manager(manifest: Manifest) -> str:
+    return f"{apply.MANAGER}-{manifest.name}"
+
+
+def _has_applied(manifest: Manifest, present: Document) -> bool:
+    """Return whether the object is from an earlier, unfinished run of this entry."""
+    managers = [fields.get("manager") for fields in present["metadata"].get("managedFields", ())]
+    return _field_manager(manifest) in managers
 
 
 def _is_transient(error: RequestFailed) -> bool:
