@@ -112,6 +112,10 @@ def _check_resources(subject: str, resources: Any) -> Iterator[Problem]:
         for name, amount in amounts.items():
             if not _is_amount(str(amount)):
                 yield invalid_variable(f"{subject}.{kind}.{name}", show(amount), "an amount such as 100m or 300Mi")
+    for name, request in resources.get("requests", {}).items():
+        request, limit = str(request), str(resources.get("limits", {}).get(name, ""))
+        if _is_amount(request) and _is_amount(limit) and thousandths(request) > thousandths(limit):
+            yield invalid_variable(f"{subject}.requests.{name}", request, f"at most its limit of {limit}")
 
 
 def _is_amount(text: str) -> bool:

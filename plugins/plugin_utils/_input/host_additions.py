@@ -13,6 +13,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.settings import same_value, sysctl_path
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 
+from . import value_formats
+
 SYSCTLS, PACKAGES, SERVICES = "cluster_sysctls", "cluster_host_packages", "cluster_host_services"
 ADDS_TO = {"preflight_sysctls": SYSCTLS, "preflight_kernel_modules": "cluster_kernel_modules"}
 
@@ -63,7 +65,14 @@ def check(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
 
 
 def _check_sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> Iterator[Problem]:
-    by_path = {sysctl_path(str(name)): value for name, value in sysctls.items()}
+    form = value_formats.OF_ROLES["preflight_sysctls"]
+    by_path = {}
+    for name, value in sysctls.items():
+        if form.accepts({name: value}):
+            by_path[sysctl_path(str(name))] = value
+        else:
+            expected = "the name of a kernel parameter, with a whole number or one line of text"
+            yield Problem(host, SYSCTLS, f"{show(name)}: {show(value)}", expected, form.action, "InvalidVariable")
     for needed, reason in (
         (_SYSCTLS_FOR_PODS, "Pods would lose their network."),
         (_SYSCTLS_FOR_IPV6_PODS if has_ipv6 else {}, "Pods would lose their IPv6 network."),

@@ -234,7 +234,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
     "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
     "cluster_storage": Variable(str, "none", ("none", "local-path"), shared=True),
-    "cluster_sysctls": Variable(dict, form=value_formats.OF_ROLES["preflight_sysctls"], groups=_WITH_KUBELET),
+    "cluster_sysctls": Variable(dict, groups=_WITH_KUBELET),
     "cluster_users": Variable(list, shared=True),
     "cluster_virtual_ip": Variable(str, shared=True),
     "cluster_virtual_ip_interface": Variable(str, form=value_formats.INTERFACE),

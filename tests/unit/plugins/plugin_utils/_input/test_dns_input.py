@@ -25,6 +25,7 @@ CLUSTER = {**variables.DEFAULTS, "cluster_kubernetes_version": "1.34.3", "cluste
         {"replicas": True},
         {"resources": {"memory": "1Gi"}},
         {"resources": {"limits": {"memory": "1GB"}}},
+        {"resources": {"limits": {"memory": "10Mi"}, "requests": {"memory": "1Gi"}}},
     ],
     ids=str,
 )

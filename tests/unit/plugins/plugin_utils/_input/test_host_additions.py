@@ -10,6 +10,9 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import host_addi
     ("values", "is_refused"),
     [
         ({"cluster_sysctls": {"vm.max_map_count": 262144, "kernel.panic": "10"}}, False),
+        ({"cluster_sysctls": {"bad key": 1}}, True),
+        ({"cluster_sysctls": {"net.core.somaxconn": "1\nkernel.panic = 1"}}, True),
+        ({"cluster_sysctls": {"net.core.somaxconn": True}}, True),
         ({"cluster_sysctls": {"net.ipv4.ip_forward": 0}}, True),
         ({"cluster_sysctls": {"net/ipv4/ip_forward": "0"}}, True),
         ({"cluster_sysctls": {"vm.overcommit_memory": 2}}, True),
