@@ -71,8 +71,8 @@ def _check_sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> 
         if form.accepts({name: value}):
             by_path[sysctl_path(str(name))] = value
         else:
-            expected = "the name of a kernel parameter, with a whole number or one line of text"
-            yield Problem(host, SYSCTLS, f"{show(name)}: {show(value)}", expected, form.action, "InvalidVariable")
+            valid = "the name of a kernel parameter, with a whole number or one line of text"
+            yield Problem(host, SYSCTLS, f"{show(name)}: {show(value)}", valid, form.action, "InvalidVariable")
     for needed, reason in (
         (_SYSCTLS_FOR_PODS, "Pods would lose their network."),
         (_SYSCTLS_FOR_IPV6_PODS if has_ipv6 else {}, "Pods would lose their IPv6 network."),
