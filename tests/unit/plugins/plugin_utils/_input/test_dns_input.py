@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Settings of cluster DNS that cannot work are refused before a run."""
 
+from pathlib import Path
+
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import coredns, variables
@@ -58,3 +60,8 @@ def test_early_chart_comes_before_the_presets():
     entries = [{"name": "web", "chart": "web"}, {"name": "cloud", "chart": "cloud", "early": True}]
     releases = presets.releases(CLUSTER, entries, {"control_plane": ["cp1"], "workers": []}, "")
     assert [release.name for release in releases] == ["cloud", "node-local-dns", "web"]
+
+
+def test_bundled_chart_of_the_cache_exists():
+    (cache,) = presets.releases(CLUSTER, [], {"control_plane": ["cp1"], "workers": []}, "")
+    assert Path(cache.chart, "Chart.yaml").is_file()
