@@ -335,6 +335,18 @@
             msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
       rescue: *advice
 
+- name: Record the new versions, so that the next site.yml does not prepare these hosts again
+  hosts: upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last
+  gather_facts: false
+  tasks:
+    - name: Update the record of the host's preparation
+      kubeadm.ha.host_prepared:
+        settings: "{{ lookup('kubeadm.ha.host_settings') | string }}"
+        upgraded: true
+      vars:
+        ansible_pipelining: true # the settings have passwords
+      changed_when: false # the record is for the next run, and changes nothing on the host
+
 - name: Return the plan and the duration
   hosts: etcd:control_plane:workers:!cluster_dead
   gather_facts: false

@@ -31,6 +31,14 @@ options:
     type: list
     elements: str
     default: []
+  upgraded:
+    description:
+      - Update only those entries of the record that an upgrade changes. These are the versions and sources of Kubernetes
+        and the container runtime, with their programs, files and services.
+      - Other differences stay, and a host without a record gets none. O(plan) has no effect.
+    type: bool
+    default: false
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -41,7 +49,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 differences:
-  description: What had changed since the last record. Empty where there was no record.
+  description:
+    - What had changed since the last record. Empty where there was no record.
+    - With O(upgraded), the entries that the module has updated.
   returned: success
   type: list
   elements: str
@@ -58,10 +68,14 @@ def main() -> None:
         argument_spec={
             "settings": {"type": "str", "required": True, "no_log": True},
             "plan": {"type": "list", "elements": "str", "default": []},
+            "upgraded": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )
     settings, plan = module.params["settings"], module.params["plan"]
+    if module.params["upgraded"]:
+        updated = preparation.record_upgrade(settings, check_mode=module.check_mode)
+        module.exit_json(changed=bool(updated), differences=updated)
     before = preparation.compare(settings) or {"differences": [], "plan": None}
     changed = before != {"differences": [], "plan": plan}
     if changed and not module.check_mode:

@@ -59,6 +59,12 @@ def test_upgrade_reaches_the_newer_version_and_a_second_one_changes_nothing(run,
     assert f"node {WORKER}: Ready, worker, kubelet v{NEWER}" in again.output
 
 
+def test_run_after_the_upgrade_prepares_no_host_again(run, upgraded):
+    after = succeed(run(NEWER, "site.yml"))
+    assert "prepares it again" not in after.output, after.output
+    assert after.changes == set()
+
+
 @hardened
 def test_upgrade_keeps_the_hardened_profile_and_the_proxies(built, upgraded):
     flags = {"--profiling=false", "--audit-log-maxage=30", "--kubelet-certificate-authority=/etc/kubernetes/pki/ca.crt"}

@@ -9,6 +9,7 @@ compares them in one module, and skips the roles for an unchanged host.
 
 from __future__ import annotations
 
+import fnmatch
 import glob
 import hashlib
 import hmac
@@ -52,6 +53,36 @@ _PROGRAMS = ("kubeadm", "kubelet", "kubectl", "crictl", "runc", "haproxy", *(run
 _SERVICES = (
     *("kubelet.service", "haproxy.service", "keepalived.service", "bridge-network.service"),
     *(runtime.service for runtime in _RUNTIMES),
+)
+# The entries of the record for which an upgrade has done all that a preparation would do. A newer Kubernetes needs
+# nothing of the kernel or the distribution that an older one does not need.
+_UPGRADED_SETTINGS = (
+    "cluster_bundle",
+    "cluster_checksums",
+    "cluster_cni_plugins_url",
+    "cluster_cni_plugins_version",
+    "cluster_container_runtime_version",
+    "cluster_containerd_url",
+    "cluster_crictl_url",
+    "cluster_crictl_version",
+    "cluster_crio_key",
+    "cluster_crio_repository",
+    "cluster_kubernetes_version",
+    "cluster_package_key",
+    "cluster_package_repository",
+    "cluster_release_url",
+)
+_UPGRADED_SERVICES = ("kubelet.service", *(runtime.service for runtime in _RUNTIMES))
+_UPGRADED_STATE = (
+    *(f"*bin/{name}" for name in _PROGRAMS if name != "haproxy"),
+    *(f"{runtime.folder}/*" for runtime in _RUNTIMES),
+    *_UPGRADED_SERVICES,
+    *(f"/etc/systemd/system/{service}*" for service in _UPGRADED_SERVICES),
+    "/etc/apt/preferences.d/*",
+    "/etc/containers/registries.conf.d/*",
+    "/etc/crictl.yaml",
+    "/etc/kubernetes/*",
+    "/opt/cni/bin/*",
 )
 
 
@@ -97,6 +128,30 @@ def write(wanted: str, plan: list[str], record: str = RECORD) -> None:
     kept["state"] |= _added_units(kept["additions"])
     os.makedirs(os.path.dirname(record), mode=0o700, exist_ok=True)
     write_atomic(record, json.dumps(kept, indent=1, sort_keys=True).encode(), 0o600)
+
+
+def record_upgrade(wanted: str, record: str = RECORD, *, check_mode: bool = False) -> list[str]:
+    """Update the entries of the record that an upgrade has changed, and return their names.
+
+    All other differences stay, so that the next run still prepares the host for them.
+    """
+    differences = (compare(wanted, record) or {}).get("differences", [])
+    settings_names = [name for name in differences if name in _UPGRADED_SETTINGS]
+    state_names = [name for name in differences if any(fnmatch.fnmatch(name, pattern) for pattern in _UPGRADED_STATE)]
+    if (settings_names or state_names) and not check_mode:
+        kept = json.loads(read_text(record) or "")
+        _update(kept["settings"], _digests(wanted, kept["salt"]), settings_names)
+        _update(kept["state"], state(), state_names)
+        write_atomic(record, json.dumps(kept, indent=1, sort_keys=True).encode(), 0o600)
+    return sorted(settings_names + state_names)
+
+
+def _update(recorded: dict[str, str], present: dict[str, str], names: list[str]) -> None:
+    for name in names:
+        if name in present:
+            recorded[name] = present[name]
+        else:
+            recorded.pop(name, None)
 
 
 def additions(record: str = RECORD) -> dict[str, Any]:

@@ -71,3 +71,42 @@ def test_changed_sysctl_is_a_difference_and_a_record_without_its_value_is_none(t
     assert preparation.compare("{}", str(record))["differences"] == ["sysctl kernel.random.uuid"]
     record.write_text(record.read_text().replace("sysctl kernel.", "sysctl /proc/sys/kernel/"))
     assert preparation.compare("{}", str(record))["differences"] == []
+
+
+@pytest.fixture
+def upgraded_host(tmp_path, monkeypatch):
+    """The state of a host after an upgrade, and its record from before."""
+    record = f"{tmp_path}/prepared.json"
+    state = {"/usr/local/bin/kubelet": "1", "/opt/cni/bin/dropped": "1", "/etc/hosts": "1", "swap": ""}
+    monkeypatch.setattr(preparation, "state", state.copy)
+    preparation.write(SETTINGS, ["plan"], record)
+    del state["/opt/cni/bin/dropped"]
+    state |= {"/usr/local/bin/kubelet": "2", "/etc/containerd/config.toml": "2"}
+    return state, record
+
+
+UPGRADED = SETTINGS.replace("1.36.2", "1.37.0")
+
+
+def test_recorded_upgrade_leaves_no_difference(upgraded_host):
+    _state, record = upgraded_host
+    differences = preparation.compare(UPGRADED, record)["differences"]
+    assert preparation.record_upgrade(UPGRADED, record, check_mode=True) == differences
+    assert preparation.compare(UPGRADED, record)["differences"] == differences
+    assert preparation.record_upgrade(UPGRADED, record) == differences
+    assert preparation.compare(UPGRADED, record) == {"differences": [], "plan": ["plan"]}
+    assert preparation.record_upgrade(UPGRADED, record) == []
+
+
+def test_upgrade_does_not_hide_changes_that_only_a_preparation_corrects(upgraded_host):
+    state, record = upgraded_host
+    state |= {"/etc/hosts": "2", "swap": "/swapfile", "/usr/sbin/haproxy": "2"}
+    wanted = json.dumps({**json.loads(UPGRADED), "cluster_sysctls": {"vm.swappiness": 1}})
+    preparation.record_upgrade(wanted, record)
+    differences = preparation.compare(wanted, record)["differences"]
+    assert differences == ["/etc/hosts", "/usr/sbin/haproxy", "cluster_sysctls", "swap"]
+
+
+def test_upgrade_gives_no_record_to_a_host_that_was_never_prepared(tmp_path):
+    assert preparation.record_upgrade(UPGRADED, f"{tmp_path}/prepared.json") == []
+    assert list(tmp_path.iterdir()) == []
