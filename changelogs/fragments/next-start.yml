@@ -7,5 +7,5 @@ minor_changes:
     reboot.yml - the plan refuses to reboot a host whose kubelet would not start again.
 bugfixes:
   - >-
-    health.yml - the findings ``RestartChanges``, ``CertificateNotRenewed`` and ``RebootDue`` no longer advise a restart
-    that would do harm. They name what to correct first.
+    health.yml - findings such as ``RestartChanges`` and ``RebootDue`` no longer advise a restart that would do harm.
+    They name what to correct first.

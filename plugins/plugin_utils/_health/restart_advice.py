@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -16,6 +17,9 @@ INSTALLED_KUBELET = "installed kubelet"
 
 _REBOOT = "RebootDue"
 _ADVISE_RESTART = ("RestartChanges", "CertificateNotRenewed", _REBOOT)
+# Other codes have several kinds of advice, so their words decide.
+_RESTART_IN_ADVICE = re.compile(r"\brestart (?:its?|the kubelet|this)\b", re.IGNORECASE)
+_REBOOT_IN_ADVICE = re.compile(r"\breboot (?:it|this host)\b|\band reboot\b", re.IGNORECASE)
 _PREVENT_START = ("MissingFiles", "DamagedFile")
 _PREVENT_BOOT = ("ChangedHost", "Swap", "SysctlOverride")
 
@@ -31,12 +35,27 @@ def without_harm(findings: Iterable[Finding]) -> list[Finding]:
 
 
 def _corrected(finding: Finding, faults: list[Problem]) -> Finding:
-    code = finding.problem.code
-    if finding.status not in (FAIL, WARN) or code not in _ADVISE_RESTART:
+    problem = finding.problem
+    if finding.status not in (FAIL, WARN):
         return finding
-    harmful = (*_PREVENT_START, *_PREVENT_BOOT) if code == _REBOOT else _PREVENT_START
-    obstacles = {fault.subject for fault in faults if fault.code in harmful or fault.subject == INSTALLED_KUBELET}
+    obstacles = _obstacles(problem, faults)
     if not obstacles:
         return finding
-    action = f"A restart can do harm now. First correct this: {some(sorted(obstacles))}. Then run health.yml again."
-    return replace(finding, problem=replace(finding.problem, action=action))
+    then = "Then run health.yml again." if problem.code in _ADVISE_RESTART else f"Afterwards: {problem.action}"
+    action = f"A restart can do harm now. First correct this: {some(sorted(obstacles))}. {then}"
+    return replace(finding, problem=replace(problem, action=action))
+
+
+def _obstacles(problem: Problem, faults: list[Problem]) -> set[str]:
+    """Return the subjects of the faults that make the advice of this problem harmful."""
+    harmful: tuple[str, ...]
+    if problem.code == _REBOOT or _REBOOT_IN_ADVICE.search(problem.action):
+        harmful = (*_PREVENT_START, *_PREVENT_BOOT)
+    elif problem.code in _ADVISE_RESTART or _RESTART_IN_ADVICE.search(problem.action):
+        harmful = _PREVENT_START
+    else:
+        return set()
+    obstacles = [fault for fault in faults if fault.code in harmful or fault.subject == INSTALLED_KUBELET]
+    if problem in obstacles:
+        return set()  # otherwise, two of them would each wait for the other
+    return {fault.subject for fault in obstacles}

@@ -405,3 +405,13 @@ def test_swap_at_boot_takes_back_the_advice_to_reboot_but_not_to_restart():
     advice = {finding.problem.code: finding.problem.action for finding in checks.run(given)}
     assert "/etc/fstab" in advice["RebootDue"]
     assert advice["RestartChanges"] == "Restart it."
+
+
+def test_used_up_resource_advises_a_restart_only_after_the_kubelet_is_corrected():
+    restart, other = "Restart it, and raise LimitNOFILE of its unit.", "Raise fs.file-max."
+    health = replace(HOST, used_up=[["open files of kubelet", 99, 100, restart], ["open files", 99, 100, other]])
+    given = state(w1={"health": health, "programs": {"kubelet": {"version": "1.35.0"}}})
+    advice = {finding.problem.subject: finding.problem.action for finding in checks.run(given)}
+    assert advice["open files of kubelet"].endswith(f"First correct this: installed kubelet. Afterwards: {restart}")
+    assert advice["open files"] == other
+    assert "do harm" not in advice["installed kubelet"]
