@@ -9,6 +9,7 @@ from conftest import EtcdKind, LocalEtcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded
 from ansible_collections.kubeadm.ha.plugins.modules.etcd_member import needed
 
 OPTIONS = {"state": "present", "name": "", "id": "", "peer_urls": []}
@@ -108,3 +109,30 @@ def test_leadership_moves_to_a_member_that_runs(local_etcd):
     local_etcd.processes[dead].kill()
     cluster.move_leader_from(leader)
     assert [member.name for member in cluster.members() if member.leader] == [running]
+
+
+def leader_of(cluster):
+    (leader,) = (member.name for member in cluster.members() if member.leader)
+    return leader
+
+
+@pytest.mark.parametrize("local_etcd", [EtcdKind(heartbeat=300)], indirect=True)
+def test_leader_hands_over_before_its_removal(local_etcd):
+    local_etcd.begin(3)
+    cluster = local_etcd.cluster()
+    leader = leader_of(cluster)
+    assert change(cluster, name=leader, state="absent") == [f"remove {leader}"]
+    assert "transfer leadership" in local_etcd.processes[leader].data.with_suffix(".log").read_text()
+    assert local_etcd.accepts_writes()
+
+
+@pytest.mark.parametrize("local_etcd", [EtcdKind(heartbeat=300)], indirect=True)
+def test_leader_hands_over_before_a_guarded_restart_and_a_follower_changes_nothing(local_etcd):
+    local_etcd.begin(3)
+    cluster = local_etcd.cluster()
+    leader = leader_of(cluster)
+    follower = min(local_etcd.processes.keys() - {leader})
+    with guarded.turn(10, cluster, stops_api_server=False, stops_member=follower):
+        assert leader_of(cluster) == leader
+    with guarded.turn(10, cluster, stops_api_server=False, stops_member=leader):
+        assert leader_of(cluster) != leader

@@ -136,6 +136,15 @@ class EtcdCluster:
             target = {"targetID": min(others, key=lambda member: member.name).id}
             etcd.call(leader.client_urls[0], self._context, "/maintenance/transfer-leadership", self._timeout, target)
 
+    def spare_election(self, member: Member) -> None:
+        """Call it before this member stops or leaves.
+
+        A write that is sent during an election hangs for seconds. If it renews kube-vip's Lease, the holder gives up.
+        """
+        if member.leader:
+            with contextlib.suppress(RequestFailed):  # the election then takes its place
+                self.move_leader_from(member.name)
+
     def quota(self, member: Member) -> int:
         """The quota of a member in bytes, or 0 if it is not known. Before etcd 3.6, only the metrics have it."""
         with contextlib.suppress(RequestFailed, IndexError):
@@ -234,6 +243,8 @@ class EtcdCluster:
                 found = judge()
                 if found.problem or _differs(needed, found.needed):
                     return None, None
+                if isinstance(found.needed, membership.Remove):
+                    self.spare_election(found.needed.member)
                 lock.renew()
                 method, body = needed.request
                 try:

@@ -55,7 +55,7 @@ def turn(
     The steps before the body are:
 
     1. Take the lock in etcd, so that no other host restarts anything at the same time.
-    2. If an etcd member stops, check that the other members keep the quorum.
+    2. If an etcd member stops, check that the other members keep the quorum, and let one of them lead.
     3. If the API server stops, check that another one is ready.
     4. If either stops, move the virtual IP of kube-vip to another host.
 
@@ -100,7 +100,11 @@ def turn(
 
     with holding_lock:
         if stops_member:
-            refuse([quorum_problem(cluster.members())])
+            members = cluster.members()
+            refuse([quorum_problem(members)])
+            for member in members:
+                if member.name == stops_member:
+                    cluster.spare_election(member)
         if stops_api_server:
             spare_api_server(other_api_servers_seconds)
         if stops_api_server or stops_member:

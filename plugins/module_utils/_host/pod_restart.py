@@ -219,7 +219,7 @@ def own_member(host: str, patience: float) -> tuple[str, EtcdCluster]:
 
 
 def hand_over_etcd_leadership(host: str) -> None:
-    """A write that is sent during an election hangs for seconds. If it renews kube-vip's Lease, the holder gives up."""
+    """For a restart outside of ``guarded.turn``; see ``EtcdCluster.spare_election``."""
     if os.path.exists(constants.ETCD_MANIFEST):
         with contextlib.suppress(OSError, RequestFailed):  # the election then takes its place
             name, cluster = own_member(host, _PROMPT_SECONDS)
