@@ -33,8 +33,8 @@ options:
     default: []
   upgraded:
     description:
-      - Update only those entries of the record that an upgrade changes. These are the versions and sources of Kubernetes
-        and the container runtime, with their programs, files and services.
+      - Update only those entries of the record that an upgrade changes. These are the versions and sources of
+        Kubernetes and the container runtime, with their programs, files and services.
       - Other differences stay, and a host without a record gets none. O(plan) has no effect.
     type: bool
     default: false
