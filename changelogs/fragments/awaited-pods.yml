@@ -2,7 +2,7 @@
 minor_changes:
   - >-
     If a wait, a drain or a chart fails, the error names the pods that the run waited for, with their events and last
-    log lines (``AwaitedPod``). The wait for Ready nodes ends early if the pod network can never start.
+    log lines (``AwaitedPod``). The waits for Ready nodes and for a chart end early if their pods can never start.
   - >-
     site.yml - a build writes the administrator's kubeconfig as soon as the API answers, so ``kubectl`` works after a
     failed build.

@@ -10,7 +10,8 @@ module: helm_release
 short_description: Install, upgrade or uninstall a release of Helm
 version_added: 1.1.0
 description:
-  - Runs Helm 4 on a control plane, and waits until the objects of the release are ready.
+  - Runs Helm 4 on a control plane, and waits until the objects of the release are ready. It stops early if a new
+    pod of the release can never start.
   - Changes nothing if the last revision is deployed, and has O(digest).
   - Applies the namespace and the chart's folder C(crds) first. Helm itself never upgrades these definitions.
   - Without O(adopt), it keeps a definition that has another owner and content, and warns of it.
@@ -113,7 +114,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases, rendered
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_release
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
@@ -150,7 +151,9 @@ def main() -> None:
     with reported(module), alone(module.check_mode, path=change.LOCK) as lock:
         if options["state"] == "present" and not options["digest"]:
             options["digest"] = releases.digest(module.sha256(options["chart"]), options["packed_text"] or values)
-        release = change.Change(module, kube_api.local_admin(), values, lock)
+        api = kube_api.local_admin()
+        watch = blocked_release.Watch(api, options["namespace"], options["name"])
+        release = change.Change(module, api, values, lock, watch.is_blocked)
         try:
             action = release.make()
         except change.WaitFailed as failure:

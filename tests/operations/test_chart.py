@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 import small_cluster
 from charts import history, killed, kubectl, sample
@@ -48,6 +50,18 @@ def test_chart_changes_after_helm_was_killed(site):
     assert "revision 2 has the status pending-upgrade" in changed.output
     assert '+  "text": "welcome"' in changed.output
     assert (objects(), history(CONTROL_PLANE)) == ("Deployment Greeting welcome", ["superseded", "failed", "deployed"])
+
+
+def test_wait_ends_early_if_a_pod_can_never_start_and_the_corrected_chart_installs(site):
+    # The run's own time limit is shorter than this wait.
+    stopped = site(values={"image": "registry.example/No Image"}, timeout_seconds=3000)
+    assert stopped.code != 0
+    assert re.search(r"pod demo/.*InvalidImageName.*\[AwaitedPod]", stopped.failures[0].splitlines()[0]), (
+        stopped.failures
+    )
+    assert history(CONTROL_PLANE)[-1] == "failed"
+    succeed(site())
+    assert (objects(), history(CONTROL_PLANE)[-1]) == ("Deployment Greeting hello", "deployed")
 
 
 def test_chart_is_removed(site):

@@ -10,6 +10,7 @@ import json
 import socket
 import subprocess
 import time
+from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -21,6 +22,7 @@ from .._common.proxy import without_proxy
 from .._kubernetes import apply
 from .._kubernetes.client import KubeApi
 from . import releases, rendered
+from .watchdog import Watchdog
 
 LOCK = "/run/kubeadm-ha-helm.lock"
 _LABEL = "kubeadm-ha-run"
@@ -50,10 +52,19 @@ class Change:
         api: the API server of this host.
         values: for the chart.
         lock: the descriptor of ``LOCK``. Helm inherits it, and so keeps it after the run was killed.
+        is_blocked: whether a pod of the release can never start. It is asked repeatedly while Helm waits.
     """
 
-    def __init__(self, module: AnsibleModule, api: KubeApi, values: Document, lock: int | None) -> None:
+    def __init__(
+        self,
+        module: AnsibleModule,
+        api: KubeApi,
+        values: Document,
+        lock: int | None,
+        is_blocked: Callable[[], bool] = lambda: False,
+    ) -> None:
         self._module, self._api, self._values, self._lock = module, api, values, lock
+        self._is_blocked = is_blocked
         self._options = module.params
         self._name, self._namespace = self._options["name"], self._options["namespace"]
         self._has_own_manager = True
@@ -177,15 +188,20 @@ class Change:
         wait_flags = ["--wait"] if self._options["wait"] else []
         manager_label = f",{_OWN_MANAGER}=own" if self._has_own_manager else ""
         while True:
+            watchdog = Watchdog(self._is_blocked)
             code, _output, error = self._run(
                 *self._install(),
                 *wait_flags,
                 f"--timeout={self._options['timeout_seconds']}s",
                 f"--description={releases.OURS}{self._options['digest']}",
                 f"--labels={_LABEL}={_run_label(number)}{manager_label}",
+                watchdog=watchdog if self._options["wait"] else None,
             )
             if code == 0:
                 return
+            if watchdog.has_ended_it:
+                found, action = "a pod that can never start", "Correct its cause. Then run the same command again."
+                raise WaitFailed([Problem(CLUSTER, self._subject(), found, "Ready pods", action, "ReleaseFailed")])
             if "failed calling webhook" not in error or time.monotonic() > deadline:
                 raise self._failed(error)
             time.sleep(5)
@@ -216,7 +232,7 @@ class Change:
             raise self._failed(error)
         return output
 
-    def _run(self, *argv: str) -> tuple[int, str, str]:
+    def _run(self, *argv: str, watchdog: Watchdog | None = None) -> tuple[int, str, str]:
         folders = {f"HELM_{name}_HOME": self._module.tmpdir for name in ("CACHE", "CONFIG", "DATA")}
         packed = self._options.get("packed_text")
         text = base64.b64decode(packed).decode() if packed else json.dumps(self._values, ensure_ascii=False)
@@ -228,6 +244,7 @@ class Change:
             environ_update={**folders, "HELM_DRIVER": "secret", "KUBECACHEDIR": self._module.tmpdir, **without_proxy()},
             pass_fds=() if self._lock is None else (self._lock,),
             expand_user_and_vars=False,
+            before_communicate_callback=watchdog.start if watchdog else None,
             **stdin_option,
         )
         return code, output, error

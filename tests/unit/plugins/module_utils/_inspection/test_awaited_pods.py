@@ -9,7 +9,12 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_network, components
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import (
+    awaited_pods,
+    blocked_network,
+    blocked_release,
+    components,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico
 
@@ -136,6 +141,28 @@ def test_wait_gives_up_only_if_the_network_can_never_start(clock, states, mount_
         time.sleep(1)
         event["count"] += recurs
     assert time.monotonic() == (20 if gives_up else 300)
+
+
+@pytest.mark.parametrize(
+    ("state", "age", "release", "gives_up"),
+    [
+        ("InvalidImageName", 0, "shop", True),
+        ("InvalidImageName", 0, "another", False),
+        ("InvalidImageName", 1000, "shop", False),
+        ("ImagePullBackOff", 0, "shop", False),
+    ],
+)
+def test_helm_gives_up_only_if_a_new_pod_of_its_release_can_never_start(clock, state, age, release, gives_up):
+    api = Api(pod("shop-a", state, age=age))
+    api.find = {
+        "/apis/apps/v1/namespaces/kube-system/replicasets/shop": {
+            "metadata": {"annotations": {"meta.helm.sh/release-name": release}}
+        }
+    }.get
+    watch = blocked_release.Watch(api, "kube-system", "shop")
+    while not watch.is_blocked() and time.monotonic() < 300:
+        time.sleep(5)
+    assert (time.monotonic() < 30) == gives_up
 
 
 @pytest.mark.parametrize(
