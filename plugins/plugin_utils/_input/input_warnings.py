@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import datetime
 import linecache
 import re
 import zoneinfo
@@ -41,6 +42,7 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
         yield _warning("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
     yield from _unknown_zone("cluster_backup.schedule", cluster["cluster_backup"].get("schedule"))
     yield from _unknown_zone("cluster_certificate_renewal", cluster["cluster_certificate_renewal"])
+    yield from _rare_renewal(cluster["cluster_certificate_renewal"])
     for release in releases:
         if release.state != ABSENT:
             yield from _check_release(release, cluster["cluster_network"])
@@ -62,6 +64,14 @@ def _unknown_zone(subject: str, schedule: str | None) -> Iterator[Problem]:
     if "/" in zone and _is_time_zone("Europe/Berlin") and not _is_time_zone(zone):  # containers can lack all zones
         found = f"the time zone {zone}, which the controller does not know"
         yield _warning(subject, found, "a known time zone", "See `timedatectl list-timezones` on a host.")
+
+
+def _rare_renewal(schedule: str | None) -> Iterator[Problem]:
+    """Certificates are valid for a year, and have to outlast one failed run."""
+    today = datetime.datetime.now(datetime.UTC).date()
+    if schedule and not schedules.advice(schedule) and schedules.pauses_longer_than(365 // 2, schedule, today):
+        action = "If one run fails, certificates expire before the next one. Write weekly, for example."
+        yield _warning("cluster_certificate_renewal", "half a year without a run", "a run in each month", action)
 
 
 def _is_time_zone(name: str) -> bool:

@@ -24,6 +24,7 @@ _EVENT = re.compile(
     r"(?:(?P<zone>UTC|[a-z]+/[\w/+-]+) )?",
     re.ASCII | re.IGNORECASE,
 )
+_DATES_OF_WORDS = {"quarterly": "1,4,7,10-1", "semiannually": "1,7-1", "yearly": "1-1"}
 
 
 class Field(NamedTuple):
@@ -75,10 +76,25 @@ def validate(schedule: object, today: datetime.date) -> None:
     if len(times) > len(_TIME):
         raise InvalidSchedule("Write the time as HOUR:MINUTE or HOUR:MINUTE:SECOND.")
     runs_per_day = math.prod(len(_values(text, field)) for text, field in zip(times, _TIME))
-    weekdays = _weekdays(event["weekdays"] or "mon..sun")
-    days = (day for day in _dates(event["date"] or "*-*", today) if day.weekday() in weekdays)
-    if runs_per_day * len(list(itertools.islice(days, 2))) < 2:
+    if runs_per_day * len(list(itertools.islice(_days(event, today), 2))) < 2:
         raise InvalidSchedule("Choose a date that exists and comes again, such as *-*-01.")
+
+
+def pauses_longer_than(days: int, schedule: str, today: datetime.date) -> bool:
+    """Return whether a valid schedule has no run for more than so many days, within the next two years."""
+    event = _EVENT.fullmatch(f"{schedule} ")
+    if not event:
+        return False
+    end = today + datetime.timedelta(days=2 * 365)
+    runs = sorted(day for day in _days(event, today, end.year) if day < end)
+    return any((later - earlier).days > days for earlier, later in itertools.pairwise([today, *runs, end]))
+
+
+def _days(event: re.Match[str], today: datetime.date, last_year: int = _YEAR.maximum) -> Iterator[datetime.date]:
+    """Return the days of an event from today on. Words for a month or less count as each day."""
+    weekdays = _weekdays(event["weekdays"] or "mon..sun")
+    date = event["date"] or _DATES_OF_WORDS.get(event.string.split()[0].lower(), "*-*")
+    return (day for day in _dates(date, today, last_year) if day.weekday() in weekdays)
 
 
 def _weekdays(text: str) -> set[int]:
@@ -95,12 +111,12 @@ def _weekdays(text: str) -> set[int]:
     return weekdays
 
 
-def _dates(text: str, today: datetime.date) -> Iterator[datetime.date]:
+def _dates(text: str, today: datetime.date, last_year: int) -> Iterator[datetime.date]:
     date = re.fullmatch(r"(?:(?P<year>[^-~]+)-)?(?P<month>[^-~]+)[-~](?P<day>[^-~]+)", text)
     if not date:
         raise InvalidSchedule("Write the date as YEAR-MONTH-DAY, and a range as 1..5.")
     counts_from_end = "~" in text and date["day"] != "*"
-    years = [year for year in _values(date["year"] or "*", _YEAR) if year >= today.year]
+    years = [year for year in _values(date["year"] or "*", _YEAR) if today.year <= year <= last_year]
     months = _values(date["month"], _MONTH)
     days = _values(date["day"], _DAY_FROM_END if counts_from_end else _DAY_OF_MONTH)
     for year, month, day in itertools.product(years, months, days):
