@@ -92,6 +92,7 @@ reason:
 """
 
 import os
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -101,13 +102,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_DATA_DIR, ETCD_MANIFEST
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, membership, space
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, pod_restart, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, images, pod_restart, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 
@@ -174,6 +175,18 @@ def start(pod: StaticPod, initial_cluster: str, check_mode: bool) -> str | None:
     return "start with the others"
 
 
+def pull_image(module: AnsibleModule) -> None:
+    """Name a failed pull, of which the wait for the members would show only a refused connection.
+
+    It is no error, because a kubelet can have credentials that the container runtime lacks.
+    """
+    image = static_pods.image_of(read_text(ETCD_MANIFEST) or "")
+    try:
+        images.pull(module, image, "If the kubelet cannot pull it either, etcd does not start.", required=False)
+    except Refusal as refusal:
+        module.warn(str(replace(refusal.problems[0], host=module.params["name"])))
+
+
 def keep(module: AnsibleModule, pod: StaticPod, cluster: EtcdCluster, patience: float) -> str | None:
     """Add this host to the running cluster, or restart its member with changed settings."""
     members = cluster.members()
@@ -220,6 +233,8 @@ def act(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         refuse(etcd_pod.moved(pod.place, pod.flags))
     if options["initial_cluster"]:
         reason = start(pod, options["initial_cluster"], module.check_mode)
+        if reason and not module.check_mode:
+            pull_image(module)
     elif module.check_mode and not etcd.has_client_certificate():
         reason = "join the running cluster"
     else:
