@@ -5,7 +5,9 @@ minor_changes:
     log lines (``AwaitedPod``). The waits for Ready nodes and for a chart end early if their pods can never start.
   - >-
     site.yml - a build writes the administrator's kubeconfig as soon as the API answers, so ``kubectl`` works after a
-    failed build.
+    failed build. A restore does the same if the file is missing.
+  - >-
+    site.yml - the build warns at once if an etcd host cannot pull etcd's image.
 bugfixes:
   - >-
     health.yml - if a node is not Ready because its pod network does not run, the report names the pods of that network.

@@ -93,8 +93,10 @@
       run_once: true
       ignore_errors: true # noqa: ignore-errors - the verification tries again
       when:
-        - not ansible_check_mode and recover_made is not defined
-        - groups.plan_initialise | default([]) is truthy or cluster_verify_kubeconfig | expanduser is not exists
+        - not ansible_check_mode
+        - >-
+          cluster_verify_kubeconfig | expanduser is not exists
+          or (groups.plan_initialise | default([]) is truthy and recover_made is not defined)
 
 - name: Apply the objects of the pod network
   hosts: plan_network

@@ -5,7 +5,7 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from support import answers, eventually, host, lab, succeed
+from support import KUBECONFIG, answers, eventually, host, lab, succeed
 
 pytestmark = pytest.mark.state("stacked")
 
@@ -47,7 +47,9 @@ def test_the_same_command_finishes_the_restore_after_each_interruption(stacked):
     eventually(answers, "the API answers")
     stacked.write("during-the-restore")
     kill(stacked, command, "Plan the rest of the restore")
+    KUBECONFIG.unlink()  # as on a new controller
     cut_power(stacked, command, "cp2", "-e /etc/kubernetes/pki/apiserver.crt")
+    assert KUBECONFIG.exists(), "kubectl works after a restore that has failed"
     succeed(stacked.run("recover", **command))
     assert stacked.has("during-the-restore")
     assert host("cp1").run("ls -d /var/backups/kubeadm.ha/recover.db /var/lib/etcd/kubeadm.ha-*").stdout == ""
