@@ -7,6 +7,8 @@ minor_changes:
     health.yml - the report warns if a host lacks the image that a restore needs. It also warns if the last backup has a
     damaged key or certificate, or if the controller cannot find that backup in the bucket.
   - >-
+    snapshot.yml - the run warns if the host of an etcd member lacks the space or the image that a restore needs.
+  - >-
     Backups warn with ``BackupVersions`` if a bucket with versioning keeps the deleted snapshots.
   - >-
     container_runtime - the role warns with ``IgnoredLogin`` if containerd does not read the login for a registry.

@@ -119,7 +119,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import pem_keys, restore_tool
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import pem_keys, restore_needs
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.taking import take
 
 
@@ -140,7 +140,7 @@ def main() -> None:
         result, warnings = take(module.params, check_mode=module.check_mode)
     if pem_keys.is_public(module.params["public_key"]):
         module.warn(old_names.warning("public key in PEM", "a key from age-keygen"))
-    for warning in (*warnings, *restore_tool.missing(socket.gethostname())):
+    for warning in (*warnings, *restore_needs.missing(socket.gethostname())):
         module.warn(str(warning))
     for path in result["missing"]:
         module.warn(f"{path}: found none, expected it in the snapshot [MissingFiles]. Keep a copy of it elsewhere.")

@@ -12,6 +12,7 @@ version_added: 1.1.0
 description:
   - Run it on the etcd hosts. The one that has the key of etcd's CA encrypts it for the recipients of the snapshots.
     Neither the controller nor the control plane that takes a snapshot can read the result.
+  - Warns if the host lacks the space or the image that a restore needs.
 requirements:
   - cryptography for the Python of this host (package C(python3-cryptography)), not in check mode
 author:
@@ -40,11 +41,13 @@ etcd_ca_keys:
   type: dict
 """
 
+import socket
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import taking
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_needs, taking
 
 
 def main() -> None:
@@ -54,6 +57,8 @@ def main() -> None:
     require_cryptography(module, age.IMPORT_ERROR)
     with reported(module):
         sealed = {} if age.IMPORT_ERROR else taking.sealed_etcd_key(module.params["public_key"])
+    for problem in restore_needs.missing(socket.gethostname()):
+        module.warn(str(problem))
     module.exit_json(changed=False, etcd_ca_keys=sealed)
 
 

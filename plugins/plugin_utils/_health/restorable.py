@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import catalog
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps, stream
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_needs
 
 from .finding import WARN, Finding, State
 
@@ -24,18 +24,16 @@ def of_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
 
 
 def of_disks(state: State) -> Iterator[Finding]:
-    """A restore keeps the old data, and needs up to two more copies of the database beside it."""
+    """Yield the disks of members that lack the space for a restore."""
     for member in state.members:
         host = state.host_of(member.name)
         if host not in state.looks:
             continue
         folder = state.looks[host].etcd.folder
         disk = state.looks[host].machine.get("disks", {}).get(folder)
-        needed_mb = stream.with_reserve(2 * (member.file_bytes + restore_steps.LOG_BYTES)) // 1_000_000
-        if disk and disk["free_mb"] < needed_mb:
-            found, expected = f"{disk['free_mb']} MB free", f"{needed_mb} MB for a restore"
-            action = "Free some space, or make the database smaller with etcd_maintenance.yml."
-            yield Finding(WARN, Problem(host, folder, found, expected, action, "DiskSpace"))
+        if disk:
+            for problem in restore_needs.space_problems(host, folder, disk["free_mb"], member.file_bytes):
+                yield Finding(WARN, problem)
 
 
 def of_listing(bucket: str, paths: Iterable[str], last_path: str) -> Iterator[Finding]:
