@@ -93,3 +93,4 @@ def test_second_upgrade_changes_nothing(target: str) -> None:
     assert set(succeed(upgrade(target)).changed.values()) == {0}
     run = succeed(playbook("-e", f"cluster_kubernetes_version={target}"))
     assert set(run.changed.values()) == {0}
+    assert "prepares it again" not in run.output, run.output

@@ -95,4 +95,6 @@ def test_upgrades_etcd_hosts_first_and_the_leader_last(
 
 def test_second_run_changes_nothing(upgrade: Upgrade) -> None:
     assert set(succeed(upgrade()).changed.values()) == {0}
-    assert set(succeed(upgrade(book="site.yml")).changed.values()) == {0}
+    site = succeed(upgrade(book="site.yml"))
+    assert set(site.changed.values()) == {0}
+    assert "prepares it again" not in site.output, site.output
