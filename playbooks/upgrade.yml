@@ -342,7 +342,7 @@
     - name: Update the record of the host's preparation
       kubeadm.ha.host_prepared:
         settings: "{{ lookup('kubeadm.ha.host_settings') | string }}"
-        upgraded: true
+        upgraded: "{{ ['kubernetes'] + (['container_runtime'] if inventory_hostname in upgrade_made.runtimes else []) }}"
       vars:
         ansible_pipelining: true # the settings have passwords
       changed_when: false # the record is for the next run, and changes nothing on the host

@@ -33,11 +33,12 @@ options:
     default: []
   upgraded:
     description:
-      - Update only those entries of the record that an upgrade changes. These are the versions and sources of
-        Kubernetes and the container runtime, with their programs, files and services.
+      - The parts of the host that a run has upgraded. The module then updates only their entries of the record, which
+        are versions and sources, with the programs, files and services.
       - Other differences stay, and a host without a record gets none. O(plan) has no effect.
-    type: bool
-    default: false
+    type: list
+    elements: str
+    choices: [kubernetes, container_runtime]
     version_added: 1.2.0
 """
 
@@ -68,13 +69,13 @@ def main() -> None:
         argument_spec={
             "settings": {"type": "str", "required": True, "no_log": True},
             "plan": {"type": "list", "elements": "str", "default": []},
-            "upgraded": {"type": "bool", "default": False},
+            "upgraded": {"type": "list", "elements": "str", "choices": [*preparation.UPGRADED_ENTRIES]},
         },
         supports_check_mode=True,
     )
     settings, plan = module.params["settings"], module.params["plan"]
     if module.params["upgraded"]:
-        updated = preparation.record_upgrade(settings, check_mode=module.check_mode)
+        updated = preparation.record_upgrade(settings, module.params["upgraded"], check_mode=module.check_mode)
         module.exit_json(changed=bool(updated), differences=updated)
     before = preparation.compare(settings) or {"differences": [], "plan": None}
     changed = before != {"differences": [], "plan": plan}

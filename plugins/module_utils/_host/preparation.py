@@ -54,36 +54,41 @@ _SERVICES = (
     *("kubelet.service", "haproxy.service", "keepalived.service", "bridge-network.service"),
     *(runtime.service for runtime in _RUNTIMES),
 )
-# The entries of the record for which an upgrade has done all that a preparation would do. A newer Kubernetes needs
-# nothing of the kernel or the distribution that an older one does not need.
-_UPGRADED_SETTINGS = (
-    "cluster_bundle",
-    "cluster_checksums",
-    "cluster_cni_plugins_url",
-    "cluster_cni_plugins_version",
-    "cluster_container_runtime_version",
-    "cluster_containerd_url",
-    "cluster_crictl_url",
-    "cluster_crictl_version",
-    "cluster_crio_key",
-    "cluster_crio_repository",
-    "cluster_kubernetes_version",
-    "cluster_package_key",
-    "cluster_package_repository",
-    "cluster_release_url",
-)
-_UPGRADED_SERVICES = ("kubelet.service", *(runtime.service for runtime in _RUNTIMES))
-_UPGRADED_STATE = (
-    *(f"*bin/{name}" for name in _PROGRAMS if name != "haproxy"),
-    *(f"{runtime.folder}/*" for runtime in _RUNTIMES),
-    *_UPGRADED_SERVICES,
-    *(f"/etc/systemd/system/{service}*" for service in _UPGRADED_SERVICES),
-    "/etc/apt/preferences.d/*",
-    "/etc/containers/registries.conf.d/*",
-    "/etc/crictl.yaml",
-    "/etc/kubernetes/*",
-    "/opt/cni/bin/*",
-)
+UPGRADED_ENTRIES = {
+    # A newer Kubernetes needs nothing of the kernel or the distribution that an older one does not need.
+    "kubernetes": (
+        "cluster_bundle",
+        "cluster_checksums",
+        "cluster_cni_plugins_url",
+        "cluster_cni_plugins_version",
+        "cluster_crictl_url",
+        "cluster_crictl_version",
+        "cluster_kubernetes_version",
+        "cluster_package_key",
+        "cluster_package_repository",
+        "cluster_release_url",
+        *(f"*bin/{name}" for name in ("kubeadm", "kubelet", "kubectl", "crictl")),
+        "/opt/cni/bin/*",
+        "/etc/apt/preferences.d/kubernetes.pref",
+        "/etc/kubernetes/*",
+        "/etc/systemd/system/kubelet.service*",
+        "kubelet.service",
+        *(f"{runtime.folder}/*" for runtime in _RUNTIMES),  # they name the pause image
+    ),
+    "container_runtime": (
+        "cluster_container_runtime_version",
+        "cluster_containerd_url",
+        "cluster_crio_key",
+        "cluster_crio_repository",
+        "*bin/runc",
+        *(f"*bin/{runtime.command}" for runtime in _RUNTIMES),
+        "/etc/apt/preferences.d/crio.pref",
+        "/etc/systemd/system/cri-o.service",
+        *(f"/etc/systemd/system/{runtime.service}*" for runtime in _RUNTIMES),
+        *(runtime.service for runtime in _RUNTIMES),
+    ),
+}
+"""By upgraded part, patterns of the record's entries for which the upgrade has done all that a preparation would do."""
 
 
 def compare(wanted: str, record: str = RECORD) -> dict[str, Any] | None:
@@ -130,20 +135,20 @@ def write(wanted: str, plan: list[str], record: str = RECORD) -> None:
     write_atomic(record, json.dumps(kept, indent=1, sort_keys=True).encode(), 0o600)
 
 
-def record_upgrade(wanted: str, record: str = RECORD, *, check_mode: bool = False) -> list[str]:
-    """Update the entries of the record that an upgrade has changed, and return their names.
+def record_upgrade(wanted: str, parts: list[str], record: str = RECORD, *, check_mode: bool = False) -> list[str]:
+    """Update the entries of the record that the upgrade of these parts has changed, and return their names.
 
     All other differences stay, so that the next run still prepares the host for them.
     """
+    patterns = [pattern for part in parts for pattern in UPGRADED_ENTRIES[part]]
     differences = (compare(wanted, record) or {}).get("differences", [])
-    settings_names = [name for name in differences if name in _UPGRADED_SETTINGS]
-    state_names = [name for name in differences if any(fnmatch.fnmatch(name, pattern) for pattern in _UPGRADED_STATE)]
-    if (settings_names or state_names) and not check_mode:
+    names = [name for name in differences if any(fnmatch.fnmatch(name, pattern) for pattern in patterns)]
+    if names and not check_mode:
         kept = json.loads(read_text(record) or "")
-        _update(kept["settings"], _digests(wanted, kept["salt"]), settings_names)
-        _update(kept["state"], state(), state_names)
+        _update(kept["settings"], _digests(wanted, kept["salt"]), names)
+        _update(kept["state"], state(), names)
         write_atomic(record, json.dumps(kept, indent=1, sort_keys=True).encode(), 0o600)
-    return sorted(settings_names + state_names)
+    return names
 
 
 def _update(recorded: dict[str, str], present: dict[str, str], names: list[str]) -> None:

@@ -91,22 +91,33 @@ UPGRADED = SETTINGS.replace("1.36.2", "1.37.0")
 def test_recorded_upgrade_leaves_no_difference(upgraded_host):
     _state, record = upgraded_host
     differences = preparation.compare(UPGRADED, record)["differences"]
-    assert preparation.record_upgrade(UPGRADED, record, check_mode=True) == differences
+    assert preparation.record_upgrade(UPGRADED, ["kubernetes"], record, check_mode=True) == differences
     assert preparation.compare(UPGRADED, record)["differences"] == differences
-    assert preparation.record_upgrade(UPGRADED, record) == differences
+    assert preparation.record_upgrade(UPGRADED, ["kubernetes"], record) == differences
     assert preparation.compare(UPGRADED, record) == {"differences": [], "plan": ["plan"]}
-    assert preparation.record_upgrade(UPGRADED, record) == []
+    assert preparation.record_upgrade(UPGRADED, ["kubernetes"], record) == []
 
 
 def test_upgrade_does_not_hide_changes_that_only_a_preparation_corrects(upgraded_host):
     state, record = upgraded_host
     state |= {"/etc/hosts": "2", "swap": "/swapfile", "/usr/sbin/haproxy": "2"}
     wanted = json.dumps({**json.loads(UPGRADED), "cluster_sysctls": {"vm.swappiness": 1}})
-    preparation.record_upgrade(wanted, record)
+    preparation.record_upgrade(wanted, ["kubernetes", "container_runtime"], record)
     differences = preparation.compare(wanted, record)["differences"]
     assert differences == ["/etc/hosts", "/usr/sbin/haproxy", "cluster_sysctls", "swap"]
 
 
+def test_version_of_the_runtime_is_recorded_only_if_the_upgrade_has_applied_it(upgraded_host):
+    state, record = upgraded_host
+    state["/usr/bin/containerd"] = "2"
+    wanted = json.dumps({**json.loads(UPGRADED), "cluster_container_runtime_version": "2.3.4"})
+    preparation.record_upgrade(wanted, ["kubernetes"], record)
+    differences = preparation.compare(wanted, record)["differences"]
+    assert differences == ["/usr/bin/containerd", "cluster_container_runtime_version"]
+    preparation.record_upgrade(wanted, ["container_runtime"], record)
+    assert preparation.compare(wanted, record)["differences"] == []
+
+
 def test_upgrade_gives_no_record_to_a_host_that_was_never_prepared(tmp_path):
-    assert preparation.record_upgrade(UPGRADED, f"{tmp_path}/prepared.json") == []
+    assert preparation.record_upgrade(UPGRADED, ["kubernetes"], f"{tmp_path}/prepared.json") == []
     assert list(tmp_path.iterdir()) == []
