@@ -31,8 +31,8 @@ class Watch:
         """Return whether the wait is futile. Call it again and again, because a fault has to last."""
         path = f"/api/v1/namespaces/{self._namespace}/pods?fieldSelector=status.phase%3DPending"
         try:
-            new_pods = [pod for pod in self._api.each(path) if self._is_new(pod)][:_WATCHED_PODS]
-            return any(self._pods.cannot_start(self._api, pod) and self._is_of_release(pod) for pod in new_pods)
+            pods = [pod for pod in self._api.each(path) if self._is_new(pod) and _can_be_judged(pod)][:_WATCHED_PODS]
+            return any(self._pods.cannot_start(self._api, pod) and self._is_of_release(pod) for pod in pods)
         except RequestFailed:
             return False
 
@@ -47,3 +47,8 @@ class Watch:
             return False
         workload = self._api.find(_AWAITED_KINDS[owner["kind"]].format(self._namespace, owner["name"]))
         return workload is not None and workload["metadata"].get("annotations", {}).get(_RELEASE_NAME) == self._release
+
+
+def _can_be_judged(pod: Document) -> bool:
+    """Other pods than those of the pod network can wait for a driver that creates its folder in /sys or /proc."""
+    return pod_state.is_of_network(pod) or pod_state.reason(pod) == "InvalidImageName"

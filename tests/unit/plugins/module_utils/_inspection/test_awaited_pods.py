@@ -150,10 +150,12 @@ def test_wait_gives_up_only_if_the_network_can_never_start(clock, states, mount_
         ("InvalidImageName", 0, "another", False),
         ("InvalidImageName", 1000, "shop", False),
         ("ImagePullBackOff", 0, "shop", False),
+        ("PodInitializing", 0, "shop", False),  # a driver can still create the folder that it mounts
     ],
 )
 def test_helm_gives_up_only_if_a_new_pod_of_its_release_can_never_start(clock, state, age, release, gives_up):
-    api = Api(pod("shop-a", state, age=age))
+    event = warning("FailedMount", NO_BPF)
+    api = Api(pod("shop-a", state, age=age), events=[event])
     api.find = {
         "/apis/apps/v1/namespaces/kube-system/replicasets/shop": {
             "metadata": {"annotations": {"meta.helm.sh/release-name": release}}
@@ -162,6 +164,7 @@ def test_helm_gives_up_only_if_a_new_pod_of_its_release_can_never_start(clock, s
     watch = blocked_release.Watch(api, "kube-system", "shop")
     while not watch.is_blocked() and time.monotonic() < 300:
         time.sleep(5)
+        event["count"] += 1
     assert (time.monotonic() < 30) == gives_up
 
 
