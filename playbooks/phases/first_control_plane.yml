@@ -81,7 +81,7 @@
 
 # If a later step fails, the user needs the kubeconfig to find the cause.
 - name: Give the administrator access
-  hosts: plan_initialise:plan_join:plan_charts:plan_dns:&control_plane # workers may lack cluster_kubeconfig_path
+  hosts: plan_initialise:plan_join:plan_charts:plan_dns:restore_first:&control_plane # workers may lack cluster_kubeconfig_path
   gather_facts: false
   tasks:
     - name: Write the kubeconfig of a new cluster, or a missing one
@@ -89,6 +89,9 @@
         name: kubeadm.ha.cluster_verify
         tasks_from: _access
         rolespec_validate: false # it would run for each host
+      vars:
+        # The restored objects of the other control planes still say Ready.
+        __cluster_verify_only_node: "{{ cluster_plan_made.hosts[groups.restore_first[0]].node_name if groups.get('restore_first') else '' }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
       ignore_errors: true # noqa: ignore-errors - the verification tries again

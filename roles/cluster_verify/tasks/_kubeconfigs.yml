@@ -3,7 +3,9 @@
   kubeadm.ha.kubeconfigs:
     path: "{{ cluster_verify_kubeconfig }}"
     endpoint: "{{ lookup('kubeadm.ha.endpoint', external=true) if cluster_load_balancer | default('', true) == 'local' else cluster_verify_endpoint }}"
-    nodes: "{{ __cluster_verify_health.nodes }}"
+    nodes: >-
+      {{ __cluster_verify_health.nodes | dict2items | selectattr('key', 'eq', __cluster_verify_only_node) | items2dict
+      if __cluster_verify_only_node | default('') else __cluster_verify_health.nodes }}
     ca_hash: "{{ __cluster_verify_health.ca | default('', true) }}"
     cluster: "{{ cluster_verify_cluster_name }}"
     users: "{{ cluster_verify_users if __cluster_verify_with_users else [] }}"
