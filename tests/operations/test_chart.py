@@ -56,7 +56,7 @@ def test_wait_ends_early_if_a_pod_can_never_start_and_the_corrected_chart_instal
     # The run's own time limit is shorter than this wait.
     stopped = site(values={"image": "registry.example/No Image"}, timeout_seconds=3000)
     assert stopped.code != 0
-    assert re.search(r"pod demo/.*InvalidImageName.*\[AwaitedPod]", stopped.failures[0].splitlines()[0]), (
+    assert re.search(r"pod demo/.*InvalidImageName.*\[AwaitedPod]", stopped.failures[-1].splitlines()[0]), (
         stopped.failures
     )
     assert history(CONTROL_PLANE)[-1] == "failed"
