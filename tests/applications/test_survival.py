@@ -43,6 +43,17 @@ def configure(text):
     api().request("PATCH", CONFIGURATION, {"data": {"ClusterConfiguration": text}}, "application/merge-patch+json")
 
 
+def wait_for_kubelet(name):
+    """A node that is still Ready can yet lose that state for the time in which its API server was away."""
+
+    def renewed_at():
+        return api().get(f"/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{name}")["spec"]["renewTime"]
+
+    before = renewed_at()
+    eventually(lambda: renewed_at() != before, "its kubelet renews the Lease")
+    eventually(lambda: node_is_ready(name), "its node is Ready", 180)
+
+
 def test_new_programs_refuse_flags_and_removed_apis_are_named_before_the_first_restart(undo):
     if not upgrade_target().startswith("1.34."):
         pytest.skip("these flags are chosen for 1.34")
@@ -60,11 +71,12 @@ def test_new_programs_refuse_flags_and_removed_apis_are_named_before_the_first_r
     group, path = "admissionregistration.k8s.io/v1beta1", SCHEDULER.replace("scheduler", "apiserver")
     read = f"kubectl --kubeconfig /etc/kubernetes/admin.conf -s https://{HOSTS['cp3'].address}:6443 get --raw"
     request = f"{read} /readyz && {read} /apis/{group}/validatingadmissionpolicies"
-    undo(eventually, lambda: node_is_ready("cp3"), "its kubelet")
+    undo(wait_for_kubelet, "cp3")
     undo(eventually, lambda: "NotFound" in host("cp3").run(request).stderr, "the former API server")
     change = f"sed 's,- kube-apiserver$,&\\n    - --runtime-config={group}=true,' {path} >/root/new"
     run_on(undo, "cp3", f"cp -p {path} /root/old && {change} && mv /root/new {path}", f"mv /root/old {path}")
-    eventually(lambda: host("cp3").run(request).rc == 0 and node_is_ready("cp3"), "the deprecated API")
+    eventually(lambda: host("cp3").run(request).rc == 0, "the deprecated API")
+    wait_for_kubelet("cp3")
     ignored = [*variables()["cluster_kubeadm_ignore_preflight_errors"], "ChangedByHand"]
     run = play("upgrade", cluster_kubernetes_version=upgrade_target(), cluster_kubeadm_ignore_preflight_errors=ignored)
     assert f"validatingadmissionpolicies of {group}: found requests to the API server on cp3," in run.output
