@@ -20,7 +20,9 @@ PORTS = (6443, 2379, 2380, 10250)
 # The lab's package lists contain only the packages that clusters need.
 INSTALL = """
 rm -r /var/lib/apt/lists/* && apt-get -qq update
-apt-get -qq install --no-install-recommends ufw firewalld && systemctl disable --now firewalld
+apt-get -qq install --no-install-recommends ufw firewalld
+# A firewalld that is stopped while it starts can leave rules that drop everything.
+firewall-cmd --reload && systemctl disable --now firewalld
 """
 
 
@@ -29,6 +31,7 @@ def inventory(boot: Callable[..., None], tmp_path_factory: pytest.TempPathFactor
     """A cluster of one host with both firewalls, which are inactive."""
     boot(HOST)
     host(HOST).check_output(INSTALL)
+    assert blocked() == []
 
     def reduce(everything: dict[str, Any]) -> None:
         everything["children"] = {"control_plane": {"hosts": {HOST: {}}}}
