@@ -17,10 +17,10 @@ from functools import cached_property
 
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, listed, some
-from .._kubernetes.client import describe_node
 from .._kubernetes.pods import is_cilium_operator
 from . import placement
 from .census import Answer, Census, Pod, Workload
+from .scheduler import Scheduler
 from .verdict import FAIL, WARN, Record, record
 
 _UNAVAILABLE = "WorkloadUnavailable"
@@ -97,31 +97,19 @@ class Forecast:
         if self.removal:
             action = "The data leaves the cluster with this node. Copy it first, and delete the claims."
         for affinity, names in by_affinity.values():
-            nodes = [name for name, node in self.census.nodes.items() if placement.is_selected(node, affinity)]
+            nodes = [*self._scheduler.nodes_with(affinity)]
             if len(nodes) == 1 and nodes[0] in drained:
                 subject = "PersistentVolumes that are bound to it"
                 yield Problem(f"node {nodes[0]}", subject, ", ".join(names), "none", action, "LocalData")
 
     @cached_property
-    def _affinities(self) -> dict[str, Document]:
-        return {volume.claim: volume.affinity for volume in self.census.volumes}
-
-    @cached_property
-    def _unschedulable(self) -> dict[str, str]:
-        """Return the nodes that take no pod now, each with the reason.
-
-        A node that a run has cordoned does not count as cordoned, because a run uncordons it again.
-        """
-        described = {name: describe_node(node) for name, node in self.census.nodes.items()}
-        not_ready = {name: "a node that is not Ready" for name, node in described.items() if not node["ready"]}
-        cordoned = (name for name, node in self.census.nodes.items() if node["spec"].get("unschedulable"))
-        return not_ready | {name: "a cordon" for name in cordoned if not described[name]["drained"]}
+    def _scheduler(self) -> Scheduler:
+        return Scheduler(self.census)
 
     def _rescheduling(self, batch: Collection[str], pods: list[Pod]) -> Iterator[Record]:
         """Simulate the scheduler for the Ready pods of one batch, and yield what would interrupt their workloads."""
         used = dict(self.census.used)
         place = f"node {some(sorted(batch))}"
-        other_nodes = self.census.nodes.keys() - {*batch}
         all_pinned: list[Pod] = []
         for group in _grouped(pods, lambda pod: pod.workload.title if pod.workload else "").values():
             example = group[0]
@@ -134,7 +122,7 @@ class Forecast:
             stranded: list[Pod] = []  # no other node takes them now
             reasons: set[str] = set()
             for pod in ready:
-                if obstacles := self._schedule(pod, workload, batch, used, sibling_nodes):
+                if obstacles := self._scheduler.schedule(pod, workload, batch, used, sibling_nodes):
                     stranded.append(pod)
                     reasons |= obstacles
 
@@ -144,9 +132,7 @@ class Forecast:
                     WARN, Problem(place, workload.title, "pods that ignore a cordon", "none", action, "Interruption")
                 )
             elif stranded:
-                # No other node will ever take a pinned pod. A lost one cannot return to its own batch either.
-                pinned = [pod for pod in stranded if not self._can_ever_run_on(pod, workload, other_nodes)]
-                lost = [pod for pod in pinned if self.removal or not self._can_ever_run_on(pod, workload, batch)]
+                pinned, lost = self._pinned_and_lost(stranded, workload, batch)
                 all_pinned += pinned
                 status, action, code = self._judge_stranded(example, lost, sibling_nodes)
                 found = f"no other node for {some([pod.name for pod in stranded])}, because of {some(sorted(reasons))}"
@@ -169,40 +155,18 @@ class Forecast:
             return FAIL if lost else WARN, action, _UNAVAILABLE
         return WARN, "The pods do not run until their node is back.", "Interruption"
 
-    def _obstacle(self, pod: Pod, workload: Workload, node: str) -> str:
-        return placement.obstacle(workload.spec, map(self._affinities.get, pod.claims), self.census.nodes[node])
-
-    def _can_ever_run_on(self, pod: Pod, workload: Workload, nodes: Iterable[str]) -> bool:
-        """Return whether one of these nodes could take the pod later: resources become free, and nodes become Ready."""
-        known = (node for node in nodes if node in self.census.nodes and self._unschedulable.get(node) != "a cordon")
-        return any(not self._obstacle(pod, workload, node) for node in known)
-
-    def _schedule(
-        self, pod: Pod, workload: Workload, batch: Collection[str], used: dict[str, Counter[str]], siblings: set[str]
-    ) -> set[str]:
-        """Give the pod the first node outside of the batch that takes it, or return the reasons why none does.
-
-        On success the result is empty, the node is added to ``siblings``, and the pod's requests are added to ``used``.
-        """
-        nodes, reasons, topology_keys = self.census.nodes, set(), placement.apart_by(workload.spec, pod.labels)
-        occupied_domains = {
-            (key, nodes[name]["metadata"]["labels"].get(key))
-            for key in topology_keys
-            for name in siblings & nodes.keys()
-        }
-        for name in (name for name in nodes if name not in batch):
-            reason = (
-                self._obstacle(pod, workload, name)
-                or self._unschedulable.get(name)
-                or placement.lacking(workload.needs, nodes[name], used.get(name, Counter()))
-                or ("its anti-affinity" if occupied_domains & nodes[name]["metadata"]["labels"].items() else "")
-            )
-            if not reason:
-                used[name] = used.get(name, Counter()) + workload.needs
-                siblings.add(name)
-                return set()
-            reasons.add(reason)
-        return reasons or {"the size of the cluster"}
+    def _pinned_and_lost(
+        self, stranded: list[Pod], workload: Workload, batch: Collection[str]
+    ) -> tuple[list[Pod], list[Pod]]:
+        """Return the pods that no other node will ever take, and those of them that cannot return to the batch."""
+        pinned, lost = [], []
+        for pod in stranded:
+            if any(name not in batch for name in self._scheduler.possible_nodes(pod, workload)):
+                continue
+            pinned.append(pod)
+            if self.removal or not any(self._scheduler.possible_nodes(pod, workload)):
+                lost.append(pod)
+        return pinned, lost
 
     def _budgets(self, pod: Pod) -> list[Document]:
         budgets = self.census.budgets.get(pod.name.partition("/")[0], ())

@@ -10,7 +10,8 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any
 
 from .._common.https_json import Document
@@ -22,6 +23,7 @@ _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 
 
+@lru_cache(maxsize=4096)  # the forecast asks for those of each node many times
 def thousandths(quantity: str) -> int:
     """Return a quantity such as 100m, 2Gi or 1e3 in thousandths of its unit."""
     number, unit = re.findall(r"^(.*?)([a-zA-Z]*)$", quantity)[0]
@@ -56,6 +58,13 @@ def lacking(wanted: Counter[str], node: Document, used: Counter[str]) -> str:
         if used[name] + amount > thousandths(allocatable.get(name, "1" if name.startswith("port ") else "0")):
             return f"no free {name}"
     return ""
+
+
+def load(node: Document, used: Counter[str]) -> float:
+    """Return the largest share that the pods take of the node's processors, memory or number of pods."""
+    allocatable = node["status"].get("allocatable", {})
+    limits = {name: thousandths(allocatable.get(name, "0")) for name in ("cpu", "memory", "pods")}
+    return max((used[name] / limit for name, limit in limits.items() if limit), default=1.0)
 
 
 def _matches_expression(rule: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
@@ -102,19 +111,23 @@ def tolerates(spec: Document, taint: Mapping[str, str]) -> bool:
     )
 
 
-def obstacle(spec: Document, volume_affinities: Iterable[Mapping[str, Any] | None], node: Document) -> str:
-    """Return why the pod cannot go to this node however long it waits; empty if it can."""
-    if spec.get("nodeName"):
-        return "" if spec["nodeName"] == node["metadata"]["name"] else "its nodeName"
-    if not all(is_selected(node, affinity) for affinity in volume_affinities):
-        return "its volume"
-    if not selects({"matchLabels": spec.get("nodeSelector")}, node["metadata"].get("labels", {})):
+def node_rules(spec: Document) -> Document:
+    """Return the part of a pod's spec that ``obstacle`` needs. Many workloads have the same."""
+    rules = {field: spec[field] for field in ("nodeName", "nodeSelector", "tolerations") if field in spec}
+    return {**rules, "nodeAffinity": spec.get("affinity", {}).get("nodeAffinity", {}).get(_REQUIRED)}
+
+
+def obstacle(rules: Document, node: Document) -> str:
+    """Return why a pod with these ``node_rules`` cannot go to this node however long it waits; empty if it can."""
+    if rules.get("nodeName"):
+        return "" if rules["nodeName"] == node["metadata"]["name"] else "its nodeName"
+    if not selects({"matchLabels": rules.get("nodeSelector")}, node["metadata"].get("labels", {})):
         return "its nodeSelector"
-    if not is_selected(node, spec.get("affinity", {}).get("nodeAffinity", {}).get(_REQUIRED)):
+    if not is_selected(node, rules["nodeAffinity"]):
         return "its node affinity"
     for taint in node["spec"].get("taints") or ():
         is_ignored = taint["key"].startswith("node.kubernetes.io/") or taint["effect"] == "PreferNoSchedule"
-        if not is_ignored and not tolerates(spec, taint):
+        if not is_ignored and not tolerates(rules, taint):
             return f"the taint {taint['key']}"
     return ""
 

@@ -93,3 +93,39 @@ def test_pod_needs_its_containers_and_sidecars_or_its_largest_init_container():
     first = [container("2", "1"), container("100m", "1Ki", restartPolicy="Always")]
     spec = {"containers": [container("0.5", "1e3")], "initContainers": first}
     assert placement.needs(spec) == {"pods": 1000, "cpu": 2000, "memory": 2024000}
+
+
+def large_cluster(size, kind):
+    """Each node has ten pods of other workloads. The nodes of the last tenth are a pool, and only they have room."""
+    names = [f"w{number:03}" for number in range(size)]
+    pool = names[-size // 10 :]
+    census = Census({name: node(name) for name in names})
+    for name in names:
+        census.nodes[name]["metadata"]["labels"]["pool"] = "last" if name in pool else "first"
+        census.used[name]["cpu"] = 0 if name in pool or kind != "full nodes" else 2000
+        term = {"matchExpressions": [{"key": "name", "operator": "In", "values": [name]}]}
+        for number in range(10):
+            title = f"a/{name}-{number}"
+            spec = {"nodeSelector": {"pool": "last"}} if kind == "a node pool" else {}
+            workload = Workload(f"ReplicaSet {title}", Counter({name: 1, "elsewhere": 1}), spec, Counter(cpu=100))
+            census.pods.append(Pod(title, name, workload, claims=[title]))
+            if kind == "local volumes":
+                census.volumes.append(Volume(title, title, {"nodeSelectorTerms": [term]}))
+    return census
+
+
+@pytest.mark.parametrize(("kind", "findings_per_node"), [("a node pool", 0), ("full nodes", 0), ("local volumes", 11)])
+def test_comparisons_of_pods_with_nodes_grow_no_faster_than_the_cluster(monkeypatch, kind, findings_per_node):
+    calls = Counter()
+    for name in ("obstacle", "lacking", "is_selected"):
+
+        def counted(*arguments, real=getattr(placement, name)):
+            calls[size] += 1
+            return real(*arguments)
+
+        monkeypatch.setattr(placement, name, counted)
+    for size in (20, 200):
+        census = large_cluster(size, kind)
+        findings = [*Forecast(census, [[name] for name in census.nodes], 300, "reboot").findings()]
+        assert len(findings) == findings_per_node * size
+    assert calls[200] <= 11 * calls[20]

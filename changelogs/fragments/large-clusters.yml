@@ -1,0 +1,4 @@
+---
+bugfixes:
+  - drain_plan - the plans of reboots, upgrades and removals no longer compare each pod with each node. With 1,000 nodes,
+    that took minutes if most nodes were full, or if the pods selected a node pool.
