@@ -104,11 +104,11 @@ def test_voter_gets_a_new_address(local_etcd: LocalEtcd) -> None:
 def test_leadership_moves_to_a_member_that_runs(local_etcd):
     local_etcd.begin(3)
     cluster = local_etcd.cluster()
-    (leader,) = (member.name for member in cluster.members() if member.leader)
+    leader = leader_of(cluster)
     dead, running = sorted(local_etcd.processes.keys() - {leader})
     local_etcd.processes[dead].kill()
     cluster.move_leader_from(leader)
-    assert [member.name for member in cluster.members() if member.leader] == [running]
+    assert leader_of(cluster) == running
 
 
 def leader_of(cluster):

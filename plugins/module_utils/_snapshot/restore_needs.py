@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a restore will need on the host of an etcd member. Each snapshot checks it, while there is time to act."""
+"""What a restore will need on the host of an etcd member. snapshot.yml checks it, while there is time to act."""
 
 from __future__ import annotations
 
