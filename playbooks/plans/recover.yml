@@ -51,6 +51,7 @@
 - name: Find the problems of the cluster, and plan the repair
   ansible.builtin.import_role:
     name: kubeadm.ha.recover
+    rolespec_validate: false # each host would check the list of all hosts; the check of the inventory has these variables
   vars:
     recover_control_plane: "{{ cluster_plan_control_plane }}"
     recover_workers: "{{ cluster_plan_workers }}"

@@ -5,6 +5,7 @@
 - name: Plan the upgrade
   ansible.builtin.import_role:
     name: kubeadm.ha.upgrade
+    rolespec_validate: false # each host would check the list of all hosts; the check of the inventory has these variables
   vars:
     upgrade_control_plane: "{{ cluster_plan_control_plane }}"
     upgrade_workers: "{{ cluster_plan_workers }}"

@@ -100,6 +100,14 @@ def test_each_wrong_type_is_named(value, converted_to):
     assert {name for name in unnamed if inventory.value("cp1", name) != value} == set()
 
 
+@pytest.mark.parametrize("role", ["reboot", "upgrade", "recover"])
+def test_wrong_type_on_one_host_is_an_error_for_the_roles_that_ansible_does_not_validate(role):
+    names = {name for name in NAMES if name.startswith(f"{role}_") and type_of(name) in ("bool", "int", "list")}
+    inventory = load(w1={name: {"a": "b"} for name in names})
+    assert names
+    assert names <= {problem.subject for problem in inventory.problems if problem.code == "InvalidVariable"}
+
+
 @pytest.mark.parametrize(("operation", "name", "value"), SAFEGUARDS)
 def test_safeguard_stops_the_run_unless_it_is_read(operation, name, value):
     for typo in typos(name):
