@@ -5,7 +5,7 @@
 - name: Plan the reboots
   ansible.builtin.import_role:
     name: kubeadm.ha.reboot
-    rolespec_validate: false # each host would check the list of all hosts; the check of the inventory has these variables
+    rolespec_validate: false # each host would check the list of all hosts; the checks of the inventory and of safeguards have these variables
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   vars:
     reboot_control_plane: "{{ cluster_plan_control_plane }}"

@@ -8,7 +8,7 @@
     scope: "{{ ansible_play_hosts_all }}"
     observation: "{{ upgrade_observation }}"
     outside_scope: "{{ upgrade_outside }}"
-    versions: "{{ upgrade_versions + __upgrade_releases }}"
+    versions: "{{ upgrade_versions | default([], true) + __upgrade_releases }}"
     batch: "{{ '1' if upgrade_batch in ('', none) else upgrade_batch }}"
     max_nodes: "{{ '' if upgrade_max_nodes is none else upgrade_max_nodes }}"
     etcd_image: "{{ upgrade_etcd_image }}"

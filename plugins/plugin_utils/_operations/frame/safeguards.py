@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
@@ -17,6 +18,8 @@ from .approval import VARIABLE as APPROVAL
 _HOOKS = ("cluster_hook_before_drain", "cluster_hook_after_node")
 # The operations that drain nodes. Confirmations are not listed, because a run without its confirmation is refused.
 LIMITS = {"upgrade": "upgrade_max_nodes", "reboot": "reboot_max_nodes", "remove_node": "remove_node_least_voters"}
+# A template can read a default of the role, which only the next play has.
+_ROLE_DEFAULT = re.compile(r"\breboot_(force|update|batch|max_nodes|include_load_balancers|timeout_seconds)\b")
 
 
 def errors(operation: str, inventory: Inventory) -> list[Problem]:
@@ -26,6 +29,8 @@ def errors(operation: str, inventory: Inventory) -> list[Problem]:
         for name in (LIMITS[operation], *_HOOKS):
             problems += _misspelt(name, inventory)
         problems += _unread_limits(operation, inventory)
+    if operation == "reboot":
+        problems += _wrong_reboot_options(inventory)
     return variables.merge(problems, inventory.scope)
 
 
@@ -44,6 +49,28 @@ def warnings(operation: str, inventory: Inventory) -> list[Problem]:
         for host in inventory.scope:
             problems += variables.doubtful_types(host, inventory.given(host))
     return variables.merge(problems, inventory.scope)
+
+
+def _wrong_reboot_options(inventory: Inventory) -> Iterator[Problem]:
+    """Find wrong values that a host would read only after its drain.
+
+    The check of the inventory misses those of single hosts, because its play has the defaults of the role.
+    """
+    for name in ("reboot_timeout_seconds", "reboot_update"):
+        if inventory.extra_variables.get(name) is not None:
+            continue  # it overrides the default, so that check sees it
+        for host in inventory.scope:
+            given = inventory.given(host)
+            if name not in given or _ROLE_DEFAULT.search(str(given[name])):
+                continue
+            value = inventory.value(host, name)
+            if value is not None:
+                yield from variables.refused_by_role(host, name, value)
+            elif not inventory.problems_of(name):
+                yield Problem(
+                    host, name, "an empty value", "a value", "Remove it to use the default.", "InvalidVariable"
+                )
+        yield from inventory.problems_of(name)
 
 
 def _misspelt(safeguard: str, inventory: Inventory) -> Iterator[Problem]:

@@ -108,6 +108,19 @@ def test_wrong_type_on_one_host_is_an_error_for_the_roles_that_ansible_does_not_
     assert names <= {problem.subject for problem in inventory.problems if problem.code == "InvalidVariable"}
 
 
+@pytest.mark.parametrize("name", ["reboot_timeout_seconds", "reboot_update"])
+@pytest.mark.parametrize("value", ["10m", None, trust_as_template("{{ missing }}")])
+@pytest.mark.parametrize("place", ["everyone", "play", "w1"])
+def test_wrong_value_that_a_host_reads_after_its_drain_stops_the_reboots(place, value, name):
+    errors = safeguards.errors("reboot", load(**{place: {name: value}}))
+    assert [error.subject for error in errors] == [name]
+    assert safeguards.errors("reboot", load(**{place: {name: "1"}})) == []
+
+
+def test_template_can_read_a_default_of_the_role_reboot():
+    assert safeguards.errors("reboot", load({"reboot_update": trust_as_template("{{ reboot_force }}")})) == []
+
+
 @pytest.mark.parametrize(("operation", "name", "value"), SAFEGUARDS)
 def test_safeguard_stops_the_run_unless_it_is_read(operation, name, value):
     for typo in typos(name):
