@@ -33,7 +33,9 @@ import distance
 import hosts as many_hosts
 import kubespray
 import leases
+import nodes as many_nodes
 import pods as many_pods
+import simulation
 import sites
 from kubelab.artifacts.images import Image
 from kubelab.releases import order
@@ -276,6 +278,7 @@ def pods():
     )
     took = []
     with many_pods.standing_still():
+        host(many_pods.NODE).check_output("systemctl stop kubelet")
         for present, wanted in ((0, 500), (500, 5000)):
             say(f"the report and the plan with {wanted} pods ...")
             many_pods.add(present, wanted)
@@ -284,6 +287,18 @@ def pods():
     times = zip(("health", "drain_plan"), *took, strict=True)
     figures = [ratio(f"{name}_5000_over_500_pods", 10, many, few) for name, few, many in times]
     return [*figures, Figure("module_mb_with_5000_pods", 150, memory, "the largest process of any module")]
+
+
+def nodes():
+    """The report, and the plans of reboots and of an upgrade, with ten times as many nodes."""
+    new_lab("single")
+    with tempfile.TemporaryDirectory() as folder:
+        inventory = rewritten(
+            Path(folder), lambda everything: everything["vars"].update(cluster_pod_subnet=simulation.PODS)
+        )
+        site(inventory=inventory)
+        host("cp1").check_output("printf %s %s >/opt/measured && chmod +x /opt/measured", "%s", EACH_MODULE)
+        return [Figure(*figure) for figure in many_nodes.figures(inventory, say)]
 
 
 def idle(tree: Path = ROOT, inventory: Path = INVENTORY) -> None:
@@ -598,6 +613,7 @@ PARTS = {
     "bundle": bundle,
     "hosts": growth,
     "pods": pods,
+    "nodes": nodes,
     "presets": presets,
     "delay": delay,
     "kube_vip": kube_vip,

@@ -1,6 +1,6 @@
 ---
-- name: Plan
-  ansible.builtin.import_playbook: kubeadm.ha.plan
+- name: Read the state of the hosts
+  ansible.builtin.import_playbook: "kubeadm.ha.{{ recorded_playbook | default('plan') }}"
 
 - name: Record answers for simulated hosts
   hosts: localhost
@@ -11,4 +11,5 @@
         content: "{{ hostvars[groups[item][0]].__cluster_plan_observation | to_json }}"
         dest: "{{ folder }}/{{ item }}.json"
         mode: "0600"
+      check_mode: false
       loop: [control_plane, workers]

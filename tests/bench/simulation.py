@@ -12,7 +12,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_pro
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 
 CONTROL_PLANES = 3
-FIRST = ipaddress.ip_address("198.18.0.1")  # reserved for benchmarks (RFC 2544); nothing is sent there
+ADDRESSES = ipaddress.ip_network("198.18.0.0/15")  # reserved for benchmarks (RFC 2544); nothing is sent there
+FIRST = ADDRESSES[1]
 PODS = "10.224.0.0/12"  # the default has room for 256 nodes
 ENVIRONMENT = {"ANSIBLE_CONNECTION_PLUGINS": str(Path(__file__).parent / "connection")}
 
@@ -37,9 +38,7 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
     def of(name, part):
         """A part of the recorded answers, as it would be on this host."""
         real = recorded[group_of[name]]
-        own = rf"(?<![\d.])(?!{re.escape(endpoint)}){re.escape(real['address'])}(?!\d)"
-        text = re.sub(own, addresses[name], json.dumps(part(real)))
-        return json.loads(re.sub(rf"\b{re.escape(real['node_name'])}\b", name, text))
+        return with_identity(part(real), real, name, addresses[name], endpoint)
 
     is_built = bool(recorded["control_plane"]["api"])
     api, members = _cluster(recorded, variables, groups, of) if is_built else ({}, [])
@@ -49,9 +48,8 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
     (answers / "ping.json").write_text(json.dumps({"ping": "pong"}))
     for number, name in enumerate(group_of):
         answer = of(name, lambda real: real)
-        mac = "02:" + ":".join(f"{byte:02x}" for byte in number.to_bytes(5, "big"))
         if answer["machine"]:
-            answer["machine"] |= {"machine_id": f"{number:032x}", "product_uuid": None, "mac": mac, "time": "NOW"}
+            answer["machine"] |= machine(number)
         if is_built:
             answer["preparation"] = {"differences": [], "plan": plan}
         if is_built and local_proxy.is_on(variables):
@@ -70,6 +68,19 @@ def simulate(folder: Path, count: int, recorded: dict[str, dict], variables: dic
     }
     (inventory / "hosts.json").write_text(json.dumps({"all": {"children": children}}))
     return inventory
+
+
+def with_identity(document, real, name, address, endpoint):
+    """A copy of the document, with this name and address in place of those in the recorded answer ``real``."""
+    own = rf"(?<![\d.])(?!{re.escape(endpoint)}){re.escape(real['address'])}(?!\d)"
+    text = re.sub(own, address, json.dumps(document))
+    return json.loads(re.sub(rf"\b{re.escape(real['node_name'])}\b", name, text))
+
+
+def machine(number):
+    """The values that the plan expects to be unique on each machine, and a clock that is right."""
+    mac = "02:" + ":".join(f"{byte:02x}" for byte in number.to_bytes(5, "big"))
+    return {"machine_id": f"{number:032x}", "product_uuid": None, "mac": mac, "time": "NOW"}
 
 
 def _cluster(recorded, variables, groups, of):
