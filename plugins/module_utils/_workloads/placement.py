@@ -113,7 +113,7 @@ def tolerates(spec: Document, taint: Mapping[str, str]) -> bool:
 
 def node_rules(spec: Document) -> Document:
     """Return the part of a pod's spec that ``obstacle`` needs. Many workloads have the same."""
-    rules = {field: spec[field] for field in ("nodeName", "nodeSelector", "tolerations") if field in spec}
+    rules: Document = {field: spec[field] for field in ("nodeName", "nodeSelector", "tolerations") if field in spec}
     return {**rules, "nodeAffinity": spec.get("affinity", {}).get("nodeAffinity", {}).get(_REQUIRED)}
 
 

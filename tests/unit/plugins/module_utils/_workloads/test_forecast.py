@@ -2,6 +2,7 @@
 """A plan refuses only the drains that are certain to fail. tests/applications asks a real API server."""
 
 from collections import Counter
+from unittest.mock import Mock
 
 import pytest
 
@@ -116,16 +117,13 @@ def large_cluster(size, kind):
 
 @pytest.mark.parametrize(("kind", "findings_per_node"), [("a node pool", 0), ("full nodes", 0), ("local volumes", 11)])
 def test_comparisons_of_pods_with_nodes_grow_no_faster_than_the_cluster(monkeypatch, kind, findings_per_node):
-    calls = Counter()
-    for name in ("obstacle", "lacking", "is_selected"):
-
-        def counted(*arguments, real=getattr(placement, name)):
-            calls[size] += 1
-            return real(*arguments)
-
-        monkeypatch.setattr(placement, name, counted)
+    rules = {name: Mock(wraps=getattr(placement, name)) for name in ("obstacle", "lacking", "is_selected")}
+    for name, rule in rules.items():
+        monkeypatch.setattr(placement, name, rule)
+    calls = {}
     for size in (20, 200):
         census = large_cluster(size, kind)
         findings = [*Forecast(census, [[name] for name in census.nodes], 300, "reboot").findings()]
         assert len(findings) == findings_per_node * size
-    assert calls[200] <= 11 * calls[20]
+        calls[size] = sum(rule.call_count for rule in rules.values()) - sum(calls.values())
+    assert 0 < calls[200] <= 11 * calls[20]
