@@ -31,3 +31,6 @@ bugfixes:
   - >-
     ``operation_result.steps`` and the digest of a plan include the timer for backups, the pod network, uncordons,
     repeated hooks and other steps that were missing.
+  - >-
+    The digest of a plan changes with a variable of ``reboot.yml``, ``upgrade.yml`` or ``recover.yml`` that only some hosts
+    have, such as ``reboot_timeout_seconds`` for the workers.

@@ -258,9 +258,10 @@ ROLES = (
     "etcd_",
 )
 """Prefixes of the variables of the roles that prepare hosts."""
+_PLAN_ROLES = ("reboot_", "recover_", "upgrade_")
 LATER_ROLES = (
     *("control_plane_init_", "control_plane_join_", "worker_join_", "node_labels_", "cluster_verify_"),
-    *("reboot_", "recover_", "upgrade_"),
+    *_PLAN_ROLES,
 )
 """The same for roles that run after them, and for those of other playbooks."""
 # An empty text is a value of these variables, as of those whose default is empty.
@@ -456,6 +457,15 @@ def role_defaults() -> dict[str, Any]:
     """The variables of the roles that prepare hosts, with their defaults as text."""
     found: dict[str, Any] = {}
     for prefix in ROLES:
+        found |= _load(_role(prefix) / "defaults/main.yml")
+    return found
+
+
+@functools.cache
+def plan_defaults() -> dict[str, Any]:
+    """Return the defaults of the roles that plan reboots, recoveries and upgrades, as text."""
+    found: dict[str, Any] = {}
+    for prefix in _PLAN_ROLES:
         found |= _load(_role(prefix) / "defaults/main.yml")
     return found
 

@@ -54,7 +54,7 @@ def warnings(operation: str, inventory: Inventory) -> list[Problem]:
 def _wrong_reboot_options(inventory: Inventory) -> Iterator[Problem]:
     """Find wrong values that a host would read only after its drain.
 
-    The check of the inventory misses those of single hosts, because its play has the defaults of the role.
+    The check of the inventory accepts null for them, and does not check the variables of a play.
     """
     for name in ("reboot_timeout_seconds", "reboot_update"):
         if inventory.extra_variables.get(name) is not None:

@@ -76,6 +76,22 @@ def test_variables_of_the_play_are_those_of_all_hosts() -> None:
     assert [problem.subject for problem in found.problems] == ["variable cluster_zzz"]
 
 
+def test_value_of_a_host_overrides_a_default_of_the_role_but_no_variable_of_the_play() -> None:
+    hosts = {"w1": {}, "w2": {"reboot_timeout_seconds": 900}}
+    with_default = load({"reboot_timeout_seconds": 600}, **hosts)
+    assert [with_default.value(host, "reboot_timeout_seconds") for host in hosts] == [600, 900]
+    assert load({"reboot_timeout_seconds": 30}, **hosts).value("w2", "reboot_timeout_seconds") == 30
+
+
+def test_digest_changes_with_a_value_of_one_host_in_a_play_with_the_defaults_of_the_role() -> None:
+    digests = set()
+    for of_host in ({}, {"reboot_timeout_seconds": 900}, {"reboot_timeout_seconds": 30}):
+        found = load({"reboot_timeout_seconds": 600}, w1={}, w2=of_host)
+        assert found.problems == []
+        digests.add(found.digest())
+    assert len(digests) == 3
+
+
 def test_variable_of_the_cluster_that_a_host_outside_this_run_has_is_reported() -> None:
     options: dict[str, list[str]] = {group: [] for group in inventory.GROUPS}
     options |= {"control_plane": ["cp1"], "workers": ["w1"], "scope": ["w1"]}
