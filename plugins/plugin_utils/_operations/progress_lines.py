@@ -124,7 +124,7 @@ class Watch:
             silent_since = max(began, self._last_shown_at.get(task, began))
             if now - silent_since >= SECONDS:
                 self._last_shown_at[task] = now
-                hosts = some(sorted(running.host for running in on_hosts))
+                hosts = some(sorted(running.host for running in on_hosts if now - running.began >= SECONDS))
                 awaited = AWAITED.get(on_hosts[0].module, "its end")
                 lines.append(f"waiting: [{hosts}]: {task} has waited {now - began:.0f} s for {awaited}")
         return lines
