@@ -455,17 +455,18 @@ def unknown(host: str, name: str) -> Problem:
 @functools.cache
 def role_defaults() -> dict[str, Any]:
     """The variables of the roles that prepare hosts, with their defaults as text."""
-    found: dict[str, Any] = {}
-    for prefix in ROLES:
-        found |= _load(_role(prefix) / "defaults/main.yml")
-    return found
+    return _defaults(ROLES)
 
 
 @functools.cache
 def plan_defaults() -> dict[str, Any]:
     """Return the defaults of the roles that plan reboots, recoveries and upgrades, as text."""
+    return _defaults(_PLAN_ROLES)
+
+
+def _defaults(prefixes: tuple[str, ...]) -> dict[str, Any]:
     found: dict[str, Any] = {}
-    for prefix in _PLAN_ROLES:
+    for prefix in prefixes:
         found |= _load(_role(prefix) / "defaults/main.yml")
     return found
 
