@@ -83,10 +83,18 @@ def test_value_of_a_host_overrides_a_default_of_the_role_but_no_variable_of_the_
     assert load({"reboot_timeout_seconds": 30}, **hosts).value("w2", "reboot_timeout_seconds") == 30
 
 
-def test_digest_changes_with_a_value_of_one_host_in_a_play_with_the_defaults_of_the_role() -> None:
+@pytest.mark.parametrize(
+    ("name", "default", "others"),
+    [
+        ("reboot_timeout_seconds", 600, (900, 30)),
+        ("upgrade_batch", "1", ("2", "3")),
+        ("recover_survivor", "", ("cp1", "cp2")),
+    ],
+)
+def test_digest_changes_with_a_value_of_one_host_in_a_play_with_the_defaults_of_the_role(name, default, others) -> None:
     digests = set()
-    for of_host in ({}, {"reboot_timeout_seconds": 900}, {"reboot_timeout_seconds": 30}):
-        found = load({"reboot_timeout_seconds": 600}, w1={}, w2=of_host)
+    for of_host in ({}, *({name: other} for other in others)):
+        found = load({name: default}, w1={}, w2=of_host)
         assert found.problems == []
         digests.add(found.digest())
     assert len(digests) == 3
