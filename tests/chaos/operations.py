@@ -20,6 +20,9 @@ API_SERVER = f"{KUBERNETES}/manifests/kube-apiserver.yaml"
 KUBELET_CLIENT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 KUBELET_CONFIGURATION = "/var/lib/kubelet/config.yaml"
 
+CHANGED_SETTINGS = INVENTORY / "group_vars" / "all" / "settings.yml"
+"""Later operations read it, too. Their site.yml would remove settings that were only passed with -e."""
+
 
 class Settings(Operation):
     """site.yml with changed settings of each component."""
@@ -42,7 +45,7 @@ class Settings(Operation):
             "cluster_kubelet_configuration": {"maxPods": self._value},
             "cluster_kube_proxy_configuration": {"conntrack": {"maxPerCore": 0, "tcpCloseWaitTimeout": minutes}},
         }
-        self.arguments = ("-e", json.dumps(beside_the_lab(**settings)))
+        CHANGED_SETTINGS.write_text(json.dumps(beside_the_lab(**settings)))
         super().use_running_cluster()
 
     @property
