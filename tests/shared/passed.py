@@ -34,6 +34,7 @@ VARIABLES = ("KUBERNETES_VERSION", "KUBERNETES_PROGRAMS", "TOPOLOGY", "STACK", "
 OWN_VARIABLES = {
     "chaos": ("CHAOS_CHAIN", "CHAOS_ONLY", "CHAOS_SECONDS"),
     "etcd": ("ETCD_SEED", "ETCD_SEQUENCES", "ETCD_PROGRAMS"),
+    "external": ("ETCD_RELEASES",),
     "networks": ("NETWORK_IMAGES",),
     "offline": ("ADDONS",),
     "production": ("ADDONS",),

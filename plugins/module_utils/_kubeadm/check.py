@@ -88,6 +88,13 @@ def removed_etcd_flag(host: str, subject: str, flag: str) -> Problem:
     return Problem(host, subject, f"the flag {flag}", "flags of etcd 3.7", action, "UnsupportedSetting")
 
 
+def needed_etcd(image_tag: Any, kubeadm_minor: int) -> str:
+    """Return the oldest etcd that works with this kubeadm if the tag names an older one, or else an empty text."""
+    release = _etcd_release(image_tag)
+    oldest = next((needed for minor, needed in _OLDEST_ETCD.items() if kubeadm_minor >= minor), ())
+    return ".".join(map(str, oldest)) if release and release < oldest else ""
+
+
 def _etcd_release(image_tag: Any) -> tuple[int, ...]:
     """The release in a tag such as ``3.6.8-0``, or empty."""
     match = re.match(r"v?(\d+)\.(\d+)\.(\d+)", image_tag, re.ASCII) if isinstance(image_tag, str) else None
@@ -253,11 +260,8 @@ class _Walk:
 
     def _rule_LocalEtcd(self, etcd: Mapping[str, Any], where: str) -> None:
         tag = etcd.get("imageTag")
-        release = _etcd_release(tag)
-        known = self.minor or versions.OLDEST_MINOR
-        oldest = next((needed for minor, needed in _OLDEST_ETCD.items() if known >= minor), ())
-        if release and release < oldest:
-            expected = f"{'.'.join(map(str, oldest))} or later for kubeadm {self.version}"
+        if needed := needed_etcd(tag, self.minor or versions.OLDEST_MINOR):
+            expected = f"{needed} or later for kubeadm {self.version}"
             action = "Remove it for kubeadm's default, or set a newer version."
             self.wrong(f"{where}.imageTag", show(tag), expected, action, "EtcdVersion")
         flags = [name for name, _value in config_values.arguments(etcd.get("extraArgs"))]

@@ -38,16 +38,15 @@ from .._state import conflicts
 from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
 from .._subjects.bundle import downloads, software
-from .._subjects.control_plane import etcd_hosts, removed_settings, settings
+from .._subjects.control_plane import etcd_hosts, etcd_versions, removed_settings, settings
 from .._subjects.hosts import machine_checks
 from . import drain_order, new_version, rolling
 
 MOST_ROUNDS = 3
 """How many minor versions one run can cross: as many as a kubelet may be older than its API server."""
 
-# By the first Kubernetes minor with a new minor of etcd: the release that the members must have before (etcd's upgrade
-# guides to 3.6 and 3.7). With an older 3.5, members that were removed can come back.
-ETCD_BEFORE = {34: (3, 5, 26), 37: (3, 6, 11)}
+# By the first Kubernetes minor with a new minor of etcd: the release that the members must have before.
+ETCD_BEFORE = {34: etcd_versions.BEFORE_NEXT_MINOR[3, 5], 37: etcd_versions.BEFORE_NEXT_MINOR[3, 6]}
 # The image of etcd's own releases. Kubernetes 1.31 to 1.33 have no newer one than 3.5.24.
 _ETCD_IMAGE = "quay.io/coreos/etcd"
 # Only these machine checks can fail because of an upgrade.
@@ -135,6 +134,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         drained = {made.names[host] for host in made.kubelets}
         rolling.check_budgets(made, cluster, drained, wanted.needs)
         made.refusals += removed_settings.check(cluster.settings, wanted.version)
+    if made.path:
+        made.warnings += removed_settings.check_etcd_tag(cluster.settings, wanted.version)
     _look_first(made, state)
     if made.affects_etcd(wanted):
         made.refusals += _check_etcd(made, state)

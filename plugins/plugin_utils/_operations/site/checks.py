@@ -36,7 +36,7 @@ from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 from ..._state.unfinished import cordoned, left_cordoned
 from ..._subjects.bundle import downloads
-from ..._subjects.control_plane import certificates, etcd_hosts, settings
+from ..._subjects.control_plane import certificates, etcd_hosts, etcd_versions, settings
 from ..._subjects.hosts import host_changes, host_software, machine_checks, open_firewalls
 from ..._subjects.network import coredns, endpoint, endpoint_move, node_proxies, proxy_move, virtual_ip_placement
 from . import build, kubespray, profile_steps
@@ -333,6 +333,14 @@ def _etcd_hosts(run: Run) -> ErrorsAndWarnings:
     ]
     grows = run.plan.etcd.changes or build.joining(run.plan) or run.doing(phases.INITIALISE)
     return run.plan.etcd.refusals + (conflicts.etcd_alarms(members) if grows else []), run.plan.etcd.warnings
+
+
+def _etcd_image_tags(run: Run) -> ErrorsAndWarnings:
+    """Warn if a changed tag takes etcd hosts on a way that etcd does not support."""
+    observations = {host: run.with_kubelet[host] for host in run.wanted.etcd & run.with_kubelet.keys()}
+    members = [member for observation in observations.values() for member in observation.members]
+    tags = {host: run.wanted.etcd_of(host).image_tag for host in run.wanted.scope & observations.keys()}
+    return [], etcd_versions.check_image_tags(tags, members)
 
 
 def _external_etcd(run: Run) -> ErrorsAndWarnings:
@@ -722,6 +730,7 @@ OF_MEMBERS: tuple[Check, ...] = (
 # These run whenever steps are planned, also for a new cluster. Most checks of a host belong here.
 OF_STEPS: tuple[Check, ...] = (
     _etcd_hosts,
+    _etcd_image_tags,
     _external_etcd,
     _machines,
     _firewalls_of_balancers,

@@ -41,6 +41,32 @@ def check(recorded: Mapping[str, Any], version: Version) -> list[Problem]:
     ]
 
 
+def check_etcd_tag(recorded: Mapping[str, Any], version: Version) -> list[Problem]:
+    """Return a problem if the cluster pins a stacked etcd that does not work with the next kubeadm's static pod.
+
+    The upgrade leaves such members as they are. They fail when kubeadm next writes their pod, as in a join.
+
+    Args:
+        recorded: see ``cluster_facts.cluster_settings``.
+        version: the next version.
+    """
+    tag = find(settings.load(recorded.get("cluster", "")), "etcd.local.imageTag")
+    needed = config_check.needed_etcd(tag, version.minor)
+    if not needed:
+        return []
+    return [
+        Problem(
+            host=CLUSTER,
+            subject="ConfigMap kube-system/kubeadm-config: etcd.local.imageTag",
+            found=str(tag),
+            expected=f"{needed} or later, without which no control plane can join with kubeadm {version}",
+            action="Delete this field there and in the inventory, so that the upgrade installs the etcd of kubeadm: "
+            "kubectl --namespace kube-system edit configmap kubeadm-config",
+            code="EtcdVersion",
+        )
+    ]
+
+
 def check_kubelet(host: str, kubelet: Mapping[str, Any], version: Version) -> list[Problem]:
     """Flags of a running kubelet. The upgrade removes those in kubeadm's file, but not in units and other files.
 

@@ -274,6 +274,18 @@ def test_members_that_stay_at_their_minor_version_do_not_restart(tag, restarted)
     assert [*cluster.decide("1.34.9").etcd_images] == restarted
 
 
+@pytest.mark.parametrize(
+    ("tag", "target", "warns"),
+    [("3.5.26-0", "1.36.2", True), ("3.5.26-0", "1.35.6", False), ("3.6.5-0", "1.36.2", False), ("", "1.36.2", False)],
+)
+def test_warns_if_the_cluster_pins_an_etcd_that_the_next_kubeadm_cannot_start(tag, target, warns):
+    recorded = {"settings": {"cluster": f"etcd: {{local: {{imageTag: '{tag}'}}}}"}}
+    made = replace(Cluster.of("1.34.9"), more=recorded).decide(target)
+    assert made.refusals == []
+    found = [problem.found for problem in made.warnings if problem.code == "EtcdVersion"]
+    assert found == ([tag] if warns else [])
+
+
 def test_members_on_etcd_hosts_restart_likewise() -> None:
     cluster = with_old_etcd(*ETCD_HOSTS, etcd=dict.fromkeys(ETCD_HOSTS, "1.33.9"))
     made = cluster.decide("1.36.2")
