@@ -6,6 +6,7 @@ import re
 import time
 
 import aging
+import pod_ranges
 import signs
 import sites
 import yaml
@@ -73,13 +74,21 @@ def _add(cluster, name):
     else:
         cluster.install(name)
     (cluster.workers if name in cluster.lane.workers else cluster.planes).append(name)
-    return Command("site", achieved=lambda: cluster.api.find(f"{signs.NODES}/{name}"))
+    if former_range := cluster.memory.pod_ranges.get(name):
+        pod_ranges.skip(cluster, former_range)
+
+    def note_range():
+        present_range = pod_ranges.of_node(cluster, name)
+        cluster.note(f"  {name} has the pod range {present_range}, and had {former_range or 'none'}")
+
+    return Command("site", achieved=lambda: cluster.api.find(f"{signs.NODES}/{name}"), afterwards=note_range)
 
 
 def remove_node(cluster, pick):
     if not cluster.workers[1:] + cluster.spare_planes:
         perform(cluster, _add(cluster, cluster.lane.workers[1]))
     name = choose(cluster.workers[1:] + cluster.spare_planes, pick)
+    cluster.memory.pod_ranges[name] = pod_ranges.of_node(cluster, name)
 
     def forget():
         (cluster.workers if name in cluster.workers else cluster.planes).remove(name)

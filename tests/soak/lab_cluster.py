@@ -70,6 +70,8 @@ class Memory:
     encrypted: bool = False
     former_ca: str = ""
     removed: list = field(default_factory=list)
+    pod_ranges: dict = field(default_factory=dict)
+    """By node, the range for pods that it had before its last removal."""
     written: dict = field(default_factory=dict)
     """The acknowledged writes that the cluster must have."""
     snapshots: dict = field(default_factory=dict)
