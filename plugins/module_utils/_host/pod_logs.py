@@ -12,12 +12,12 @@ import re
 from .._common import constants
 from .._common.files import read_text
 
-# etcd prints its usage after these.
-_WRONG_FLAG = re.compile(r"flag provided but not defined|invalid .*value .* for (flag )?-")
+# etcd prints its usage after a wrong flag, and Go prints a stack trace after a panic.
+_CAUSE = re.compile(r"flag provided but not defined|invalid .*value .* for (flag )?-|panic: ")
 
 
 def last_message(pod: str, folder: str = constants.POD_LOGS, container: str = "") -> str:
-    """The last line with text in the newest log of a pod, or that with a wrong flag; empty without one.
+    """The last line with text in the newest log of a pod, or that with a wrong flag or a panic; empty without one.
 
     A container that has just started again has an empty log. Then the log of its last attempt counts.
     """
@@ -27,8 +27,8 @@ def last_message(pod: str, folder: str = constants.POD_LOGS, container: str = ""
     except FileNotFoundError:  # the kubelet removes old logs
         return ""
     attempts = (read_text(path) for path in logs if os.path.dirname(path) == os.path.dirname(logs[0]))
-    lines = [line for line in words(next(filter(None, attempts), ""), 50).splitlines() if line.strip()]
-    return next(filter(_WRONG_FLAG.match, lines), lines[-1] if lines else "")[:500]
+    lines = [line for line in words(next(filter(None, attempts), ""), 200).splitlines() if line.strip()]
+    return next(filter(_CAUSE.match, lines), lines[-1] if lines else "")[:500]
 
 
 def words(log: str, lines: int = 8) -> str:

@@ -440,6 +440,7 @@ def test_message_of_a_pod_that_has_just_restarted_is_from_its_last_attempt(tmp_p
         (["flag provided but not defined: -x", "Usage:", "  etcd [flags]", ""], "flag provided but not defined: -x"),
         (['invalid value "x" for flag -y: parse error', "Usage:", ""], 'invalid value "x" for flag -y: parse error'),
         (["started", "ended", " "], "ended"),
+        (["started", "panic: no map", "", "goroutine 9 [running]:", *["\tserver.go:19 +0x8c"] * 80], "panic: no map"),
     ],
 )
 def test_message_of_a_pod_is_not_its_usage_or_an_empty_line(tmp_path, lines, message):
