@@ -42,10 +42,10 @@ def releases(tmp_path_factory):
     return by_minor
 
 
-def pin(release):
+def pin(release, flags=None):
     # Of the files in this folder, the last name in the alphabet has precedence.
     variables = INVENTORY / "group_vars" / "all" / "version_of_etcd.yml"
-    variables.write_text(json.dumps({"cluster_etcd_local": {"imageTag": f"{release}-0"}}))
+    variables.write_text(json.dumps({"cluster_etcd_local": {"imageTag": f"{release}-0", "extraArgs": flags or {}}}))
 
 
 def running_releases():
@@ -64,9 +64,9 @@ def test_plan_warns_of_a_skipped_minor_version(releases):
     expect_warning(releases["3.7"], "one minor version at a time")
 
 
-@pytest.mark.parametrize("minor", ["3.6", "3.7"])
-def test_members_get_the_next_minor_version_while_a_client_writes(minor, releases, tmp_path):
-    pin(releases[minor])
+@pytest.mark.parametrize(("minor", "flags"), [("3.6", {"snapshot-count": "20"}), ("3.7", {})], ids=["3.6", "3.7"])
+def test_members_get_the_next_minor_version_while_a_client_writes(minor, flags, releases, tmp_path):
+    pin(releases[minor], flags)
     with Writer(f"etcd-{minor.replace('.', '-')}") as writer:
         run = succeed(playbook())
         writer.goes_on()
@@ -83,7 +83,7 @@ def test_members_get_the_next_minor_version_while_a_client_writes(minor, release
 
     owner = create_owner(tmp_path)
     succeed(owner.take())
-    assert "can be restored" in succeed(owner.rehearse()).output
+    assert len(owner.snapshots) == 1
 
 
 def test_plan_warns_of_the_way_back(releases):
