@@ -100,7 +100,10 @@ def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Proble
             action = "See the log of kube-proxy on this node, and the host's firewall."
             yield Problem(host, f"Service address {target}", error, "a connection", action, "ServiceUnreachable")
         elif error and kind == PROXY:
-            action = "New Services get no rules. Correct the ConfigMap kube-system/kube-proxy, and delete its pods."
+            action = (
+                "New Services get no rules. If this is the control plane endpoint, repair the endpoint. Otherwise, "
+                "correct the ConfigMap kube-system/kube-proxy, and delete its pods."
+            )
             yield Problem(host, f"kube-proxy's API server {target}", error, "a connection", action, "StaleEndpoint")
         elif error and kind == DNS:
             action = "See the logs of CoreDNS and of kube-proxy, and the ConfigMap kube-system/coredns."
