@@ -9,13 +9,15 @@ from __future__ import annotations
 import os
 import sys
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from pathlib import Path
 
 import exercised
 import pytest
 
 EMPTY = "empty"
+NAMES = (EMPTY, "stacked", "hardened", "external_etcd")
+"""With the keys of ``states.STATES``, which a collection of tests cannot import."""
 BYTECODE = Path(__file__).parents[1] / "lab" / "bytecode"
 MOST_KEPT_FAILURES = 3
 """The limit for each file, because a health report takes half a minute."""
@@ -33,6 +35,7 @@ class Needs:
     """
 
     state: object
+    _: KW_ONLY
     read_only: bool = False
     older: bool = False
     bytecode: bool = True
@@ -55,7 +58,7 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "state(name, read_only, older, bytecode): the lab that the file starts from")
+    config.addinivalue_line("markers", "state(state, read_only, older, bytecode): the lab that the file starts from")
 
 
 def pytest_collectstart(collector):
@@ -64,6 +67,31 @@ def pytest_collectstart(collector):
         loaded = sys.modules.get(collector.path.stem)
         if loaded and Path(loaded.__file__) != collector.path:
             del sys.modules[collector.path.stem]
+
+
+def pytest_collection_modifyitems(items):
+    """Refuse a wrong marker before the first file replaces a running lab."""
+    for item in items:
+        if fault := _fault_of_marker(item):
+            raise pytest.UsageError(f"{item.nodeid}: marker state: {fault}")
+
+
+def _fault_of_marker(item):
+    markers = list(item.iter_markers_with_node("state"))
+    if not markers:
+        return ""
+    node, marker = markers[0]
+    if len(markers) > 1 or not isinstance(node, pytest.Module):
+        return "expected it once for the whole file, in pytestmark"
+    try:
+        needs = Needs(*marker.args, **marker.kwargs)
+    except TypeError as error:
+        return str(error)
+    if needs.state not in NAMES and not hasattr(needs.state, "build"):
+        return f"found {needs.state!r}, expected a states.State or one of {', '.join(NAMES)}"
+    if not needs.bytecode and needs.state != EMPTY:
+        return f"bytecode=False needs the state {EMPTY}, because the hosts of saved states keep bytecode"
+    return ""
 
 
 def pytest_deselected(items):
@@ -150,7 +178,6 @@ def _set_environment(environment, needs):
         environment.setenv("LAB_BYTECODE", "1")
         environment.setenv("PYTHONPATH", str(BYTECODE), prepend=os.pathsep)
     else:
-        assert needs.state == EMPTY, "The hosts of saved states keep bytecode."
         environment.delenv("LAB_BYTECODE", raising=False)
         environment.delenv("PYTHONPATH", raising=False)
 
@@ -170,9 +197,7 @@ def _prepare(needs, config):
         lab("down")
     elif isinstance(needs.state, states.State):
         states.load(needs.state, say)
-    elif needs.state in states.STATES:
-        states.load(states.STATES[needs.state], say)
     else:
-        pytest.fail(f"There is no state {needs.state!r}. Use one of {', '.join([EMPTY, *states.STATES])}.")
+        states.load(states.STATES[needs.state], say)
     if needs.read_only:
         PROGRESS.shared_lab = needs
