@@ -102,3 +102,14 @@ def test_stale_state_is_refused_and_built_again_with_its_images():
     assert not api().find(f"{CONFIG_MAPS}/stale")
     expect_pod_with_the_image()
     assert states.imported_images(SCRATCH) == {"w1": [IMAGE]}, "the next build keeps it, too"
+
+
+def test_state_does_not_become_current_by_another_save():
+    lab("down")
+    lab("up", "lb1")
+    lab("save", NAME)
+    dataclasses.replace(states.CATALOG.record(NAME), code="of another commit").write(states.CATALOG.folder(NAME))
+    lab("load", NAME, "--stale")
+    lab("save", NAME)
+    with pytest.raises(AssertionError, match="loaded from a stale state"):
+        lab("load", NAME)

@@ -42,6 +42,8 @@ class Record:
     """By host, the names of containerd's images."""
     parts: Sequence[str] = ()
     """The files and folders at the top of the state and of its disks."""
+    has_stale_origin: bool = False
+    """Whether the lab was loaded from a stale state."""
 
     def write(self, folder: Path) -> None:
         """Write the record into a complete state."""
@@ -55,6 +57,8 @@ class Record:
         """Return why the state has to be built again, or an empty text."""
         if missing := self.missing_from_cache():
             return f"{missing[0]} is no longer in the cache"
+        if self.has_stale_origin:
+            return "its lab was loaded from a stale state"
         if any(Path(folder).parent.stat().st_mtime > self.saved_at for folder in self.cache_folders):
             return "the cache was built again since it was saved"
         if self.code != code_digest():

@@ -24,6 +24,9 @@ OTHER_PARTS = ("upper", "kubelet", "etcd", "base.json")
 RECIPE = "recipe"
 """With this file in the lab's folder ``hosts``, tests note how they have built the cluster."""
 
+STALE = "stale"
+"""With this file in the same folder, a load notes that its state was stale."""
+
 
 def save(lab: Lab, name: str) -> None:
     """Save the lab, which keeps running. An earlier state of this name stays until the new one is complete."""
@@ -53,6 +56,8 @@ def load(lab: Lab, source: Path, record: Record, build: Build) -> None:
     with exclusive(), progress.step(f"copy the disks of {source.name}"):
         together(record.hosts, lambda host: _copy_disk(source, lab.state, host))
         _copy_files(lab, source, lab.state)
+        if record.why_stale():
+            (lab.state / "hosts" / STALE).touch()
         for machine in lab.installed:
             machine.update_mirrors()
         _flush(lab.state)
@@ -84,6 +89,7 @@ def _describe(lab: Lab) -> Record:
         running=lab.running,
         ready=not faults,
         images=images.names(lab),
+        has_stale_origin=(lab.state / "hosts" / STALE).exists(),
     )
 
 
