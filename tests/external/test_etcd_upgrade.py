@@ -45,7 +45,8 @@ def releases(tmp_path_factory):
 def pin(release, flags=None):
     # Of the files in this folder, the last name in the alphabet has precedence.
     variables = INVENTORY / "group_vars" / "all" / "version_of_etcd.yml"
-    variables.write_text(json.dumps({"cluster_etcd_local": {"imageTag": f"{release}-0", "extraArgs": flags or {}}}))
+    values = {"cluster_etcd_local": {"imageTag": f"{release}-0"}, "cluster_etcd_extra_args": flags or {}}
+    variables.write_text(json.dumps(values))
 
 
 def running_releases():
