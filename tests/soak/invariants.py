@@ -52,6 +52,7 @@ def complaints(report):
     usual = {*WARNINGS_OF_THE_MACHINE, "ComponentRestarts"}
     usual |= {"UnfinishedCA"} if report.cluster.has_two_cas else set()
     usual |= {"EtcdVoters", "EtcdMemberCount"} if len(report.cluster.planes) == 2 else set()
+    usual |= {"SingleEndpoint"} if report.cluster.memory.endpoint == "direct" else set()
     usual |= {"NoRedundancy"}  # a lane has one load balancer
     return [
         one for one in findings if one["status"] != "pass" and (one["status"] != "warn" or one["code"] not in usual)
