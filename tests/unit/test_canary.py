@@ -349,3 +349,12 @@ def test_only_a_successful_change_counts_as_a_real_run(canary):
     canary.keep("failed.yml", (), 2, changed=True)
     canary.keep("changed.yml", (), 0, changed=True)
     assert [book for book, way in canary.ways if way == REAL] == ["changed.yml"]
+
+
+def test_short_key_with_a_line_break_matches_only_itself(tmp_path):
+    key = b"A\n" + bytes(range(200, 214))
+    known = Known()
+    known.secret("file key", key)
+    (tmp_path / "harmless").write_text("PRETTY_NAME=Debian")
+    (tmp_path / "leak").write_bytes(key)
+    assert [*search.files(known, [tmp_path])] == [f"{tmp_path}/leak: file key"]

@@ -41,7 +41,9 @@ class Known:
     def secret(self, label: str, secret: bytes) -> None:
         """Add a token, a password or a symmetric key."""
         secret = secret.removeprefix(AGE_PREFIX)
-        self._add(label, {secret} if len(secret) <= SHORT_PIECE else set())
+        # grep would take each line of a random key for a pattern, also a line with one letter.
+        if len(secret) <= SHORT_PIECE and b"\n" not in secret:
+            self._add(label, {secret})
         self._add(label, _shapes(secret))
 
     def private_key(self, label: str, pem: bytes) -> None:
