@@ -1,5 +1,5 @@
 ---
-- name: Give pods addresses that Calico has reserved, one node at a time
+- name: Give pods addresses that are reserved for them, one node at a time
   hosts: recover_pod_addresses:!cluster_dead
   gather_facts: false
   serial: 1

@@ -7,16 +7,18 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: pod_addresses
-short_description: Restart the pods of this node whose address Calico has not reserved
+short_description: Restart the pods of this node whose address is not reserved
 version_added: 1.2.0
 description:
   - After a restore, Calico has the reservations of the snapshot. A pod that has got another address since then, such as
     after a reboot, uses one that Calico considers free.
+  - The plugin C(host-local), which the network C(bridge) uses, keeps its leases in files on the node. If the file of an
+    address is lost, another pod can get that address.
   - Restarts one such pod after the other, with its own grace period and without its C(preStop) hook. It stays on the
     node, and keeps its volumes.
   - If a pod was Ready and does not become so again, the module warns, and restarts no further one.
   - Leaves pods alone whose restart policy is not C(Always), such as those of Jobs.
-  - Does nothing on a node without Calico's address management.
+  - Does nothing on a node whose addresses come neither from Calico nor from C(host-local).
 requirements:
   - crictl
 author:
@@ -37,7 +39,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Give each pod an address that Calico has reserved
+- name: Give each pod an address that is reserved for it
   kubeadm.ha.pod_addresses:
 """
 
@@ -66,7 +68,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.sandboxes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import network, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready
-from ansible_collections.kubeadm.ha.plugins.module_utils._networks import reservations
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import leases, reservations
 
 
 def pods_by_uid() -> dict[str, Document]:
@@ -74,7 +76,10 @@ def pods_by_uid() -> dict[str, Document]:
 
 
 def stale(runtime: Sandboxes) -> list[Sandbox]:
-    if not reservations.are_in_api(network.plugins()):
+    plugins = network.plugins()
+    if folder := leases.folder_of(plugins):
+        return without_lease(runtime, folder)
+    if not reservations.are_in_api(plugins):
         return []
     # In this order, the annotation of a pod is never older than its sandbox.
     sandboxes, known = runtime.with_address(), pods_by_uid()
@@ -82,6 +87,15 @@ def stale(runtime: Sandboxes) -> list[Sandbox]:
         sandbox
         for sandbox in sandboxes
         if sandbox.pod_uid in known and reservations.is_stale(known[sandbox.pod_uid], sandbox.address)
+    ]
+
+
+def without_lease(runtime: Sandboxes, folder: str) -> list[Sandbox]:
+    # In this order, each sandbox has had its lease before the files are read.
+    sandboxes, owners, known = runtime.with_address(), leases.read(folder), pods_by_uid()
+    restartable = {uid for uid, pod in known.items() if reservations.can_restart(pod)}
+    return [
+        sandbox for sandbox in sandboxes if sandbox.pod_uid in restartable and owners.get(sandbox.address) != sandbox.id
     ]
 
 

@@ -48,6 +48,7 @@ def agent(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> ModuleType:
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     monkeypatch.setattr(module, "CONFLIST", str(tmp_path / "10-bridge.conflist"))
+    monkeypatch.setattr(module, "BRIDGE_PORTS", str(tmp_path / "brif"))
     return module
 
 

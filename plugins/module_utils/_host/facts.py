@@ -274,7 +274,7 @@ def kubelet() -> dict[str, Any]:
         ``configuration``: its YAML. ``restarts``: it has to restart to read it. ``patched``: see
         ``patches.kubelet_fields``. ``patch``: the text of ``patches.OF_NODE``. ``other_cas``: the public key hashes
         of the CAs that it trusts besides the first one. ``next_ca``: that of the CA that will sign next.
-        Missing ones are left out.
+        ``driver``: the cgroup driver that it runs with, only with ``restarts``. Missing ones are left out.
     """
     running = next((flags for _pid, flags in static_pods.processes("kubelet")), {})
     flags_file = f"{constants.KUBELET}/kubeadm-flags.env"
@@ -287,11 +287,23 @@ def kubelet() -> dict[str, Any]:
         "patched": patches.kubelet_fields(),
         "patch": read_text(f"{patches.FOLDER}/{patches.OF_NODE}"),
     }
+    if found["restarts"]:
+        found["driver"] = cgroup_driver_of_pods()
     with contextlib.suppress(x509.MalformedCertificate, OSError):
         found["other_cas"] = [one.public_key_hash for one in x509.parse_all(read_text(constants.CLUSTER_CA) or "")[1:]]
     with contextlib.suppress(x509.MalformedCertificate, OSError):
         found["next_ca"] = x509.parse(read_text(pki.NEXT_CA.public) or "").public_key_hash
     return {name: value for name, value in found.items() if value}
+
+
+def cgroup_driver_of_pods(root: str = "/sys/fs/cgroup") -> str:
+    """Return the driver with which the kubelet has created the control group of all pods; empty if it is unclear."""
+    drivers = [
+        driver
+        for driver, name in (("systemd", "kubepods.slice"), ("cgroupfs", "kubepods"))
+        if os.path.isdir(f"{root}/{name}") or os.path.isdir(f"{root}/memory/{name}")
+    ]
+    return drivers[0] if len(drivers) == 1 else ""
 
 
 def kubelet_is_outdated(path: str = constants.KUBELET_CONFIGURATION) -> bool:

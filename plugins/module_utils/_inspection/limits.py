@@ -15,13 +15,13 @@ from collections.abc import Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._host import static_pods
+from .._networks.leases import LEASES
 from . import network
 
 Use = tuple[str, int, int, str]
 """The subject, the used amount, the limit, and the advice."""
 
 NEARLY = 0.9
-_LEASES = "/var/lib/cni/networks"
 _FOLDERS = ("/", "/run", constants.KUBELET, "/var/lib/containerd", "/var/lib/containers", constants.POD_LOGS)
 
 
@@ -51,7 +51,7 @@ def _addresses() -> Iterator[Use]:
     for ipam in (plugin.get("ipam", {}) for plugin in network.plugins()):
         candidates = (ipam, *(range_set[0] for range_set in ipam.get("ranges", ())))
         ranges += [candidate for candidate in candidates if "/" in candidate.get("subnet", "")]
-    for folder in glob.glob(f"{_LEASES}/*"):
+    for folder in glob.glob(f"{LEASES}/*"):
         leases = [ipaddress.ip_address(name) for name in os.listdir(folder) if re.fullmatch(r"[0-9a-f.:]+", name)]
         for subnet in (ipaddress.ip_network(address_range["subnet"], strict=False) for address_range in ranges):
             advice = f"Delete the files in {folder} whose addresses no pod of this node has."

@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, kube_vip, settings, static_pods, sysctls, virtual_ip_probe
+from .._host import commands, kube_vip, settings, static_pods, sysctls, systemd, virtual_ip_probe
 from . import kubelet_start
 
 _FILES = {
@@ -24,6 +24,7 @@ _FILES = {
     "containerd": ("/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml"),
     "crio": ("/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*"),
 }
+_LOAD_BALANCERS = {"haproxy": constants.HAPROXY, "keepalived": constants.KEEPALIVED}
 _READ_ONCE = ("audit-policy-file", "admission-control-config-file", "token-auth-file", "config")
 _CREDENTIALS_READ_ONCE = ("kubeconfig", "service-account-signing-key-file", "etcd-cafile", "trusted-ca-file")
 _SYSCTLS = ("net.ipv4.ip_forward", "net.bridge.bridge-nf-call-iptables")
@@ -37,6 +38,9 @@ def changes(programs: Collection[str], containerd: str) -> list[Problem]:
     for service in sorted(_FILES.keys() & {*programs}):
         with contextlib.suppress(OSError, subprocess.SubprocessError):
             problems += _service(service)
+    for service in sorted(_LOAD_BALANCERS.keys() & {*programs}):
+        with contextlib.suppress(OSError, subprocess.SubprocessError):
+            problems += _load_balancer(service)
     if re.search(r"""(?m)^disabled_plugins = .*[."']cri[."']""", containerd):
         found, action = "cri in disabled_plugins", "No pod runs after its next start. Run site.yml."
         problems.append(Problem("", _FILES["containerd"][0], found, "an enabled plugin cri", action, "DamagedFile"))
@@ -63,6 +67,17 @@ def _service(name: str) -> Iterator[Problem]:
         yield obstacle
 
 
+def _load_balancer(name: str) -> Iterator[Problem]:
+    """A reload keeps the process, so only systemd knows when it has last read its file."""
+    path = _LOAD_BALANCERS[name]
+    unit = systemd.show(lambda argv: (0, commands.output(*argv), ""), name)
+    if unit.is_older_than(os.stat(path).st_mtime):
+        action = (
+            "It takes effect at the next reload or restart. Run site.yml, which writes the file from the inventory."
+        )
+        yield Problem("", path, f"a change since {name} read it", "what it runs with", action, _CODE)
+
+
 def _changes_of_service(name: str, systemctl_output: str) -> Iterator[Problem]:
     unit = dict(line.partition("=")[::2] for line in systemctl_output.splitlines())
     pid = int(unit.get("MainPID", 0))
@@ -72,6 +87,9 @@ def _changes_of_service(name: str, systemctl_output: str) -> Iterator[Problem]:
             yield Problem(
                 "", path, "no file", f"one, without which {name} cannot start", "Run site.yml.", "MissingFiles"
             )
+        elif not os.access(path, os.X_OK):
+            found, expected = "a file that is not executable", f"one with which {name} starts again"
+            yield Problem("", path, found, expected, f"Run `chmod 755 {path}`.", "DamagedFile")
         elif running.endswith(" (deleted)"):
             yield _unread(name, path)
     files = [*_FILES[name], *re.findall(r"(?m)^EnvironmentFiles=(\S+)", systemctl_output)]

@@ -19,7 +19,7 @@ from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, verified_context
 from .._host import commands, own_node
 from .._kubernetes import kubeconfig, pods
-from .._networks import descriptions, reservations
+from .._networks import descriptions, leases, reservations
 from . import probes
 
 
@@ -31,7 +31,7 @@ class NodeNetwork:
         name: see ``descriptions``. It is empty for another network.
         tunnels: what they send between the hosts, such as ``4789/udp``.
         file_faults: by path, what is wrong with a file that the plugin needs for each pod.
-        stale_pods: those that use an address which Calico has not reserved.
+        stale_pods: those that use an address which Calico or host-local has not reserved.
     """
 
     name: str = ""
@@ -43,8 +43,9 @@ class NodeNetwork:
 def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork:
     """Describe the pod network, given the plugins of the CNI configuration that the container runtime uses."""
     network = descriptions.of_plugins([plugin["type"] for plugin in plugins])
+    stale_pods = _stale_pods(plugins, timeout)
     if not network:
-        return NodeNetwork()
+        return NodeNetwork(stale_pods=stale_pods)
     settings = json.dumps(plugins)
     faults = {}
     name_file = _required_name_file(network, plugins)
@@ -53,15 +54,22 @@ def observe(plugins: Sequence[Mapping[str, Any]], timeout: float) -> NodeNetwork
     if network.kubeconfig and json.dumps(network.kubeconfig) in settings:
         faults[network.kubeconfig] = why_refused(network.kubeconfig, timeout)
     file_faults = {path: fault for path, fault in faults.items() if fault}
-    stale_pods = _stale_pods(timeout) if reservations.are_in_api(plugins) else []
     return NodeNetwork(network.name, tunnels(network, _links()), file_faults, stale_pods)
 
 
-def _stale_pods(timeout: float) -> list[str]:
+def _stale_pods(plugins: Sequence[Mapping[str, Any]], timeout: float) -> list[str]:
+    folder = leases.folder_of(plugins)
+    if not folder and not reservations.are_in_api(plugins):
+        return []
+    # A pod can end or start during the request, so a lease from before or after it counts.
+    owners = leases.read(folder) if folder else {}
     try:
-        return reservations.stale_pods(pods.on_node(probes.as_kubelet(timeout), own_node.identity() or ""))
+        candidates = list(pods.on_node(probes.as_kubelet(timeout), own_node.identity() or ""))
     except (RequestFailed, ValueError):
         return []  # the probes report an API that does not answer
+    if folder:
+        return leases.stale_pods(candidates, owners | leases.read(folder))
+    return reservations.stale_pods(candidates)
 
 
 def _required_name_file(network: descriptions.Network, plugins: Sequence[Mapping[str, Any]]) -> str:

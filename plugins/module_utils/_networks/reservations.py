@@ -32,11 +32,17 @@ def reserved(pod: Document) -> list[str]:
     return [subnet.partition("/")[0] for subnet in text.split(",") if subnet]
 
 
-def is_stale(pod: Document, address: str) -> bool:
-    if not address or not pods.is_active(pod) or pod["spec"].get("hostNetwork"):
+def can_restart(pod: Document) -> bool:
+    """Return whether a restart gives the pod another address, and does no harm."""
+    if not pods.is_active(pod) or pod["spec"].get("hostNetwork"):
         return False
-    if pod["spec"].get("restartPolicy", "Always") != "Always":
-        return False  # it ends by itself, and would lose its work
+    # Other pods end by themselves, and would lose their work.
+    return bool(pod["spec"].get("restartPolicy", "Always") == "Always")
+
+
+def is_stale(pod: Document, address: str) -> bool:
+    if not address or not can_restart(pod):
+        return False
     return bool(reserved(pod)) and address not in reserved(pod)
 
 
@@ -48,7 +54,7 @@ def stale_pods(candidates: Iterable[Document]) -> list[str]:
 def has_restarted(before: Document, pod: Document) -> bool:
     """Return whether the pod is Ready with new containers and a reserved address."""
     has_new_containers = not _container_ids(before) & _container_ids(pod)
-    return has_new_containers and is_ready(pod) and pod["status"].get("podIP") in reserved(pod)
+    return has_new_containers and is_ready(pod) and not is_stale(pod, pod["status"].get("podIP", ""))
 
 
 def _container_ids(pod: Document) -> set[str]:

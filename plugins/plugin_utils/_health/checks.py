@@ -79,6 +79,7 @@ ALL: Sequence[Check] = (
     connectivity.cni_plugins,
     connectivity.kubelets,
     pod_checks.pods,
+    pod_networks.pod_addresses,
     pod_checks.node_resources,
     pod_checks.pod_limits,
     pod_checks.mtu,

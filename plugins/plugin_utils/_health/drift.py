@@ -207,10 +207,20 @@ def kubeconfigs(state: State) -> Iterator[Finding]:
 
 @check("CgroupDriver", "drivers of control groups", "the same in each kubelet and its containerd")
 def cgroup_drivers(state: State) -> Iterator[Finding]:
+    cluster_driver = settings.load(state.api.settings.get("kubelet", "")).get("cgroupDriver")
     for host, health in state.hosts.items():
         kubelet_driver = settings.load(state.looks[host].kubelet.get("configuration", "")).get("cgroupDriver")
-        if kubelet_driver and health.cgroup_drivers and kubelet_driver not in health.cgroup_drivers:
-            action = "Pods stop or restart without a reason. Set cluster_cgroup_driver, and run site.yml."
+        if not kubelet_driver or not health.cgroup_drivers or kubelet_driver in health.cgroup_drivers:
+            continue
+        if cluster_driver in health.cgroup_drivers:
+            subject, found = "the kubelet's driver", kubelet_driver
+            expected = f"{cluster_driver}, as in containerd and in {settings.KUBELET_CONFIG}"
+            action = (
+                f"No pod starts with it. Set cgroupDriver to {cluster_driver} in {constants.KUBELET_CONFIGURATION}, "
+                "and restart the kubelet."
+            )
+        else:
+            subject, found = "containerd's driver", health.cgroup_drivers[0]
             expected = f"{kubelet_driver}, as in the kubelet"
-            problem = Problem(host, "containerd's driver", health.cgroup_drivers[0], expected, action, "CgroupDriver")
-            yield Finding(FAIL, problem)
+            action = "Pods stop or restart without a reason. Set cluster_cgroup_driver, and run site.yml."
+        yield Finding(FAIL, Problem(host, subject, found, expected, action, "CgroupDriver"))

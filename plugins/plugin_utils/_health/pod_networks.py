@@ -67,12 +67,12 @@ def pools(state: State) -> Iterator[Finding]:
             yield Finding(FAIL, Problem(host, subject, found, "one for each pod", network.more_addresses, POOL))
 
 
-@check(reservations.CODE, "addresses of pods", "none that Calico considers free")
+@check(reservations.CODE, "addresses of pods", "none that the pod network considers free")
 def pod_addresses(state: State) -> Iterator[Finding]:
-    action = "Calico can give these addresses to other pods or nodes. Run recover.yml, which restarts the pods."
+    action = "Other pods can get the same addresses. Run recover.yml, which restarts the pods."
     for host, observed in state.hosts.items():
         if names := observed.pod_network.stale_pods:
-            found, expected = "addresses without a reservation", "those that Calico has reserved for them"
+            found, expected = "addresses without a reservation", "those that the pod network has reserved for them"
             yield Finding(WARN, Problem(host, f"pods {some(names)}", found, expected, action, reservations.CODE))
 
 
@@ -163,4 +163,4 @@ def cut_off_hosts(paths: Mapping[tuple[str, str], bool]) -> set[str]:
     return suspects.intersection(*failed) or suspects
 
 
-ALL = (plugin_files, pools, pod_addresses, addresses, tunnels)
+ALL = (plugin_files, pools, addresses, tunnels)

@@ -20,7 +20,7 @@ _ADVISE_RESTART = ("RestartChanges", "CertificateNotRenewed", _REBOOT)
 # Other codes have several kinds of advice, so their words decide.
 _RESTART_IN_ADVICE = re.compile(r"\brestart (?:its?|the kubelet|this)\b", re.IGNORECASE)
 _REBOOT_IN_ADVICE = re.compile(r"\breboot (?:it|this host)\b|\band reboot\b", re.IGNORECASE)
-_PREVENT_START = ("MissingFiles", "DamagedFile")
+_PREVENT_START = ("MissingFiles", "DamagedFile", "KeyMismatch", "CgroupDriver")
 _PREVENT_BOOT = ("ChangedHost", "Swap", "SysctlOverride")
 
 

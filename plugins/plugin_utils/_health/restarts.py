@@ -21,7 +21,7 @@ from .._subjects.control_plane import settings
 from .finding import FAIL, WARN, Finding, State, check, each
 from .restart_advice import INSTALLED_KUBELET
 
-_BALANCERS = (constants.HAPROXY, "haproxy.service", "keepalived.service")
+_BALANCERS = (constants.HAPROXY, constants.KEEPALIVED, "haproxy.service", "keepalived.service")
 
 
 @check("MissingFiles", "files that the control plane reads", "all present")
@@ -80,6 +80,8 @@ def next_start(state: State) -> Iterator[Finding]:
         for problem in (Problem(host, *fields) for fields in health.next_start):
             if problem.code == FORMER_CREDENTIALS and CA_ROTATION in state.unfinished:
                 continue  # the rotation restarts the pod when it continues
+            if problem.subject in _BALANCERS and host not in state.wanted.load_balancers:
+                continue
             names = _unread_fields(state, host) if problem.subject == constants.KUBELET_CONFIGURATION else None
             if names is None:
                 yield Finding(FAIL if problem.code in ("MissingFiles", "DamagedFile") else WARN, problem)

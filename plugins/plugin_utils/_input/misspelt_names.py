@@ -67,7 +67,7 @@ SET_BY_THE_PLAN = {
 }
 """Variables of roles that site.yml sets itself, and the variables for users."""
 _PRODUCT = re.compile(r"^(k8s|kubernetes|kubeadm_ha|kubeadm|kube)_")
-_NODE_LIMIT = r"(max|maximum|limit|canary)(_(node|host|worker)s?)?|(node|host|worker)s?_(max|limit)|canaries"
+_NODE_LIMIT = r"(max|maximum|limit|canary)(_(node|host|worker)s?)?(_count)?|(node|host|worker)s?_(max|limit)|canaries"
 _DRAIN = r"(drain|node|reboot|upgrade)"
 # Other names for the variables that restrict a run, with or without cluster_.
 _SAFEGUARDS = {

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
@@ -235,17 +236,21 @@ def module_errors(
 ) -> list[Problem]:
     """Hosts that answer, but on which the module failed, so that its result does not have this value."""
     return [
-        Problem(
-            host=host,
-            subject=f"module {module}",
-            found=str(look.get("msg") or "").strip() or "a failure without a message",
-            expected="a result",
-            action="Check that Ansible can run modules there as root: python3, become, and free space in /tmp.",
-            code="ModuleFailed",
-        )
+        _module_error(host, module, str(look.get("msg") or "").strip())
         for host, look in looks.items()
         if not look.get("unreachable") and value not in look
     ]
+
+
+def _module_error(host: str, module: str, message: str) -> Problem:
+    """Keep the code and the advice of a module that has explained its failure."""
+    explained = re.fullmatch(r"\S+: ([^\n]+?): found ([^\n]+), expected ([^\n]+) \[(\w+)]\. ([^\n]+)", message)
+    if explained:
+        subject, found, expected, code, action = explained.groups()
+        return Problem(host, subject, found, expected, action, code)
+    action = "Check that Ansible can run modules there as root: python3, become, and free space in /tmp."
+    found = message or "a failure without a message"
+    return Problem(host, f"module {module}", found, "a result", action, "ModuleFailed")
 
 
 def observation(look: Mapping[str, Any] | None) -> Observation | None:

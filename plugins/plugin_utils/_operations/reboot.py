@@ -18,7 +18,7 @@ from .._health.finding import State
 from .._health.restart_advice import without_harm
 from .._input.wanted import Wanted
 from .._state import conflicts
-from .._state.findings import FAIL, each
+from .._state.findings import FAIL, WARN, each
 from .._state.observation import Observation
 from . import drain_order, rolling
 
@@ -100,7 +100,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     rolling.check_budgets(made, cluster, drained, wanted.needs)
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
     found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.HOST_CHECKS], made.hosts))
-    surprises = (one for one in restarts.next_start.function(state) if one.problem.host in made.hosts)
+    surprises = [one for one in restarts.next_start.function(state) if one.problem.host in made.hosts]
+    surprises += each(WARN, health.problems(state, [drift.cgroup_drivers], made.hosts))
     rolling.look_first(made, state, without_harm([*found, *surprises]), drained & cluster.nodes.keys())
     made.add(standby.before_reboots(state, made.hosts), wanted.needs)
     if made.hosts.keys() & (wanted.control_plane | wanted.etcd) - wanted.workers:

@@ -683,7 +683,7 @@ def _report_small_repairs(diagnosis: _Diagnosis) -> None:
         evidence = f"its Node object has {pod_range}, and its bridge has another range"
         diagnosis.report(STALE_POD_RANGE, host, evidence, "The run restarts its pods with new addresses.")
     for host, names in small.stale_pods.items():
-        evidence = f"Calico has not reserved the addresses of {some(names)}"
+        evidence = f"the pod network has not reserved the addresses of {some(names)}"
         diagnosis.report(STALE_POD_ADDRESS, host, evidence, "The run restarts these pods at its end, one at a time.")
     for name in small.config_maps.values():
         diagnosis.report(LOST_CONFIG_MAP, CLUSTER, f"{name} is missing", "The run creates it from the inventory.")

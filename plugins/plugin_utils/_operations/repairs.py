@@ -41,7 +41,7 @@ class Repairs:
         hosts: by host, the kernel settings and services that site.yml sets again.
         labels: control planes that site.yml marks again.
         pod_ranges: by host with a stale bridge, the range of its Node object.
-        stale_pods: by host, the pods that restart to get an address that Calico has reserved.
+        stale_pods: by host, the pods that restart to get a reserved address.
         obstacles: why the run does not create missing ConfigMaps again.
     """
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import http.client
+import ipaddress
 import json
 import os
 import queue
@@ -23,6 +24,7 @@ import time
 from collections.abc import Iterator
 
 CONFLIST = "/etc/cni/net.d/10-bridge.conflist"
+BRIDGE_PORTS = "/sys/class/net/cni0/brif"
 CA = "/etc/kubernetes/pki/ca.crt"
 CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 # The routing protocol of these routes. The numbers above 4 are for administrators (rt_protos(5)).
@@ -154,7 +156,20 @@ def follow(own_name: str, nodes: Nodes) -> list[str]:
                 missing.append(f"{name}: {network} via {address}: {error.stderr.strip()}")
     if own_name in nodes:
         write_conflist([*nodes[own_name]])
+        restore_gateways([*nodes[own_name]])
     return missing
+
+
+def restore_gateways(networks: list[str]) -> None:
+    """Give the bridge back an address that it has lost. The plugin would do so only for the next pod."""
+    if not os.path.isdir(BRIDGE_PORTS) or not os.listdir(BRIDGE_PORTS):
+        return
+    (bridge,) = json.loads(run("ip", "-json", "address", "show", "cni0"))
+    present = [ipaddress.ip_address(entry["local"]) for entry in bridge["addr_info"] if entry["scope"] == "global"]
+    for network in map(ipaddress.ip_network, networks):
+        # An address of a former range has to stay alone, because it shows that the pods need new addresses.
+        if all(address.version != network.version for address in present):
+            run("ip", "address", "replace", f"{network[1]}/{network.prefixlen}", "dev", "cni0")
 
 
 def report(missing: list[str]) -> None:

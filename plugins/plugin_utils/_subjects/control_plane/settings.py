@@ -462,6 +462,10 @@ def _kubelets(
         reverted |= {*former}
         after = {name: value for name, value in present.items() if name not in reverted}
         after |= {name: shared[name] for name in sorted(reverted) if name in shared}
+        # No pod would start after a restart with a driver that somebody has changed only in this file.
+        running_driver = look.kubelet.get("driver")
+        if running_driver and running_driver == shared.get("cgroupDriver") and "cgroupDriver" not in patched:
+            after["cgroupDriver"] = running_driver
         unpatched = [name for name in removed.kubelet if name.partition(".")[0] not in patched]
         after = _without(after, unpatched, "kubelet ")[0]
         after = combined(combined(after, {name: value for name, value in named.items() if name not in patched}), own)

@@ -57,7 +57,7 @@ def test_blame(containers, more, expected):
 
 
 def test_leaked_leases_use_up_the_addresses(tmp_path, monkeypatch):
-    monkeypatch.setattr(limits, "_LEASES", str(tmp_path))
+    monkeypatch.setattr(limits, "LEASES", str(tmp_path))
     monkeypatch.setattr(limits.network, "plugins", lambda: [{"ipam": {"ranges": [[{"subnet": "10.0.0.0/29"}]]}}])
     (tmp_path / "bridge").mkdir()
     for name in ("lock", "last_reserved_ip.0", "10.9.0.2", *(f"10.0.0.{number}" for number in range(2, 7))):

@@ -96,6 +96,12 @@ def test_failed_node_info_is_an_error(look: dict[str, Any]) -> None:
     assert look.get("msg", "a failure without a message") in problem.found
 
 
+def test_explained_failure_of_a_module_keeps_its_code_and_advice():
+    text = "w1: a.list: found an error (E: Malformed), expected entries [PackageRepository]. Correct it."
+    (problem,) = action.module_errors({"w1": {"failed": True, "msg": text}}, "reboot_info", "reasons")
+    assert (str(problem), problem.code) == (text, "PackageRepository")
+
+
 def test_phases_of_disabled_addons_are_skipped() -> None:
     variables = {
         "cluster_kubernetes_version": "1.36.2",

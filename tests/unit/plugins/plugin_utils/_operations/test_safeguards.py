@@ -147,6 +147,7 @@ def test_approval_without_a_digest_stops_the_run(place, value):
         {"everyone": {"cluster_plan_digest": "a"}},
         {"everyone": {"approved_plan": "a"}},
         {"everyone": {"upgrade_canary": 1}},
+        {"extra": {"upgrade_max_node_count": 1}},
         {"w1": {"hook_before_drain": "a.yml"}},
         {"extra": {"digest": DIGEST}},
         {"extra": {"max_nodes": "1"}},
