@@ -1,5 +1,5 @@
 ---
-# A cluster for applications: a redundant endpoint, the hardened profile, backups, network policies, storage and a gateway.
+# A cluster for applications: a redundant endpoint, Calico, the hardened profile, backups, storage and a gateway.
 # Addresses are examples. Keep the three backup_* variables in a file of ansible-vault.
 all:
   vars:
@@ -7,7 +7,8 @@ all:
     cluster_control_plane_endpoint: 192.0.2.10:6443
     cluster_virtual_ip: 192.0.2.10
     cluster_security_profile: hardened
-    cluster_network_policy: true
+    cluster_network: calico # it also enforces NetworkPolicy objects
+    cluster_calico_mode: vxlan # needs UDP port 4789 between all nodes
     cluster_storage: local-path # not replicated, and not in the backups
     cluster_gateway: traefik
     cluster_metallb_addresses: [192.0.2.100-192.0.2.120]

@@ -5,12 +5,17 @@ import add_ons
 import pytest
 import s3
 import yaml
+from kubelab import stack
 from kubelab.settings import CONTROLLER_ADDRESS
 from release import upgrade_target
 from restores import Cluster
 from support import ROOT, host, lab, succeed
 
-pytestmark = [pytest.mark.state("empty", older=True), *add_ons.MARKS]
+pytestmark = [
+    pytest.mark.state("empty", older=True),
+    pytest.mark.skipif(stack.chosen() != ["calico"], reason="needs STACK=calico"),
+    *add_ons.MARKS,
+]
 ADDRESS = "10.210.0.100"
 
 
