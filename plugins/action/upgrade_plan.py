@@ -95,6 +95,8 @@ class ActionModule(PlanAction):
         if back.advice and options["network"]:
             back = replace(back, advice=f"{network_upgrade.BEFORE_ROLLBACK}\n{back.advice}")
         lines = [upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]
+        if options["network"] and not made.refusals:
+            lines += network_upgrade.unchanged_lines(made, State(wanted, seen), network)
         if made.affects_etcd(wanted) and not made.refusals:
             lines += rollback.lines(back)
         # In check mode, no snapshot is taken.

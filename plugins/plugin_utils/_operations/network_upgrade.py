@@ -64,6 +64,17 @@ def add_to_plan(plan: Upgrade, inventory: Inventory, state: State, *, is_request
     return None
 
 
+def unchanged_lines(plan: Upgrade, state: State, step: NetworkStep | None) -> list[str]:
+    """Return what the printed plan says if a requested upgrade has no step for Calico, Cilium or kube-vip."""
+    lines = []
+    if not step and state.wanted.network in (pod_network.CALICO, pod_network.CILIUM):
+        lines.append(f"  The pod network {state.wanted.network} stays as it is: this run has no newer release for it.")
+    running = (observation.virtual_ip.get("kube_vip", {}).get("image") for observation in state.looks.values())
+    if (images := sorted(set(filter(None, running)))) and not plan.kube_vip:
+        lines.append(f"  kube-vip keeps its image {some(images)}.")
+    return lines
+
+
 def _kube_vip(
     inventory: Inventory, wanted: Wanted, observations: Mapping[str, Observation], *, with_image: bool
 ) -> dict[str, dict[str, Any]]:

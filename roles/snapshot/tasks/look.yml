@@ -7,6 +7,14 @@
   when: snapshot_keep | int < 0
   run_once: true
 
+- name: look | Refuse a run without a key
+  ansible.builtin.fail:
+    msg: >-
+      cluster: snapshot_public_key: found no value, expected a key or its file [EncryptionKey].
+      Set it to a public key that age-keygen has printed.
+  when: __snapshot_keys | select | list | length == 0
+  run_once: true
+
 - name: look | Refuse a missing file with a key
   ansible.builtin.fail:
     msg: >-

@@ -136,7 +136,7 @@ def _upgrade(plan: PlanResult) -> Iterator[Step]:
     for host, new_release in plan["runtimes"].items():
         yield Step(host, f"upgrade the container runtime to {new_release}")
     for host, old_version in plan["kubelets"].items():
-        yield Step(host, f"drain the node, and upgrade the kubelet {old_version}")
+        yield Step(host, f"drain the node, and upgrade the kubelet from {old_version}")
     yield from _uncordons(plan)
 
 

@@ -131,10 +131,12 @@ def taken_ports(wanted: Wanted, observations: Mapping[str, Observation | None]) 
 
 
 def network_lines(wanted: Wanted, network: Mapping[str, Any]) -> list[str]:
-    """Return what the printed plan says about NetworkPolicy objects."""
-    if wanted.network not in IGNORED_BY:
-        return []
+    """Return what the printed plan says about the pod network, and about NetworkPolicy objects."""
     title, ignored = f"Pod network {wanted.network}", network.get("ignored_policies")
+    if wanted.needs.calico_mode:
+        return [f"{title}, in the mode {wanted.needs.calico_mode}"]
+    if wanted.network not in IGNORED_BY:
+        return [title]
     enforced = f"{title}, with kube-router for NetworkPolicy objects"
     if wanted.preset(POLICIES):
         return [enforced, *(f"  The policy {name} begins to apply" for name in ignored or ())]

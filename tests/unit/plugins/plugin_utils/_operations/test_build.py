@@ -1052,6 +1052,7 @@ def test_text_says_if_the_network_ignores_policies(network: str, ignores: bool) 
     cluster = SimulatedCluster(1, 0)
     shown = site.text(cluster.wanted(network=network), cluster.plan())
     assert (f"Pod network {network}, which ignores NetworkPolicy objects" in shown) is ignores
+    assert f"Pod network {network}" in shown
 
 
 def test_text_for_a_new_cluster_has_its_subnets() -> None:
