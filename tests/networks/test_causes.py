@@ -97,6 +97,24 @@ def test_pool_without_a_free_address_is_not_the_fault_of_the_node():
 
 
 @with_calico
+def test_disabled_pool_is_not_called_a_closed_port():
+    patch = """patch ippool default-ipv4-ippool --type merge --patch '{"spec": {"disabled": %s}}'"""
+
+    def has_routes(name):
+        return "via" in host(name).check_output("ip route show dev vxlan.calico; true")
+
+    kubectl(patch % "true")
+    try:
+        eventually(lambda: not any(map(has_routes, NODES)), "the tunnels have no routes")
+        report = health()
+    finally:
+        kubectl(patch % "false")
+    assert "each IPPool for pods is disabled (default-ipv4-ippool)" in printed(report, "Error")[0], report.output
+    assert "4789" not in report.output
+    eventually(lambda: all(map(has_routes, NODES)), "the tunnels have their routes")
+
+
+@with_calico
 def test_mode_of_a_running_cluster_does_not_change():
     refused = playbook("-e", "cluster_calico_mode=bgp")
     assert (refused.code, refused.changes) == (2, set())

@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ CONTROL_PLANES = ("cp1", "cp2", "cp3")
 ADDRESS = "10.210.0.10"
 MANIFEST = "/etc/kubernetes/manifests/kube-vip.yaml"
 NO_KUBE_VIP = RELEASE.image("kube-scheduler")
+ONLY_NET_RAW = "0000000000002000"
 HANDOVER = "tests/virtual_ip/handover.yml"
 REBOOT = "playbooks/reboot.yml"
 LONGEST_GAP_SECONDS = 3
@@ -122,6 +124,37 @@ def processes():
 def running_leases():
     read = "grep -zoP '^vip_leaseduration=\\K.*' /proc/$(pgrep -x kube-vip)/environ"
     return {host(name).run(read).stdout.strip("\0") for name in CONTROL_PLANES}
+
+
+def forbid_addresses(names):
+    """Their kube-vip stays Ready and takes the Lease, but cannot add the address."""
+
+    def capabilities(name):
+        return host(name).run("grep CapEff /proc/$(pgrep -x kube-vip)/status").stdout
+
+    for name in names:
+        host(name).check_output(f"sed 's/NET_ADMIN, //' {MANIFEST} >/etc/wrong && mv /etc/wrong {MANIFEST}")
+    eventually(lambda: all(ONLY_NET_RAW in capabilities(name) for name in names), "kube-vip runs without NET_ADMIN")
+
+
+def test_address_returns_from_standbys_that_cannot_add_it(run):
+    only = holder()
+    forbid_addresses(standbys())
+    refused = run(HANDOVER, "--limit", only)
+    assert "[NoStandby]" in str(refused.failures), refused.output
+    assert holder() == only
+    assert api().nodes()
+
+
+def test_health_names_a_leader_without_the_address_and_site_repairs_it(run):
+    forbid_addresses([holder()])
+    report = run("playbooks/health.yml")
+    error = re.search(r"(?m)^Error: .*", report.output)[0]
+    assert "although this one has the Lease of kube-vip" in error, report.output
+    assert re.search(r"Effect: .*\[EndpointUnreachable]", report.output), report.output
+    succeed(run("site.yml"))
+    assert holder()
+    wait_until_ready()
 
 
 def test_lease_of_release_1_1_stays_until_an_upgrade(run):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
+import socket
 import subprocess
 import time
 from pathlib import Path
@@ -28,6 +29,7 @@ _OFFER_SECONDS = 3.0
 # The holder reads the Lease each second. If it ends before it has seen its successor, it empties the Lease.
 _NOTICE_SECONDS = 1.5
 _SEARCH_SECONDS = 30.0
+_ANSWER_SECONDS = 5.0
 _START_SECONDS = 15.0
 _END_SECONDS = 15.0
 
@@ -55,16 +57,33 @@ def hand_over() -> Problem | None:
     try:
         api = kube_api.local_admin()
         standbys = api_servers.other_api_servers(api)
-        if not standbys:
-            return None
-        if not wait.result(lambda: _transfer_lease(api, standbys), _SEARCH_SECONDS, pause=1.0):
-            return _no_standby(address, f"no working kube-vip with a ready API server on {some(sorted(standbys))}")
+        return _move(api, address, standbys) if standbys else None
     except RequestFailed as error:
         return _no_standby(address, f"a failed request ({error})")
-    _restart()
-    if held_address():
-        return _no_standby(address, "the address on this host again")
-    return None
+
+
+def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Problem | None:
+    candidates = dict(standbys)
+    while candidates and wait.result(lambda: _transfer_lease(api, candidates), _SEARCH_SECONDS, pause=1.0):
+        _restart()
+        if held_address():
+            return _no_standby(address, "the address on this host again")
+        if wait.until(lambda: _accepts_connections(address), _ANSWER_SECONDS):
+            return None
+        # A kube-vip that cannot add the address only logs that, and renews the Lease for ever.
+        successor = lease_transfer.holder(api.get(LEASE))
+        lease_transfer.transfer(api, LEASE, successor, api_servers.own_name(), _OFFER_SECONDS)
+        if not wait.until(held_address, _START_SECONDS) or not candidates.pop(successor, None):
+            return _no_standby(address, f"no answer at the address since {successor} has taken the Lease")
+    return _no_standby(address, f"no working kube-vip with a ready API server on {some(sorted(standbys))}")
+
+
+def _accepts_connections(address: str) -> bool:
+    try:
+        socket.create_connection((address, api_servers.PORT), timeout=1.0).close()
+    except OSError:
+        return False
+    return True
 
 
 def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:

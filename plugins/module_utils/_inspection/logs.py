@@ -14,11 +14,11 @@ from .._host import pod_logs
 
 _LONGEST_LINE = 300
 _READ_BYTES = 64 * 1024
-# Fatal errors, then other errors, in the forms of klog, cobra, zap, CoreDNS, Calico, Cilium and Go's runtime.
+# Fatal errors, then other errors, in the forms of klog, cobra, zap, CoreDNS, Calico, Cilium, kube-vip and Go.
 _ERROR_PATTERNS = (
     re.compile(r'^(F\d{4} |Error: |panic: |fatal error: |\[FATAL])|"level":"(fatal|panic)"|"command failed"'),
     re.compile(r"\[(FATAL|PANIC)]\[|\blevel=(fatal|panic)\b"),
-    re.compile(r'^(E\d{4} |\[ERROR])|"level":"error"|\[ERROR]\[|\blevel=error\b'),
+    re.compile(r'^(E\d{4} |\[ERROR]|[\d/]+ [\d:]+ ERROR )|"level":"error"|\[ERROR]\[|\blevel=error\b'),
 )
 _NOISE = re.compile(r'^[EFIW]\d{4} [\d:.]+ +\d+ \S+] |"(ts|caller|stacktrace)":"[^"]*",?')
 

@@ -31,7 +31,7 @@ def transfer(api: KubeApi, path: str, leader: str, candidate: str, seconds: floa
 
     def offer() -> Document:
         lease = api.get(path)
-        if _holder(lease) != leader:  # an interrupted run has already offered it
+        if holder(lease) != leader:  # an interrupted run has already offered it
             return lease
         return api.replace(path, _held_by(lease, candidate))
 
@@ -43,15 +43,15 @@ def transfer(api: KubeApi, path: str, leader: str, candidate: str, seconds: floa
         except RequestFailed as error:
             if error.status != _CONFLICT:  # a conflict is a renewal at the last moment
                 raise
-    return _holder(api.get(path)) not in ("", leader)
+    return holder(api.get(path)) not in ("", leader)
 
 
-def _holder(lease: Document) -> str:
+def holder(lease: Document) -> str:
     return str(lease["spec"].get("holderIdentity") or "")
 
 
-def _held_by(lease: Document, holder: str) -> Document:
-    return {**lease, "spec": {**lease["spec"], "holderIdentity": holder}}
+def _held_by(lease: Document, name: str) -> Document:
+    return {**lease, "spec": {**lease["spec"], "holderIdentity": name}}
 
 
 def _is_renewed(api: KubeApi, path: str, lease: Document, seconds: float) -> bool:

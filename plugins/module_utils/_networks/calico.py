@@ -23,13 +23,19 @@ _POOLS = "/apis/crd.projectcalico.org/v1/ippools"
 
 
 def installation(api: KubeApi) -> Document:
-    """Return the ``release`` of a Calico from manifests, whether its upgrade is ``paused``, and its ``pool_modes``."""
+    """Return the ``release`` of a Calico from manifests, whether its upgrade is ``paused``, and its ``pool_modes``.
+
+    If no pool gives addresses to pods, ``disabled_pools`` has the names of the disabled ones.
+    """
     agents = api.find(_AGENTS)
     try:
-        pools = [pool["spec"] for pool in api.get(_POOLS)["items"]]
+        pools = {pool["metadata"]["name"]: pool["spec"] for pool in api.get(_POOLS)["items"]}
     except RequestFailed:  # an API server serves custom resources only a moment after its start
-        pools = []
-    state: Document = {"pool_modes": sorted({_mode(pool) for pool in pools if _is_for_pods(pool)})}
+        pools = {}
+    state: Document = {"pool_modes": sorted({_mode(pool) for pool in pools.values() if _is_for_pods(pool)})}
+    disabled = sorted(name for name, pool in pools.items() if pool.get("disabled"))
+    if disabled and not state["pool_modes"]:
+        state["disabled_pools"] = disabled
     if agents:
         state["release"] = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
         state["paused"] = PAUSED in agents["metadata"].get("annotations", {})

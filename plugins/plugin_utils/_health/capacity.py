@@ -139,6 +139,11 @@ def _virtual_ip_holders(state: State) -> Iterator[Finding]:
         action = f"If a second report shows the same, run `{command}` on this host."
         for host, found in stale.items():
             yield Finding(FAIL, Problem(host, subject, found, "only one holder", action, "VirtualIPHolders"))
+    elif not holders and wanted.virtual_ip.in_pods and (leader := _kube_vip_leader(state)) in reachable:
+        found = "no host with the address, although this one has the Lease of kube-vip"
+        action = "Its log has the reason: `crictl logs $(crictl ps --quiet --name kube-vip)` on this host."
+        action += " site.yml writes its manifest again."
+        yield Finding(FAIL, Problem(leader, subject, found, "exactly one holder", action, "VirtualIPHolders"))
     elif len(holders) != 1:
         found = f"the address on {some(holders) or 'no host that answers'}"
         action = "See the log of keepalived or kube-vip, and check that these hosts reach each other."
@@ -146,13 +151,15 @@ def _virtual_ip_holders(state: State) -> Iterator[Finding]:
         yield Finding(status, Problem(CLUSTER, subject, found, "exactly one holder", action, "VirtualIPHolders"))
 
 
+def _kube_vip_leader(state: State) -> str:
+    views = [observation.cluster_health for observation in state.control_planes.values() if observation.cluster_health]
+    return state.host_of(views[0].kube_vip_leader) if views else ""
+
+
 def _stale_holders(state: State, holders: Sequence[str]) -> dict[str, str]:
     """Return the hosts that have kept the address after another host has taken it, each with the evidence."""
     if state.wanted.virtual_ip and state.wanted.virtual_ip.in_pods:
-        views = [
-            observation.cluster_health for observation in state.control_planes.values() if observation.cluster_health
-        ]
-        leader = state.host_of(views[0].kube_vip_leader) if views else ""
+        leader = _kube_vip_leader(state)
         stale, evidence = [host for host in holders if host != leader], f"{leader} has the Lease of kube-vip"
     else:
         programs = {host: state.hosts[host].programs.get("keepalived") for host in holders if host in state.hosts}

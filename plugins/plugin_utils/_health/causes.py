@@ -16,6 +16,7 @@ from .finding import FAIL, PASS, Finding, NotObserved, State
 
 _STUCK_PODS = ("PodsNotStarting", "PodsNotEnding")
 _LOST_TRAFFIC = ("PodNetwork", "ClusterDNS")
+_LOST_ENDPOINT = ("EndpointUnreachable", "StaleEndpoint")
 # The main effect comes first.
 _EFFECTS = {
     pod_networks.FILE: _STUCK_PODS,
@@ -43,7 +44,20 @@ def find(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
             if cause := causes.get((host, finding.problem.code)):
                 cause_by_effect[finding] = cause
                 break
-    return cause_by_effect
+    return cause_by_effect | _effects_of_lost_virtual_ip(state, findings)
+
+
+def _effects_of_lost_virtual_ip(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
+    """Without a holder, no host reaches the endpoint. With another address in the finding, it has another cause."""
+    failed = [finding for finding in findings if finding.status == FAIL]
+    cause = next((finding for finding in failed if finding.problem.code == "VirtualIPHolders"), None)
+    if not cause or any(observation.virtual_ip.get("has_address") for observation in state.looks.values()):
+        return {}
+    return {
+        finding: cause
+        for finding in failed
+        if finding.problem.code in _LOST_ENDPOINT and finding.problem.subject.endswith(state.wanted.endpoint)
+    }
 
 
 def with_inherited(waivers: Mapping[str, str]) -> dict[str, str]:

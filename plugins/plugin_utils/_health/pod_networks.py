@@ -116,6 +116,12 @@ def tunnels(state: State) -> Iterator[Finding]:
         ports = some(_blocked_tunnels(state, host) or state.hosts[host].pod_network.tunnels)
         if not ports:
             continue
+        subject = f"tunnel of {network_by_host[host].title}"
+        if disabled := state.api.network.get("disabled_pools"):
+            found = f"no address for it, because each IPPool for pods is disabled ({some(disabled)})"
+            action = "Set spec.disabled of the pool for pods to false, or add another IPPool."
+            yield Finding(FAIL, Problem(host, subject, found, "an enabled IPPool", action, TUNNEL))
+            continue
         if blocking:
             found, action = f"{ports} blocked by the host's firewall", "Accept it from all nodes."
         else:
@@ -124,7 +130,6 @@ def tunnels(state: State) -> Iterator[Finding]:
                 f"Let the firewalls and security groups of all nodes accept {ports}. If they do, look for a policy "
                 "that keeps other nodes from the pods of cluster DNS."
             )
-        subject = f"tunnel of {network_by_host[host].title}"
         yield Finding(FAIL, Problem(host, subject, found, f"{ports} open between all nodes", action, TUNNEL))
 
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import datetime
+from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
@@ -93,9 +94,9 @@ def make(
 
 def _records(state: State, findings: Sequence[Finding], waivers: Mapping[str, str]) -> list[dict[str, str]]:
     cause_by_effect = causes.find(state, [finding for finding in findings if finding.problem.code not in waivers])
-    root_causes = set(cause_by_effect.values())
+    effect_counts = Counter(cause_by_effect.values())
     records = []
-    for finding in sorted(findings, key=lambda finding: (finding not in root_causes, finding.order)):
+    for finding in sorted(findings, key=lambda finding: (-effect_counts[finding], finding.order)):
         code = finding.problem.code
         record = {**as_record(finding, waivers.get(code, "")), "documentation": documentation(code)}
         if cause := cause_by_effect.get(finding):
