@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects im
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ..._input.charts.release import Release
 from ..._input.wanted import Wanted
@@ -136,7 +137,7 @@ def network_lines(wanted: Wanted, network: Mapping[str, Any]) -> list[str]:
     if wanted.needs.calico_mode:
         return [f"{title}, in the mode {wanted.needs.calico_mode}"]
     if wanted.network not in IGNORED_BY:
-        return [title]
+        return [title] if wanted.network in descriptions.BY_NAME else []
     enforced = f"{title}, with kube-router for NetworkPolicy objects"
     if wanted.preset(POLICIES):
         return [enforced, *(f"  The policy {name} begins to apply" for name in ignored or ())]

@@ -493,7 +493,8 @@ class FakeApi:
     def get(self, path: str) -> dict[str, Any]:
         if path.endswith("/ippools"):
             of_pods = {"cidr": "10.244.0.0/16", "ipipMode": "Never", "vxlanMode": "CrossSubnet"}
-            return {"items": [{"spec": of_pods}, {"spec": {"cidr": "192.0.2.0/24", "allowedUses": ["LoadBalancer"]}}]}
+            pools = {"pods": of_pods, "services": {"cidr": "192.0.2.0/24", "allowedUses": ["LoadBalancer"]}}
+            return {"items": [{"metadata": {"name": name}, "spec": spec} for name, spec in pools.items()]}
         assert path == "/apis/networking.k8s.io/v1/networkpolicies"
         return {"items": [{"metadata": {"namespace": "shop", "name": "deny-all"}}]}
 
