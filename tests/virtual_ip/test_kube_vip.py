@@ -154,6 +154,7 @@ def test_health_names_a_leader_without_the_address_and_site_repairs_it(run):
     assert re.search(r"Effect: .*\[EndpointUnreachable]", report.output), report.output
     succeed(run("site.yml"))
     assert holder()
+    eventually(lambda: "" not in running_leases(), "kube-vip runs on each host")
     wait_until_ready()
 
 

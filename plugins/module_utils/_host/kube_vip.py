@@ -30,6 +30,8 @@ _OFFER_SECONDS = 3.0
 _NOTICE_SECONDS = 1.5
 _SEARCH_SECONDS = 30.0
 _ANSWER_SECONDS = 5.0
+# A leader announces the address for up to 7 s after it has lost the Lease. The holder corrects that every 3 s.
+_FALSE_ANNOUNCEMENT_SECONDS = 10.0
 _START_SECONDS = 15.0
 _END_SECONDS = 15.0
 
@@ -75,6 +77,7 @@ def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Prob
         lease_transfer.transfer(api, LEASE, successor, api_servers.own_name(), _OFFER_SECONDS)
         if not wait.until(held_address, _START_SECONDS) or not candidates.pop(successor, None):
             return _no_standby(address, f"no answer at the address since {successor} has taken the Lease")
+        time.sleep(_FALSE_ANNOUNCEMENT_SECONDS)
     return _no_standby(address, f"no working kube-vip with a ready API server on {some(sorted(standbys))}")
 
 
