@@ -63,7 +63,8 @@ def _service(name: str) -> Iterator[Problem]:
     systemctl_output = commands.output("systemctl", "show", f"--property={properties}", name)
     unread = list(_changes_of_service(name, systemctl_output))
     yield from unread
-    if unread and name == "kubelet" and (obstacle := kubelet_start.obstacle(systemctl_output)):
+    is_damaged = any(problem.code == "DamagedFile" for problem in unread)
+    if unread and not is_damaged and name == "kubelet" and (obstacle := kubelet_start.obstacle(systemctl_output)):
         yield obstacle
 
 
