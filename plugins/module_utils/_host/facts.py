@@ -288,7 +288,7 @@ def kubelet() -> dict[str, Any]:
         "patch": read_text(f"{patches.FOLDER}/{patches.OF_NODE}"),
     }
     if found["restarts"]:
-        found["driver"] = cgroup_driver_of_pods()
+        found["driver"] = _cgroup_driver_of_pods()
     with contextlib.suppress(x509.MalformedCertificate, OSError):
         found["other_cas"] = [one.public_key_hash for one in x509.parse_all(read_text(constants.CLUSTER_CA) or "")[1:]]
     with contextlib.suppress(x509.MalformedCertificate, OSError):
@@ -296,12 +296,12 @@ def kubelet() -> dict[str, Any]:
     return {name: value for name, value in found.items() if value}
 
 
-def cgroup_driver_of_pods(root: str = "/sys/fs/cgroup") -> str:
+def _cgroup_driver_of_pods() -> str:
     """Return the driver with which the kubelet has created the control group of all pods; empty if it is unclear."""
     drivers = [
         driver
         for driver, name in (("systemd", "kubepods.slice"), ("cgroupfs", "kubepods"))
-        if os.path.isdir(f"{root}/{name}") or os.path.isdir(f"{root}/memory/{name}")
+        if os.path.isdir(f"/sys/fs/cgroup/{name}") or os.path.isdir(f"/sys/fs/cgroup/memory/{name}")
     ]
     return drivers[0] if len(drivers) == 1 else ""
 

@@ -207,7 +207,9 @@ def kubeconfigs(state: State) -> Iterator[Finding]:
 
 @check("CgroupDriver", "drivers of control groups", "the same in each kubelet and its containerd")
 def cgroup_drivers(state: State) -> Iterator[Finding]:
-    cluster_driver = settings.load(state.api.settings.get("kubelet", "")).get("cgroupDriver")
+    # This fault can be the reason why no API server answers.
+    shared = state.api.settings.get("kubelet", "") if state.control_planes else ""
+    cluster_driver = settings.load(shared).get("cgroupDriver")
     for host, health in state.hosts.items():
         kubelet_driver = settings.load(state.looks[host].kubelet.get("configuration", "")).get("cgroupDriver")
         if not kubelet_driver or not health.cgroup_drivers or kubelet_driver in health.cgroup_drivers:
