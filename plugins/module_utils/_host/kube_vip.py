@@ -66,7 +66,9 @@ def hand_over() -> Problem | None:
 
 def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Problem | None:
     candidates = dict(standbys)
-    while candidates and wait.result(lambda: _transfer_lease(api, candidates), _SEARCH_SECONDS, pause=1.0):
+    while candidates:
+        if not wait.result(lambda: _transfer_lease(api, candidates), _SEARCH_SECONDS, pause=1.0):
+            break
         _restart()
         if held_address():
             return _no_standby(address, "the address on this host again")
@@ -75,7 +77,7 @@ def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Prob
         # A kube-vip that cannot add the address only logs that, and renews the Lease for ever.
         successor = lease_transfer.holder(api.get(LEASE))
         lease_transfer.transfer(api, LEASE, successor, api_servers.own_name(), _OFFER_SECONDS)
-        if not wait.until(held_address, _START_SECONDS) or not candidates.pop(successor, None):
+        if not wait.until(lambda: bool(held_address()), _START_SECONDS) or not candidates.pop(successor, None):
             return _no_standby(address, f"no answer at the address since {successor} has taken the Lease")
         time.sleep(_FALSE_ANNOUNCEMENT_SECONDS)
     return _no_standby(address, f"no working kube-vip with a ready API server on {some(sorted(standbys))}")
