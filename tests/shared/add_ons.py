@@ -136,5 +136,7 @@ class Shop:
 
     def expect_healthy(self):
         found, text = self.health(health_probe_pods=True)
-        assert found["pass"] >= {"PolicyEnforcement", "LocalStorage", "GatewayController"}, text
+        assert found["pass"] >= {"LocalStorage", "GatewayController"}, text
+        has_kube_router = bool(self.cluster.variables.get("cluster_network_policy"))
+        assert ("PolicyEnforcement" in found["pass"]) == has_kube_router, text
         assert "fail" not in found, text
