@@ -24,7 +24,7 @@ pytestmark = [
 @pytest.fixture(scope="module")
 def machine(boot):
     boot(CONTROL_PLANE)
-    start = "systemd-run --unit=ipip-tunnel python3 -c %s %s"
+    start = "systemd-run --unit=ipip-tunnel --description=ipip-tunnel python3 -c %s %s"
     host(CONTROL_PLANE).check_output(start, TUNNEL.read_text(), LAB_ADDRESS)
     yield from as_worker(CONTROL_PLANE)
 
