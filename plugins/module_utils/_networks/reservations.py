@@ -52,9 +52,13 @@ def stale_pods(candidates: Iterable[Document]) -> list[str]:
 
 
 def has_restarted(before: Document, pod: Document) -> bool:
-    """Return whether the pod is Ready with new containers and a reserved address."""
-    has_new_containers = not _container_ids(before) & _container_ids(pod)
-    return has_new_containers and is_ready(pod) and not is_stale(pod, pod["status"].get("podIP", ""))
+    """Return whether the pod is Ready with new containers, and with a reserved address if Calico reserves them."""
+    if _container_ids(before) & _container_ids(pod) or not is_ready(pod):
+        return False
+    if not reserved(before):
+        return True
+    # Calico empties the annotation when the former sandbox ends, and fills it for the new one.
+    return pod["status"].get("podIP") in reserved(pod)
 
 
 def _container_ids(pod: Document) -> set[str]:

@@ -44,3 +44,13 @@ def test_former_status_does_not_end_the_wait_if_the_pod_gets_its_address_again()
     assert not reservations.has_restarted(before, pod("10.244.0.2/32", "10.244.0.2"))
     assert not reservations.has_restarted(before, pod("10.244.0.2/32", "10.244.0.2", container="new", ready="False"))
     assert reservations.has_restarted(before, pod("10.244.0.2/32", "10.244.0.2", container="new"))
+
+
+def test_pod_of_calico_has_not_restarted_until_its_address_is_reserved():
+    before = pod("10.244.0.1/32", "10.244.0.2")
+    assert not reservations.has_restarted(before, pod("", "10.244.0.2", container="new"))
+    assert not reservations.has_restarted(before, pod("10.244.0.3/32", "10.244.0.2", container="new"))
+
+
+def test_pod_of_host_local_needs_no_reservation():
+    assert reservations.has_restarted(pod("", "10.244.0.2"), pod("", "10.244.0.3", container="new"))
