@@ -177,7 +177,8 @@ def check_member(
             subject=f"{programs[name]['path']}",
             found=programs[name]["output"] or "no version",
             expected=f"v{version}",
-            action=_back_to_version(name, programs[name], version)
+            action=_without_answer(programs[name])
+            or _back_to_version(name, programs[name], version)
             or f"This run does not change the version of a node. Upgrade it, or leave it out: {advice.without(host)}.",
             code=_version_code(name),
         )
@@ -233,6 +234,13 @@ def check_kubelet_files(host: str, kubelet_unit: Mapping[str, Any]) -> list[Prob
     )
     found, expected = f"{unit} without kubeadm's flags", f"a unit that reads {FLAGS_FILE}"
     return [Problem(host, "kubelet.service", found, expected, action, "KubeletUnit")]
+
+
+def _without_answer(program: Mapping[str, Any]) -> str:
+    """The advice for a program that has printed nothing. Empty for other programs."""
+    if program["output"]:
+        return ""
+    return "It has crashed, or has not answered in time. Run it on the host, and check the load there with `uptime`."
 
 
 def _back_to_version(name: str, program: Mapping[str, Any], version: Version) -> str:

@@ -175,6 +175,15 @@ def test_kubelet_that_a_system_upgrade_replaced_gets_the_command_that_restores_i
     assert ["'kubelet=1.20.2-*'" in action for action in actions] == [restores]
 
 
+def test_program_that_does_not_answer_gets_no_advice_to_upgrade() -> None:
+    there = found()
+    there["kubeadm"] |= {"version": None, "output": ""}
+    (problem,) = installation.check_member("w1", Installation(PACKAGES), VERSION, there, UNIT)
+    assert problem.code == "KubeadmVersion"
+    assert "load" in problem.action
+    assert "Upgrade" not in problem.action
+
+
 def test_another_installation_method_is_refused_for_an_existing_node() -> None:
     there = found("1.20.2", "/usr/local/bin")
     problems = installation.check_member("w1", Installation(PACKAGES), VERSION, there, OWN_UNIT)
