@@ -76,9 +76,9 @@ class ActionModule(PlanAction):
         names = {host: made.names[host] for host in wanted.scope & made.names.keys()}
         made.refusals += drain_order.without_file(seen.get(made.api_host), names, files)
         looks = {host: look for host, look in seen.items() if look}
-        network = None
+        state, network = State(wanted, seen), None
         if made.api_host:
-            network = network_upgrade.add_to_plan(made, inventory, State(wanted, seen), is_requested=options["network"])
+            network = network_upgrade.add_to_plan(made, inventory, state, is_requested=options["network"])
         supplied = charts_and_images.of_upgrade(inventory, wanted, seen, made, network)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
@@ -96,7 +96,7 @@ class ActionModule(PlanAction):
             back = replace(back, advice=f"{network_upgrade.BEFORE_ROLLBACK}\n{back.advice}")
         lines = [upgrade.text(wanted, made), *supplied.lines * (not made.refusals)]
         if options["network"] and not made.refusals:
-            lines += network_upgrade.unchanged_lines(made, State(wanted, seen), network)
+            lines += network_upgrade.unchanged_lines(made, state, network)
         if made.affects_etcd(wanted) and not made.refusals:
             lines += rollback.lines(back)
         # In check mode, no snapshot is taken.

@@ -69,7 +69,7 @@ def configurations(state: State) -> Iterator[Finding]:
 def services(state: State) -> Iterator[Finding]:
     for host, health in state.hosts.items():
         for problem in (Problem(host, *fields) for fields in health.obstacles):
-            if host in state.wanted.load_balancers or problem.subject not in _BALANCERS:
+            if not _is_of_foreign_balancer(state, problem):
                 yield Finding(FAIL, problem)
 
 
@@ -80,13 +80,18 @@ def next_start(state: State) -> Iterator[Finding]:
         for problem in (Problem(host, *fields) for fields in health.next_start):
             if problem.code == FORMER_CREDENTIALS and CA_ROTATION in state.unfinished:
                 continue  # the rotation restarts the pod when it continues
-            if problem.subject in _BALANCERS and host not in state.wanted.load_balancers:
+            if _is_of_foreign_balancer(state, problem):
                 continue
             names = _unread_fields(state, host) if problem.subject == constants.KUBELET_CONFIGURATION else None
             if names is None:
                 yield Finding(FAIL if problem.code in ("MissingFiles", "DamagedFile") else WARN, problem)
             elif names:
                 yield Finding(WARN, replace(problem, found=f"other values of {some(names)}"))
+
+
+def _is_of_foreign_balancer(state: State, problem: Problem) -> bool:
+    """Return whether the problem is about a HAProxy or keepalived that the inventory does not ask for."""
+    return problem.subject in _BALANCERS and problem.host not in state.wanted.load_balancers
 
 
 def unsupported_kubelets(state: State) -> Iterator[Finding]:
