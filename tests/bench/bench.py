@@ -53,11 +53,17 @@ INSTALL_GOALS = {"stacked": 2.5, "external_etcd": 2.5}
 # updates the load balancers and verifies the result. This is half of its time.
 REPLACE_GOAL = 2.5
 UPGRADE_GOAL = 1.3
+ADD_WORKER_GOAL = 4
+NOOP_GOAL = 5
+# A run that prepares all hosts again takes four times as long.
+NEXT_RUN_GOAL = 1.5
 # The settings of a cluster that plain commands built.
 PLAIN_CLUSTER = {
     "cluster_control_plane_endpoint": "10.210.0.11:6443",
     "cluster_virtual_ip": "",
     "cluster_network": "none",
+    # The lab's patch shortens the grace period of API servers, which the plain commands wait for.
+    "cluster_patches": {},
 }
 ENCRYPTED = "cluster_encryption=secretbox"
 # An interpreter for modules. It records the seconds and the memory of the one that writes the Secrets again.
@@ -197,12 +203,22 @@ def recover() -> None:
 def stacked() -> list[Figure]:
     """The figures for stacked etcd. Each cluster is measured for all its figures before the next is built."""
     bare_build, bare_replace = build_bare("stacked"), replace_control_plane(lambda: plain_commands().replace(DEAD))
+    lab("up", NEW)
+    bare_worker = seconds(lambda: plain_commands().add_worker(NEW))
+    del plain_commands().NODES[NEW]  # later parts build a cluster without it
     return [
         ratio("install_over_bare", INSTALL_GOALS["stacked"], build("stacked"), bare_build),
         *without_changes("stacked"),
         ratio("replace_control_plane", REPLACE_GOAL, replace_control_plane(recover), bare_replace),
-        add_worker_200_over_0(),
+        *new_workers(bare_worker),
     ]
+
+
+def next_run_over_noop(key: str, inventory: Path) -> Figure:
+    """The first run of site.yml after an operation, divided by the median of the three runs after it."""
+    first = seconds(lambda: site(inventory=inventory))
+    later = statistics.median(seconds(lambda: idle(inventory=inventory)) for _round in range(3))
+    return ratio(key, NEXT_RUN_GOAL, first, later)
 
 
 def describe_plain_cluster(everything: dict[str, Any]) -> None:
@@ -228,20 +244,25 @@ def upgrade() -> list[Figure]:
     with tempfile.TemporaryDirectory() as folder:
         inventory = rewritten(Path(folder), describe_plain_cluster)
         site(inventory=inventory)
-        version = f"cluster_kubernetes_version={target}"
-        book = ("ansible-playbook", "playbooks/upgrade.yml", "-i", inventory, "-e", version)
-        ours = seconds(lambda: run(*book)) / len(commands.NODES)
-    say(f"  {ours:.1f} s per host")
-    return [ratio("upgrade_over_bare", UPGRADE_GOAL, ours, bare)]
+        rewritten(inventory, lambda everything: everything["vars"].update(cluster_kubernetes_version=target), inventory)
+        ours = seconds(lambda: run("ansible-playbook", "playbooks/upgrade.yml", "-i", inventory)) / len(commands.NODES)
+        say(f"  {ours:.1f} s per host")
+        next_run = next_run_over_noop("run_after_upgrade_over_noop", inventory)
+    return [ratio("upgrade_over_bare", UPGRADE_GOAL, ours, bare), next_run]
+
+
+def ping_all() -> None:
+    run("ansible", "all", "-m", "ping", "-i", INVENTORY)
 
 
 def without_changes(topology: str) -> list[Figure]:
     """A run without changes: remote executions for each host, and its time divided by that of a ping."""
     say("runs without changes ...")
     site()
-    counts, idle = executions(TOPOLOGIES[topology], site), seconds(site)
-    ping = min(seconds(lambda: run("ansible", "all", "-m", "ping", "-i", INVENTORY)) for _round in range(3))
-    say(f"  {idle:.1f} s, ping {ping:.1f} s, {max(counts.values())} executions")
+    counts = executions(TOPOLOGIES[topology], site)
+    rounds = [(seconds(idle), seconds(ping_all)) for _round in range(5)]
+    noop, ping = map(statistics.median, zip(*rounds, strict=True))
+    say(f"  {noop:.1f} s, ping {ping:.1f} s, {max(counts.values())} executions")
     by_kind: dict[str, int] = {}
     for name, count in counts.items():
         kind = name.rstrip("0123456789")
@@ -249,7 +270,7 @@ def without_changes(topology: str) -> list[Figure]:
     most = ", ".join(f"{kind} {count}" for kind, count in by_kind.items())
     return [
         Figure("noop_executions_per_host", 2, max(counts.values()), f"by its sshd's journal; {most}"),
-        Figure("noop_over_ping", 15, idle / ping, f"{idle:.1f} s over {ping:.1f} s"),
+        ratio("noop_over_ping", NOOP_GOAL, noop, ping),
         *reports(),
     ]
 
@@ -375,14 +396,25 @@ def add_worker(name: str, simulated: int) -> float:
         return seconds(lambda: site("--limit", name, inventory=inventory))
 
 
-def add_worker_200_over_0() -> Figure:
-    """The time to add a worker to a large inventory, divided by that for a small one. The better of two runs counts."""
+def new_workers(bare: float) -> list[Figure]:
+    """One more worker beside plain commands, the run after it, and one more worker in a large inventory.
+
+    For the two sizes of the inventory, the better of two runs counts.
+    """
     say("adding workers w3 to w6 ...")
-    lab("up", "w3", "w4", "w5", "w6")
-    alone = min(add_worker("w3", 0), add_worker("w5", 0))
+    lab("up", NEW)
+    first = add_worker(NEW, 0)
+    with tempfile.TemporaryDirectory() as folder:
+        next_run = next_run_over_noop("run_after_worker_over_noop", extended(Path(folder), workers=[NEW]))
+    lab("up", "w4", "w5", "w6")
+    alone = min(first, add_worker("w5", 0))
     crowded = min(add_worker("w4", 200), add_worker("w6", 200))
     say(f"  {alone:.1f} s alone, {crowded:.1f} s among 200")
-    return Figure("add_worker_200_over_0", 1.2, crowded / alone, f"{crowded:.1f} s over {alone:.1f} s")
+    return [
+        ratio("add_worker_over_bare", ADD_WORKER_GOAL, first, bare),
+        next_run,
+        ratio("add_worker_200_over_0", 1.2, crowded, alone),
+    ]
 
 
 def rotate(count: int) -> tuple[Figure, float]:
