@@ -9,6 +9,3 @@ minor_changes:
   - >-
     virtual_ip - a changed ``virtual_ip_image`` goes to one host at a time. If kube-vip does not run with it, the run
     restores the former image.
-bugfixes:
-  - >-
-    upgrade.yml - a control plane gives etcd's leadership away before its new kubelet restarts the containers.
