@@ -412,7 +412,6 @@ traces:
   elements: str
 """
 
-import contextlib
 import json
 import os
 import re
@@ -424,7 +423,6 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, repeated, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
@@ -443,7 +441,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     runtime_paths,
     virtual_ip_probe,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, host, patch_files, rewrites
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import patch_files
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
@@ -489,11 +487,12 @@ def main() -> None:
         version = versions.parse(options["version"])
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
     with ThreadPoolExecutor(3) as beside:
-        running = (
-            beside.submit(host.look, module.run_command, version, options["timeout_seconds"])
-            if options["health"]
-            else None
-        )
+        inspection = None
+        if options["health"]:
+            # Python compiles each imported file in every run, and site.yml does not need this third of them.
+            from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.health import Inspection
+
+            inspection = Inspection(beside, module.run_command, version, options["timeout_seconds"])
         probing = beside.submit(_probe_virtual_ip, options)
         found = facts.collect(
             endpoint=options["endpoint"],
@@ -515,15 +514,7 @@ def main() -> None:
             found |= {"coredns": coredns.observe(api), "manifests": manifest_record.observe(api)}
         if answers and (options["releases"] or options["health"]):
             found["releases"] = releases.look(api, options["releases"])
-        patches = json.loads(options["patches"] or "{}")
-        by_hand = beside.submit(rewrites.describe, api, patches) if answers and running else None
-        found["health"] = running and {
-            **_cluster(found["api"], options["timeout_seconds"], version),
-            "host": running.result(),
-        }
-        if by_hand:
-            with contextlib.suppress(RequestFailed):  # the look at the cluster reports it
-                found["health"]["host"]["by_hand"] = by_hand.result()
+        found["health"] = inspection and inspection.finish(found["api"], json.loads(options["patches"] or "{}"))
     if found["health"]:
         found["health"]["repeated"] = repeated.noted()
     try:
@@ -577,19 +568,6 @@ def main() -> None:
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
         **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
     )
-
-
-def _cluster(api: dict[str, Any] | None, timeout: int, target: versions.Version) -> dict[str, Any]:
-    """What this host's API server shows of the cluster's health, or why it does not."""
-    if not api or not api["answers"]:
-        return {"cluster": None, "error": ""}
-    is_older = any(
-        (versions.find(one) or target).minor < target.minor for one in api["versions"]["control_planes"].values()
-    )
-    try:
-        return {"cluster": cluster.look(kube_api.local_admin(timeout), before_upgrade=is_older), "error": ""}
-    except RequestFailed as error:
-        return {"cluster": None, "error": str(error)}
 
 
 def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:
