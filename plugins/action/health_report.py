@@ -108,7 +108,7 @@ def _probe_findings(state: State, options: Mapping[str, Any], task_vars: Mapping
 def _backup_findings(state: State, settings: Mapping[str, Any], snapshot_directory: str | None) -> list[Finding]:
     """Check the scheduled backups or, in an inventory without them, the snapshots on the controller."""
     settings_digest = settings.get("digest", "")
-    status_by_host = {host: observation.backup for host, observation in state.looks.items()}
+    status_by_host = {host: observation.backup for host, observation in state.answered.items()}
     timers = {host: status for host, status in status_by_host.items() if host in state.wanted.control_plane}
     findings = list(backups.findings(settings_digest, timers, time.time()))
     findings += restorable.of_hosts(status_by_host)

@@ -75,7 +75,7 @@ class ActionModule(action.PlanAction):
         writes_bundle = makes_bundle and not self._task.check_mode
         try:
             folder = store.Store(bundle_path if writes_bundle else store.cache(), online=True, announce=_announce)
-            request = bundle_options.ask(inventory, options, partial(_newest_release, inventory, folder))
+            request = bundle_options.to_request(inventory, options, partial(_newest_release, inventory, folder))
             needed = needs.collect(inventory, request, folder)
             if needed.problems:
                 raise Refusal(needed.problems)

@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.encrypted import chosen, look
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.encrypted import chosen, read_manifest
 
 
 class ActionModule(ActionBase):
@@ -38,7 +38,7 @@ class ActionModule(ActionBase):
         cluster_id = request.get("cluster_id") or options.get("cluster_id") or ""
         try:
             src = chosen(options["src"], cluster_id)
-            manifest, file_key = look(src, os.path.expanduser(options["private_key"]), cluster_id, passphrase)
+            manifest, file_key = read_manifest(src, os.path.expanduser(options["private_key"]), cluster_id, passphrase)
         except (age.AgeError, Refusal, OSError) as error:
             raise AnsibleActionFail(str(error)) from None
         if self._task.check_mode:

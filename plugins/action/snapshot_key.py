@@ -42,7 +42,9 @@ class ActionModule(ActionBase):
             raise AnsibleActionFail(NO_CRYPTOGRAPHY)
         path, receiver = options["path"], options["receiver"]
         try:
-            manifest, key = encrypted.look(path, options["private_key"], options["cluster_id"], options["passphrase"])
+            manifest, key = encrypted.read_manifest(
+                path, options["private_key"], options["cluster_id"], options["passphrase"]
+            )
             envelope = decryption.header_for(receiver, path, key) if receiver else ""
             old_header = format1.read_header(path)
         except (age.AgeError, Refusal) as error:

@@ -126,7 +126,7 @@ def main() -> None:
     step = module.params["step"]
     with reported(module):
         if step == "look":
-            module.exit_json(**steps.look(module.params["snapshot"], module.params["data_dir"]))
+            module.exit_json(**steps.observe(module.params["snapshot"], module.params["data_dir"]))
         with alone(module.check_mode) as lock:
             result = {"changed": True} if module.check_mode else getattr(steps.Steps(module, lock), step)()
     module.exit_json(**result, diff=difference("steps of the restore", "", step if result["changed"] else ""))

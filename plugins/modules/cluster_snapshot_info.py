@@ -135,7 +135,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import contents, format1
 
 
-def look(options: Mapping[str, Any]) -> dict[str, Any]:
+def observe(options: Mapping[str, Any]) -> dict[str, Any]:
     """Return the module's result.
 
     Raises:
@@ -182,7 +182,7 @@ def main() -> None:
     module.warn(old_names.warning("module cluster_snapshot_info", "kubeadm.ha.open_snapshot in check mode"))
     with reported(module):
         try:
-            result = look(module.params)
+            result = observe(module.params)
         except OSError as error:
             module.fail_json(msg=unreadable(error))
     module.exit_json(changed=False, **result)

@@ -133,13 +133,13 @@ PURPOSE = {"keys of": "Secrets"}
 _ROUNDS = 3  # a request that began before the change can still store a Secret with the old key
 
 
-def look() -> dict[str, Any]:
+def observe() -> dict[str, Any]:
     observation: dict[str, Any] = {"node": api_servers.own_name(), "secrets": None, "others": None}
     with contextlib.suppress(RequestFailed, OSError, KeyError):  # a new host has no etcd and no API server
         observation["secrets"] = encryption.counts()
     with contextlib.suppress(RequestFailed, OSError, ValueError):
         observation["others"] = sorted(api_servers.other_api_servers(api_servers.answering_api()))
-    return {**observation, "state": asdict(encryption.look()), "self_hosted": self_hosted.found()}
+    return {**observation, "state": asdict(encryption.observe()), "self_hosted": self_hosted.found()}
 
 
 def labels_after(options: dict[str, Any], labels: list[str]) -> list[str]:
@@ -205,7 +205,7 @@ def change(module: AnsibleModule) -> dict[str, Any]:
 def run_stage(module: AnsibleModule) -> dict[str, Any]:
     options, stage = module.params, module.params["stage"]
     if stage == "look":
-        return look()
+        return observe()
     if stage == "request":
         return {"public_key": "" if module.check_mode else sealing.request(RECEIVER_KEY)}
     if stage == "export":

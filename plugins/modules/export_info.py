@@ -55,7 +55,7 @@ def main() -> None:
     if os.geteuid() != 0:
         module.fail_json(msg=f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
     with reported(module):
-        observation = reading.look(module.run_command, module.params["timeout_seconds"])
+        observation = reading.observe(module.run_command, module.params["timeout_seconds"])
     module.exit_json(found=json.dumps(observation))
 
 

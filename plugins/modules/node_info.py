@@ -505,7 +505,7 @@ def main() -> None:
             rolling=options["rolling"],
         )
         answers = bool(found["api"] and found["api"]["answers"])
-        found["security"] = security.look(
+        found["security"] = security.observe(
             module.run_command, options["security"], options["timeout_seconds"], api_answers=answers
         )
         found |= {"coredns": {}, "manifests": {}, "releases": {}}
@@ -513,7 +513,7 @@ def main() -> None:
             api = kube_api.local_admin(options["timeout_seconds"])
             found |= {"coredns": coredns.observe(api), "manifests": manifest_record.observe(api)}
         if answers and (options["releases"] or options["health"]):
-            found["releases"] = releases.look(api, options["releases"])
+            found["releases"] = releases.observe(api, options["releases"])
         found["health"] = inspection and inspection.finish(found["api"], json.loads(options["patches"] or "{}"))
     if found["health"]:
         found["health"]["repeated"] = repeated.noted()
@@ -563,8 +563,8 @@ def main() -> None:
         preparation=prepared,
         certificate_timer=renewal.observe(module.run_command),
         patch_files=patch_files.observe(),
-        backup=backup.look(module.run_command),
-        offline=offline.look(module, options["packages"]) if options["bundle"] else {},
+        backup=backup.observe(module.run_command),
+        offline=offline.observe(module, options["packages"]) if options["bundle"] else {},
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
         **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
     )

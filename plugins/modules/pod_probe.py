@@ -117,11 +117,11 @@ def start(options: dict[str, Any]) -> dict[str, Any]:
     api = kube_api.local_admin()
     group = temporary.Group(api)
     try:
-        pods = temporary.patiently(
+        pods = temporary.with_retries(
             lambda: probe_pods.start(api, group, {*options["nodes"]}, options["timeout_seconds"])
         )
         if options["traffic"]:
-            temporary.patiently(lambda: probe_pods.add_targets(api, pods))
+            temporary.with_retries(lambda: probe_pods.add_targets(api, pods))
     except RequestFailed as error:
         pods = {node: {"findings": [probe_pods.not_possible(node, error.reason)]} for node in options["nodes"]}
     return {"name": group.name, "pods": pods}

@@ -72,7 +72,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting import co
 STATES = {"daemon_sets": decisions.to_daemon_sets, "static_pods": decisions.to_static_pods}
 
 
-def apply(module: AnsibleModule, lock: int | None, observation: decisions.Look, plan: decisions.Plan) -> None:
+def apply(module: AnsibleModule, lock: int | None, observation: decisions.Observation, plan: decisions.Plan) -> None:
     change = control_plane.Change(observation.node, module.run_command, module.params["timeout_seconds"])
     control_plane.put_back(plan.put_back)
     if plan.write:
@@ -83,7 +83,7 @@ def apply(module: AnsibleModule, lock: int | None, observation: decisions.Look, 
         change.leave()
     else:
         change.enter(
-            plan if observation.ready else decisions.to_daemon_sets(control_plane.look(), observation.cluster_id)
+            plan if observation.ready else decisions.to_daemon_sets(control_plane.observe(), observation.cluster_id)
         )
 
 
@@ -100,7 +100,7 @@ def main() -> None:
         if (seconds := module.params["timeout_seconds"]) < 1:
             subject = "self_hosting_timeout_seconds"
             raise Refusal([Problem(CLUSTER, subject, f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")])
-        observation = control_plane.look()
+        observation = control_plane.observe()
         plan = STATES[module.params["state"]](observation, module.params["confirm"])
         if plan.write:
             lost_manifests.cluster_configuration(observation.node)  # check mode refuses, too

@@ -101,12 +101,12 @@ def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
     """Return the paths of what changes."""
     options = module.params
     if options["questions"] and not module.check_mode:
-        findings = new_programs.ask(api, own_node.identity() or "", options["questions"])
+        findings = new_programs.run(api, own_node.identity() or "", options["questions"])
         errors, warnings = verdict.sort_out(findings, options["ignored"])
         refuse(errors)
         for problem in warnings:
             module.warn(str(problem))
-    changes = rewrites.look(api, json.loads(options["patches"] or "{}"))
+    changes = rewrites.observe(api, json.loads(options["patches"] or "{}"))
     files = [file for change in changes.values() for file in patches.added(change.files)]
     stored = kept_changes.stored(api)
     current_patches = {

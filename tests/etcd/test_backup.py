@@ -151,9 +151,9 @@ def test_program_runs_without_ansible(tmp_path):
 
 
 def test_health_reports_a_backup_with_a_damaged_key(new_job, monkeypatch):
-    look = taking.look
+    observe = taking.observe
     damage = Problem("cp1", "ca.key", "another key", "that of ca.crt", "Restore it.", "KeyMismatch")
-    monkeypatch.setattr(taking, "look", lambda *arguments: replace(look(*arguments), warnings=[damage]))
+    monkeypatch.setattr(taking, "observe", lambda *arguments: replace(observe(*arguments), warnings=[damage]))
     timer = new_job()
     site(timer)
     timer.report(None)

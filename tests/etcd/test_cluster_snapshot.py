@@ -133,7 +133,7 @@ def take(host: ControlPlane, key: Path) -> dict[str, Any]:
 def opened(host: ControlPlane, path: str, key: Path, folder: Path | None = None, cluster_id: str = "") -> list[str]:
     """Decrypt a snapshot as the action plugin does."""
     public_key = sealing.request(decryption.KEY)
-    _manifest, file_key = action.look(path, str(key), cluster_id)
+    _manifest, file_key = action.read_manifest(path, str(key), cluster_id)
     header = age.encrypt_header(file_key, public_key).decode()
     return decryption.unpack(path, header, str(host.folder / "opened.db"), str(folder) if folder else None)
 

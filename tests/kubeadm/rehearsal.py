@@ -82,7 +82,7 @@ def create_secret(name: str) -> None:
 def rehearse() -> int:
     """Start a rehearsal in another process, because modules are processes too. It writes its result to a file."""
     public_key = sealing.request(decryption.KEY)
-    _manifest, file_key = open_snapshot.look(SNAPSHOT, KEY, "")
+    _manifest, file_key = open_snapshot.read_manifest(SNAPSHOT, KEY, "")
     header = age.encrypt_header(file_key, public_key).decode()
     process = os.fork()
     if process:

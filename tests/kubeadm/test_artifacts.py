@@ -37,7 +37,7 @@ def collect(program, tmp_path, monkeypatch):
     def listed(options=None, more=(), **variables):
         found = inventory(GROUPS, **given, **variables, cluster_charts=[chart, *more])
         made = needs.collect(
-            found, bundle_options.ask(found, {**OPTIONS, **(options or {})}, str), Store.of(found.cluster)
+            found, bundle_options.to_request(found, {**OPTIONS, **(options or {})}, str), Store.of(found.cluster)
         )
         assert made.problems == []
         return made
@@ -93,7 +93,7 @@ def test_list_follows_the_settings_for_each_architecture(collect):
 def test_upgrade_needs_each_minor_version_and_the_image_of_etcd():
     found = inventory(cluster_kubernetes_version="1.35.1", cluster_network="cilium")
     options = {**OPTIONS, "upgrade_from": "1.32.3", "versions": ["1.34.2"]}
-    asked = bundle_options.ask(found, options, lambda minor: f"v1.{minor}.9")
+    asked = bundle_options.to_request(found, options, lambda minor: f"v1.{minor}.9")
     assert [[*map(str, one)] for one in (asked.versions, asked.between)] == [["1.32.3", "1.35.1"], ["1.33.9", "1.34.2"]]
     assert asked.etcd_images == {"cp1": ["quay.io/coreos/etcd:v3.5.26"]}
     assert len({one.version for one in asked.releases}) == 2

@@ -115,7 +115,7 @@ def snapshot(path: Path, manifest: bytes) -> str:
 def test_each_key_of_a_file_opens_a_snapshot(tmp_path: Path, text: str, encoding: str) -> None:
     (tmp_path / "key.txt").write_bytes(text.encode(encoding))
     src = snapshot(tmp_path / "snapshot", b'{"cluster_id": "a"}')
-    assert open_snapshot.look(src, str(tmp_path / "key.txt"), "a")[0] == {"cluster_id": "a"}
+    assert open_snapshot.read_manifest(src, str(tmp_path / "key.txt"), "a")[0] == {"cluster_id": "a"}
 
 
 def test_file_with_only_other_keys_names_them_all() -> None:
@@ -143,7 +143,7 @@ def test_role_sends_only_files_with_public_keys_to_a_host() -> None:
 def test_age_file_with_another_manifest_is_refused(tmp_path: Path, manifest: bytes) -> None:
     (tmp_path / "key.txt").write_text(KEY)
     with pytest.raises(age.AgeError, match=CODE):
-        open_snapshot.look(snapshot(tmp_path / "snapshot", manifest), str(tmp_path / "key.txt"), "")
+        open_snapshot.read_manifest(snapshot(tmp_path / "snapshot", manifest), str(tmp_path / "key.txt"), "")
 
 
 def test_damaged_tar_file_is_read_or_refused() -> None:
@@ -168,7 +168,7 @@ def test_damaged_header_of_format_1_is_refused(tmp_path: Path) -> None:
         path.write_bytes(content)
         if content != original:
             with pytest.raises(age.AgeError, match=CODE):
-                open_snapshot.look(str(path), str(SAMPLES / "format1-x25519.key"), "", "throwaway")
+                open_snapshot.read_manifest(str(path), str(SAMPLES / "format1-x25519.key"), "", "throwaway")
 
 
 def page(kind: int, elements: list[bytes], rest: bytes = b"") -> bytes:

@@ -51,7 +51,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def envelope(src: Path, key: Path, passphrase: str = PASSPHRASE) -> str:
-    _manifest, file_key = open_snapshot.look(str(src), str(key), CLUSTER, passphrase)
+    _manifest, file_key = open_snapshot.read_manifest(str(src), str(key), CLUSTER, passphrase)
     return decryption.header_for(sealing.request(decryption.KEY), str(src), file_key)
 
 
@@ -65,7 +65,7 @@ def opened(host: Path, sample: str) -> list[str]:
 
 def info(path: Path, **options: object) -> dict[str, object]:
     defaults = {"cluster_id": "", "kube_system_uid": "", "least_revision": 0, "keys": [], "prefix": "/registry"}
-    return cluster_snapshot_info.look({**defaults, "path": str(path), **options})
+    return cluster_snapshot_info.observe({**defaults, "path": str(path), **options})
 
 
 @each_sample
@@ -83,7 +83,7 @@ def test_snapshot_opens_whole(host: Path, sample: str) -> None:
 
 @each_sample
 def test_manifest_has_the_same_fields_in_each_format(sample: str) -> None:
-    manifest, _key = open_snapshot.look(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{sample}.key", "", PASSPHRASE)
+    manifest, _key = open_snapshot.read_manifest(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{sample}.key", "", PASSPHRASE)
     assert set(manifest) == {"cluster_id", "cluster_name", "kubernetes_version", "taken_at", "etcd"}
     assert (manifest["cluster_name"], manifest["kubernetes_version"]) == ("sample", "v1.20.2")
     assert manifest["etcd"]["revision"] == REVISIONS[sample]
@@ -98,19 +98,19 @@ def test_format_1_also_writes_the_configuration_of_kubeadm(host: Path, sample: s
 @pytest.mark.parametrize(("sample", "key"), [(one, other) for one in REVISIONS for other in REVISIONS if one != other])
 def test_another_key_is_refused(sample: str, key: str) -> None:
     with pytest.raises(age.AgeError, match=r"\[EncryptionKey]"):
-        open_snapshot.look(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{key}.key", "", PASSPHRASE)
+        open_snapshot.read_manifest(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{key}.key", "", PASSPHRASE)
 
 
 @pytest.mark.parametrize(("passphrase", "found"), [("", "no passphrase"), ("another", "a wrong passphrase")])
 def test_key_needs_its_passphrase(passphrase: str, found: str) -> None:
     with pytest.raises(age.AgeError, match=rf"{found}.*\[EncryptionKey]"):
-        open_snapshot.look(f"{SAMPLES}/format1-rsa.bin", f"{SAMPLES}/format1-rsa.key", "", passphrase)
+        open_snapshot.read_manifest(f"{SAMPLES}/format1-rsa.bin", f"{SAMPLES}/format1-rsa.key", "", passphrase)
 
 
 @each_old_sample
 def test_snapshot_of_another_cluster_is_refused(sample: str) -> None:
     with pytest.raises(Refusal, match=r"\[ForeignCluster]"):
-        open_snapshot.look(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{sample}.key", "0123456789ab", PASSPHRASE)
+        open_snapshot.read_manifest(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{sample}.key", "0123456789ab", PASSPHRASE)
 
 
 def flipped(data: bytes, place: int) -> bytes:
@@ -170,7 +170,7 @@ def test_keys_in_pem_work_for_new_snapshots(tmp_path: Path, bits: int) -> None:
     archive.write(writer, {"cluster_id": CLUSTER}, {}, 0, [])
     writer.finish()
     (tmp_path / "new").write_bytes(file.getvalue())
-    assert open_snapshot.look(f"{tmp_path}/new", f"{tmp_path}/key", "", "word")[0] == {"cluster_id": CLUSTER}
+    assert open_snapshot.read_manifest(f"{tmp_path}/new", f"{tmp_path}/key", "", "word")[0] == {"cluster_id": CLUSTER}
 
 
 def test_weak_and_unknown_public_keys_are_refused() -> None:

@@ -30,7 +30,7 @@ def status() -> dict[str, Any]:
     return timers.read_json(STATUS)
 
 
-def look(run: systemd.Runner) -> dict[str, Any]:
+def observe(run: systemd.Runner) -> dict[str, Any]:
     """Return for ``node_info`` what this host lacks for backups, and the state of its timer."""
     requirements = {"curl": find_program("curl"), "python3-cryptography": importlib.util.find_spec("cryptography")}
     observation: dict[str, Any] = {"lacks": [name for name, present in requirements.items() if not present]}

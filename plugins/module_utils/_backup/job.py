@@ -65,7 +65,9 @@ class Job:
                 raise self._stale("etcd's data from a restore that has not ended", "Finish it, or run site.yml.")
             if self.record.settings != self._settings["digest"]:
                 raise self._stale("other settings than those of the cluster", "Run site.yml.")
-            if if_due and not self.record.is_due(time.time(), self._periods()[0], taking.look(self._host).cluster_id):
+            if if_due and not self.record.is_due(
+                time.time(), self._periods()[0], taking.observe(self._host).cluster_id
+            ):
                 return False
             paths = self.store.paths()
             if later := self.record.overtaken_by(paths):

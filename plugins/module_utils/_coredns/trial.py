@@ -25,7 +25,7 @@ def expect_start(api: KubeApi, config_map: Document, spec: Document, own_node: s
     spec = _for_trial(spec, group.name)
 
     def pod() -> Document:
-        return temporary.patiently(lambda: next(group.pods(), {"metadata": {}, "status": {"phase": "Failed"}}))
+        return temporary.with_retries(lambda: next(group.pods(), {"metadata": {}, "status": {"phase": "Failed"}}))
 
     def is_decided(trial_pod: Document) -> bool:
         return is_ready(trial_pod) or not pods.is_active(trial_pod)

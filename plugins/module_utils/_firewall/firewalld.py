@@ -38,7 +38,7 @@ class Rule(NamedTuple):
     value: str = ""
 
 
-def look(run: Runner, request: Request, owned: Collection[str], *, closes: bool) -> Edit:
+def needed_edit(run: Runner, request: Request, owned: Collection[str], *, closes: bool) -> Edit:
     """Return the changes of firewalld. While it is stopped, it only loses rules, and only if the caller ``closes``.
 
     Args:

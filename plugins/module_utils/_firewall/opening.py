@@ -45,8 +45,8 @@ def changes(run: Runner, request: Request, *, closes: bool = False) -> list[Chan
         ChangeFailed: a firewall does not answer, or the record is damaged.
     """
     recorded, owned = _record()
-    firewalld_edit = firewalld.look(run, request, owned, closes=closes)
-    edits = {"firewalld": firewalld_edit, "ufw": ufw.look(run, request, closes=closes)}
+    firewalld_edit = firewalld.needed_edit(run, request, owned, closes=closes)
+    edits = {"firewalld": firewalld_edit, "ufw": ufw.needed_edit(run, request, closes=closes)}
     rule_changes = [
         Change(f"rules of {name}", "\n".join(edit.before), "\n".join(edit.after), functools.partial(_edit, run, edit))
         for name, edit in edits.items()

@@ -21,7 +21,7 @@ def is_enabled() -> bool:
     return bool(re.search(r"^ENABLED=yes", read_text("/etc/ufw/ufw.conf") or "", re.M) and find_program("ufw"))
 
 
-def look(run: Runner, request: Request, *, closes: bool) -> Edit:
+def needed_edit(run: Runner, request: Request, *, closes: bool) -> Edit:
     """Return the changes of ufw. While it is disabled, it only loses rules, and only if the caller ``closes``."""
     enabled = is_enabled()
     if not enabled and not (closes and find_program("ufw")):

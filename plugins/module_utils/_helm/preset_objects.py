@@ -42,7 +42,7 @@ _DEFINITIONS = {
 }
 
 
-def look(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
+def observe(api: KubeApi, key: str, manifest: str) -> dict[str, Any]:
     """Return the state of one release, whose ``manifest`` is empty if it is not installed.
 
     Returns:

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read Helm's releases in a cluster. Helm keeps each revision in a Secret, which also has the values.
 
-The result of ``look`` has none of these values.
+The result of ``observe`` has none of these values.
 """
 
 from __future__ import annotations
@@ -56,10 +56,10 @@ def digest(chart: str, values: Any) -> str:
     return hashlib.pbkdf2_hmac("sha256", text.encode(), chart.encode(), 20_000).hex()[:16]
 
 
-def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
+def observe(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
     """Return the last ``revisions`` by ``namespace/name``, or an ``error``. Those ``asked`` for have all fields.
 
-    Those with the name of an add-on are also in ``add_ons``; see ``preset_objects.look``.
+    Those with the name of an add-on are also in ``add_ons``; see ``preset_objects.observe``.
     """
     manifests = {key: "" for key in asked if key.partition("/")[2] in preset_objects.NAMES}
     revisions = {}
@@ -69,7 +69,7 @@ def look(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
             revisions[key] = asdict(revision(metadata, content))
             if key in manifests:
                 manifests[key] = content.get("manifest", "")
-        states = {key: preset_objects.look(api, key, manifest) for key, manifest in manifests.items()}
+        states = {key: preset_objects.observe(api, key, manifest) for key, manifest in manifests.items()}
     except RequestFailed as error:
         return {"revisions": {}, "error": str(error)}
     return {"revisions": revisions, "error": "", **({"add_ons": states} if states else {})}

@@ -22,7 +22,7 @@ FORMER = "/run/kubeadm-ha-former-server"
 """It has the kubelet's server until the kubelet works with another one. A boot starts the kubelet, and deletes it."""
 
 
-def look() -> dict[str, Any]:
+def observe() -> dict[str, Any]:
     """Return the ``servers`` by kubeconfig, the load balancer's ``ports`` and virtual ``addresses``, and the endpoints
     of the local ``proxy``.
 

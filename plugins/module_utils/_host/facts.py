@@ -100,7 +100,7 @@ def collect(
         - ``etcd_servers``: the etcd endpoints in the manifest of its API server.
         - ``external_etcd``: see ``probe.look``; None if the argument is missing.
         - ``missing_routes``: see ``pod_routes.missing``.
-        - ``endpoint_use``: see ``endpoint_use.look`` and ``kubespray_proxy.look``.
+        - ``endpoint_use``: see ``endpoint_use.observe`` and ``kubespray_proxy.observe``.
         - ``stray_manifests``: see ``static_pods.strays``.
         - ``self_hosted``: see ``self_hosted.found``.
     """
@@ -124,7 +124,7 @@ def collect(
         "endpoint_addresses": _endpoint_addresses(endpoint),
         "cri_socket": own_node.cri_socket(version),
         "endpoint": _endpoint(endpoint, timeout),
-        "endpoint_use": endpoint_use.look() | kubespray_proxy.look(timeout),
+        "endpoint_use": endpoint_use.observe() | kubespray_proxy.observe(timeout),
         "api": cluster_facts.api_state(version, timeout, budgets=rolling) if constants.ADMIN_CONF in found else None,
         "etcd": own_etcd,
         "etcd_files": etcd_files(etcd_data_dir, silent=own_etcd is not None and not own_etcd["answers"]),

@@ -27,7 +27,7 @@ _URL = re.compile(rf"https://{_LOOPBACK}:(\d+)")
 _PEER, _ESTABLISHED = re.compile(r"(?:(?:0{16}FFFF0000)?0100007F|0{24}01000000):(\w{4})"), "01"
 
 
-def look(timeout: float) -> dict[str, Any]:
+def observe(timeout: float) -> dict[str, Any]:
     """Return ``kubespray_proxy`` (see ``own``), and on a control plane that answers ``loopback_clients`` (see
     ``clients``).
 

@@ -71,7 +71,7 @@ class Cluster:
         dns_service: what is wrong with the Service of cluster DNS, or empty.
         kubelet_settings: by node, the configuration with which its kubelet runs, as JSON; empty if unknown.
         dns_policies: see ``policies_for_dns``.
-        stuck, full: see ``stuck_pods.look``.
+        stuck, full: see ``stuck_pods.observe``.
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
         waiting_claims, lost_volumes, closed_ports: see ``add_ons``.
@@ -106,11 +106,11 @@ class Cluster:
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Cluster:
-        """Build it from the result of ``look``. A missing key is an error."""
+        """Build it from the result of ``observe``. A missing key is an error."""
         return cls(**{**values, "pods": [components.Pod(**pod) for pod in values["pods"]]})
 
 
-def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
+def observe(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
     """Observe the cluster without changing anything, and return a ``Cluster`` as a dictionary.
 
     Raises:
@@ -130,7 +130,7 @@ def look(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
             api, {*ready_nodes}, {name for name in nodes if components.lacks_network(nodes[name])}
         )
         config_maps = sorted({name for pod in critical for name in pod.config_maps})
-        stuck, full = stuck_pods.look(api, {name: nodes[name] for name in ready_nodes})
+        stuck, full = stuck_pods.observe(api, {name: nodes[name] for name in ready_nodes})
         cluster = Cluster(
             dns_policies=policies_for_dns(api),
             waiting_claims=[*preset_probes.waiting_claims(api)],

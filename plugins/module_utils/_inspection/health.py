@@ -23,7 +23,7 @@ class Inspection:
         self._pool = pool
         self._version = version
         self._timeout = timeout
-        self._host = pool.submit(host.look, run, version, timeout)
+        self._host = pool.submit(host.observe, run, version, timeout)
 
     def finish(self, api_state: Mapping[str, Any] | None, patches: Mapping[str, Any]) -> dict[str, Any]:
         """Return the state of this host, and that of the cluster if the host's API server answers.
@@ -44,7 +44,7 @@ class Inspection:
         present = [versions.find(text) for text in api_state["versions"]["control_planes"].values()]
         is_older = any(version and version.minor < self._version.minor for version in present)
         try:
-            state = cluster.look(kube_api.local_admin(self._timeout), before_upgrade=is_older)
+            state = cluster.observe(kube_api.local_admin(self._timeout), before_upgrade=is_older)
         except RequestFailed as error:
             return {"cluster": None, "error": str(error)}
         return {"cluster": state, "error": ""}

@@ -90,14 +90,14 @@ class Host:
 
     @classmethod
     def from_dict(cls, values: dict[str, Any]) -> Host:
-        """Build it from the result of ``look``. A missing key is an error."""
+        """Build it from the result of ``observe``. A missing key is an error."""
         programs = {name: Program(**program) for name, program in values["programs"].items()}
         return cls(
             **{**values, "programs": programs, "pod_network": node_network.NodeNetwork(**values.get("pod_network", {}))}
         )
 
 
-def look(run: Callable[..., Any], version: versions.Version, timeout: float) -> dict[str, Any]:
+def observe(run: Callable[..., Any], version: versions.Version, timeout: float) -> dict[str, Any]:
     """Observe this host, and return a ``Host`` as a dictionary.
 
     Args:

@@ -53,7 +53,7 @@ class Change(NamedTuple):
     error: str = ""
 
 
-def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
+def observe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
     """Return the changes by static pod or add-on. It is empty in the middle of an upgrade, where versions differ."""
     cluster = own_node.cluster_configuration(api)
     deployed = components.describe(cluster, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
@@ -85,14 +85,14 @@ def look(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change]:
 
 
 def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
-    """Return ``look`` without secrets: ``differences``, ``error``, and the ``patch`` as text if it can be printed."""
+    """Return ``observe`` without secrets: ``differences``, ``error``, and the ``patch`` as text if it is printable."""
     return {
         name: {
             "differences": change.differences,
             "error": change.error,
             "patch": json.dumps(change.patch) if object_diff.is_printable(change.patch) else "",
         }
-        for name, change in look(api, wanted_patches).items()
+        for name, change in observe(api, wanted_patches).items()
         if change.differences or change.error
     }
 

@@ -153,7 +153,7 @@ def _blame_for_message(message: str) -> str:
     return APPLICATION if _POD_SPEC_ERRORS.search(message) and not _HOST_ERRORS.search(message) else NODE
 
 
-def look(api: KubeApi, nodes: Mapping[str, Document]) -> tuple[list[dict[str, Any]], dict[str, int]]:
+def observe(api: KubeApi, nodes: Mapping[str, Document]) -> tuple[list[dict[str, Any]], dict[str, int]]:
     """Read all pods of these Ready nodes.
 
     Returns:

@@ -14,7 +14,7 @@ from .._host import apt
 from . import images
 
 
-def look(module: AnsibleModule, packages: Collection[str]) -> dict[str, Any]:
+def observe(module: AnsibleModule, packages: Collection[str]) -> dict[str, Any]:
     """Return the ``images`` that it keeps, whether they are ``guarded``, and which of these ``packages`` it lacks."""
     return {
         "images": images.held(),

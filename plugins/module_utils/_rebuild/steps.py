@@ -35,7 +35,7 @@ KEY_NAME = re.compile(r"""\bname["']?: *["']?([^\s"',}]+)""")
 Result = dict[str, Any]
 
 
-def look(snapshot: str | None, data_dir: str | None) -> Result:
+def observe(snapshot: str | None, data_dir: str | None) -> Result:
     """Report what this host could restore, and the names of the keys in its API server's EncryptionConfiguration."""
     manifest = read_text(constants.POD_MANIFESTS[0]) or ""
     configuration = static_pods.flags_of(manifest).get(encryption.FLAG)

@@ -66,7 +66,7 @@ class Keyring:
         return keys.IDENTITY if self.configuration == "" else None
 
 
-def look() -> Keyring:
+def observe() -> Keyring:
     flags, keys_by_file, damaged = _flags(), {}, ""
     for path in (constants.ENCRYPTION_FILE, keys.RETIRED):
         try:

@@ -45,11 +45,11 @@ class Security:
 
     @classmethod
     def from_dict(cls, values: Mapping[str, Any]) -> Security:
-        """Build it from the result of ``look``."""
+        """Build it from the result of ``observe``."""
         return cls(**{**values, "keyring": Keyring(**values["keyring"])})
 
 
-def look(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, api_answers: bool) -> dict[str, Any]:
+def observe(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, api_answers: bool) -> dict[str, Any]:
     """Return a ``Security`` as a dictionary. ``options`` is the option ``security`` of ``node_info``."""
     parts, manifests = node.recorded(), {pod: text for pod, text in files.manifests().items() if text}
     faults = {change.subject: [change.before, change.after] for change in node.permissions(parts, run)}
@@ -66,7 +66,7 @@ def look(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, api
             refused = pod_security.refused(kube_api.local_admin(timeout), level)
     except RequestFailed as failure:
         refused = {"(all)": [f"unknown, because of an error ({failure})"]} if level else {}
-    keyring = encryption.look()
+    keyring = encryption.observe()
     return asdict(
         Security(
             parts=parts,

@@ -27,7 +27,7 @@ from .._kubernetes import components
 from .._pki import files as pki
 from .._pki import x509
 from . import daemon_sets, decisions
-from .decisions import COMPONENTS, Look, Plan
+from .decisions import COMPONENTS, Observation, Plan
 
 T = TypeVar("T")
 # Requests end within seconds. Watches would keep an API server running until the kubelet kills it.
@@ -36,14 +36,14 @@ _REQUEST_SECONDS = 5.0
 _BACK_OFF_SECONDS = 30.0
 
 
-def look() -> Look:
+def observe() -> Observation:
     """Return the state of this host.
 
     Raises:
         RequestFailed: its API server is ready, but does not answer.
     """
     ca = read_text(constants.CLUSTER_CA)
-    local = Look(
+    local = Observation(
         node=api_servers.own_name(),
         cluster_id=pki.cluster_id(x509.parse(ca).public_key_hash) if ca else "",
         minor=self_hosted.minor(),
@@ -203,7 +203,7 @@ class Change:
 
         def is_gone() -> bool:
             self._delete_pods(COMPONENTS)
-            observed = look()
+            observed = observe()
             mirrored = all(self._node in observed.mirrors.get(pod, {}) for pod in COMPONENTS)
             return mirrored and not decisions.to_static_pods(observed, "").leaves and all(map(_serves, COMPONENTS))
 

@@ -19,7 +19,7 @@ BY_HAND = "/etc/kubernetes/{}.yaml.by-hand"
 
 
 @dataclass(frozen=True)
-class Look:
+class Observation:
     """The state of a control plane. The attributes after ``ready`` come from its API server, and are empty without it.
 
     Attributes:
@@ -82,7 +82,7 @@ class Plan:
         ]
 
 
-def to_static_pods(observed: Look, confirm: str) -> Plan:
+def to_static_pods(observed: Observation, confirm: str) -> Plan:
     """Plan the way back. It is also the repair after a reboot, so it needs no confirmation and no API server.
 
     Raises:
@@ -106,7 +106,7 @@ def to_static_pods(observed: Look, confirm: str) -> Plan:
     )
 
 
-def to_daemon_sets(observed: Look, confirm: str) -> Plan:
+def to_daemon_sets(observed: Observation, confirm: str) -> Plan:
     """Plan the steps that are left until this control plane is self-hosted.
 
     Raises:
@@ -135,7 +135,7 @@ def to_daemon_sets(observed: Look, confirm: str) -> Plan:
     return Plan(create=[daemon_sets.build(pod, observed.mirrors[pod], addresses) for pod in missing], switch=static)
 
 
-def _with_two_manifests(observed: Look) -> Sequence[str]:
+def _with_two_manifests(observed: Observation) -> Sequence[str]:
     return tuple(pod for pod in observed.kept if pod in observed.manifests)
 
 
@@ -143,7 +143,7 @@ def no_api_server(node: str, action: str) -> Problem:
     return Problem(node, "API server", "none that is ready", "a ready one", action, "NoAPIServer")
 
 
-def _other_version(observed: Look) -> Problem | None:
+def _other_version(observed: Observation) -> Problem | None:
     if observed.minor == self_hosted.MINOR:
         return None
     found = f"1.{observed.minor}" if observed.minor else "an image without a version"
@@ -154,7 +154,7 @@ def _other_version(observed: Look) -> Problem | None:
     return Problem(CLUSTER, "Kubernetes", found, "1.20 for a self-hosted control plane", action, "SelfHostingVersion")
 
 
-def _unconfirmed(observed: Look, confirm: str) -> Problem | None:
+def _unconfirmed(observed: Observation, confirm: str) -> Problem | None:
     if confirm and confirm == observed.cluster_id:
         return None
     found, expected = repr(confirm) if confirm else "nothing", observed.cluster_id or "nothing, for a host without a CA"
@@ -167,7 +167,7 @@ def _foreign() -> Problem:
     return replace(self_hosted.problem(), found=found)
 
 
-def _outdated(observed: Look, pod: str) -> Problem | None:
+def _outdated(observed: Observation, pod: str) -> Problem | None:
     """Check that the mirror pod is current. The template comes from it, because hosts have no reader of YAML."""
     mirror = observed.mirrors.get(pod, {}).get(observed.node)
     if mirror is None:

@@ -72,7 +72,7 @@ def sealed_etcd_key(public_key: str) -> dict[str, str]:
     return {key_hash: base64.b64encode(sealed.getvalue()).decode()}
 
 
-def look(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPlane:
+def observe(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPlane:
     """Read the files of this control plane that a snapshot contains.
 
     Args:
@@ -133,7 +133,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         recipient = ", ".join(age.recipients(recipient))
     elif not age.IMPORT_ERROR:
         recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
-    control_plane = look(host, options.get("etcd_ca_keys"))
+    control_plane = observe(host, options.get("etcd_ca_keys"))
     context = etcd.client_context(*control_plane.server.client)
     source = stream.choose(control_plane.server.endpoints, context, timeout)
 

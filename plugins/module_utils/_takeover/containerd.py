@@ -18,7 +18,7 @@ from .secrecy import has_secret
 _PRIVATE_TABLES = ("configs", "auths", "headers", "header")
 
 
-def look(run: systemd.Runner) -> dict[str, Any]:
+def observe(run: systemd.Runner) -> dict[str, Any]:
     """Return containerd's settings and mirrors, or nothing on a host without containerd.
 
     Returns:

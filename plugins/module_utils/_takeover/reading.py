@@ -49,7 +49,7 @@ _PUBLIC_KINDS = re.compile(
 _SERVICES = ("etcd.service", "etcd-events.service", "k8s-certs-renew.timer", "haproxy.service", "keepalived.service")
 
 
-def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
+def observe(run: systemd.Runner, timeout: float) -> dict[str, Any]:
     """Return all about this host. Flags and configurations are as they are, so the result must not be logged."""
     installed, present = programs.collect(), own_node.kubeadm_files()
     releases = (versions.find(program["version"]) for program in installed["programs"].values())
@@ -71,7 +71,7 @@ def look(run: systemd.Runner, timeout: float) -> dict[str, Any]:
         "kubelet_flags": next((flags for _pid, flags in static_pods.processes("kubelet")), {}),
         "cri_socket": own_node.cri_socket(version),
         "patches": {os.path.basename(path): _read_if_public(path) for path in sorted(glob.glob(f"{patches.FOLDER}/*"))},
-        "containerd": containerd.look(run),
+        "containerd": containerd.observe(run),
         "containerd_release": runtime_releases.number(runtime_releases.selected()),
         "security": node.recorded(),
         "encryption": _encryption_provider(),

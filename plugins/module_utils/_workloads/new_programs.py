@@ -24,7 +24,7 @@ _REFUSAL = re.compile(
 )
 
 
-def ask(api: KubeApi, node: str, questions: Sequence[Mapping[str, Any]]) -> list[Record]:
+def run(api: KubeApi, node: str, questions: Sequence[Mapping[str, Any]]) -> list[Record]:
     """Run each ``command`` with its ``image`` on this node. ``place`` says where the user has set the flags."""
     group, specs = temporary.Group(api), [*map(_spec, questions)]
     try:

@@ -25,7 +25,7 @@ _END_SECONDS = 20
 T = TypeVar("T")
 
 
-def patiently(request: Callable[[], T]) -> T:
+def with_retries(request: Callable[[], T]) -> T:
     """Send the request, and repeat it while the API server is unavailable, as it is after the start of a new kubelet.
 
     The error of a webhook is not repeated, because the webhook would fail again.
@@ -75,7 +75,7 @@ class Group:
     def _create(self, path: str, name: str, **content: Document) -> Document:
         manifest = {"metadata": {**self._metadata, "name": name}, **content}
         try:
-            return patiently(lambda: self._api.request("POST", path, manifest, timeout=35))
+            return with_retries(lambda: self._api.request("POST", path, manifest, timeout=35))
         except RequestFailed as error:
             if error.status != 409:  # an attempt without an answer has created it
                 raise
@@ -88,7 +88,7 @@ class Group:
         """Delete everything, and return the nodes on which a pod did not end in time."""
         late_nodes = []
         with contextlib.suppress(RequestFailed):  # then Kubernetes does it
-            patiently(lambda: self._api.request("DELETE", self._pods, timeout=60))
+            with_retries(lambda: self._api.request("DELETE", self._pods, timeout=60))
             if not wait.until(lambda: not any(self.pods()), _END_SECONDS):
                 late_nodes = sorted({pod["spec"]["nodeName"] for pod in self.pods()})
                 self._api.delete(f"{self._pods}&gracePeriodSeconds=0")

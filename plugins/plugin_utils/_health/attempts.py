@@ -25,7 +25,7 @@ _ACTION = (
 
 def findings(state: State, pod_probes: Iterable[Mapping[str, Any]] = ()) -> Iterator[Finding]:
     """Yield at most one warning for each host, from its observation and from the results of ``pod_probe``."""
-    by_host = {host: [*observation.repeated] for host, observation in state.looks.items()}
+    by_host = {host: [*observation.repeated] for host, observation in state.answered.items()}
     for result in pod_probes:
         if repeated := result.get("repeated"):
             by_host.setdefault(state.host_of(repeated["node"] or CLUSTER), []).extend(repeated["probes"])

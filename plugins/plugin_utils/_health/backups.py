@@ -22,7 +22,7 @@ def findings(digest: str, hosts: Mapping[str, Mapping[str, Any]], now: float) ->
 
     Args:
         digest: the digest of the inventory's backup settings. It is empty without any.
-        hosts: the result of ``installed.look`` for each control plane that answers.
+        hosts: the result of ``installed.observe`` for each control plane that answers.
         now: seconds since the epoch.
     """
     for host, installation in hosts.items():

@@ -29,7 +29,7 @@ def etcd(state: State) -> Iterator[Finding]:
         yield from _foreign_etcd(state)
         return
     members = maintenance.despite_alarm(state.members)
-    yield from each(FAIL, conflicts.split_etcd(state.looks, state.wanted.control_plane))
+    yield from each(FAIL, conflicts.split_etcd(state.answered, state.wanted.control_plane))
     learners = {member.name for member in members if member.healthy and member.learner}
     for problem in verdicts.of_members(members, (member.name for member in members), state.repair_of):
         on_host = replace(problem, host=state.host_of(problem.host))
@@ -51,7 +51,9 @@ def etcd(state: State) -> Iterator[Finding]:
 
 def _foreign_etcd(state: State) -> Iterator[Finding]:
     """Check an etcd outside of the inventory, by the answers that the control planes have got from it."""
-    views = {host: observation.external_etcd for host, observation in state.looks.items() if observation.external_etcd}
+    views = {
+        host: observation.external_etcd for host, observation in state.answered.items() if observation.external_etcd
+    }
     if not views:
         raise NotObserved("no control plane that could ask")
     errors, warnings = external.judge(views, state.wanted.version)
@@ -76,12 +78,13 @@ def etcd_space(state: State) -> Iterator[Finding]:
     if not any(member.healthy for member in members):
         raise NotObserved("no healthy member")
     yield from each(
-        FAIL, {alarm for observation in state.looks.values() for alarm in conflicts.etcd_alarms(observation.members)}
+        FAIL,
+        {alarm for observation in state.answered.values() for alarm in conflicts.etcd_alarms(observation.members)},
     )
     for member in members:
         host = state.host_of(member.name)
-        if member.healthy and host in state.looks:
-            quota_flag = state.looks[host].etcd.flags.get("quota-backend-bytes", "")
+        if member.healthy and host in state.answered:
+            quota_flag = state.answered[host].etcd.flags.get("quota-backend-bytes", "")
             quota = (int(quota_flag) if quota_flag.isdigit() else 0) or _DEFAULT_QUOTA
             found = f"{member.file_bytes >> 20} of {quota >> 20} MiB"
             action = "Run etcd_maintenance.yml, which frees unused space."
@@ -96,7 +99,7 @@ def etcd_space(state: State) -> Iterator[Finding]:
 def load_balancers(state: State) -> Iterator[Finding]:
     api_servers = {
         observation.address
-        for host, observation in state.looks.items()
+        for host, observation in state.answered.items()
         if host in state.wanted.control_plane and observation.has_run
     }
     yield from _haproxy_servers(state, api_servers)
@@ -107,9 +110,9 @@ def load_balancers(state: State) -> Iterator[Finding]:
 
 def _haproxy_servers(state: State, api_servers: set[str]) -> Iterator[Finding]:
     # An unknown server may be a control plane that has not answered.
-    all_have_answered = state.wanted.control_plane <= state.looks.keys()
-    for host in sorted(state.wanted.load_balancers & state.looks.keys()):
-        configured = set(state.looks[host].back_ends)
+    all_have_answered = state.wanted.control_plane <= state.answered.keys()
+    for host in sorted(state.wanted.load_balancers & state.answered.keys()):
+        configured = set(state.answered[host].back_ends)
         if api_servers - configured or (all_have_answered and configured - api_servers):
             found, expected, action = some(sorted(configured)) or "none", some(sorted(api_servers)), "Run site.yml."
             status = WARN if api_servers & configured else FAIL
@@ -117,9 +120,9 @@ def _haproxy_servers(state: State, api_servers: set[str]) -> Iterator[Finding]:
 
 
 def _local_proxy_servers(state: State, api_servers: set[str]) -> Iterator[Finding]:
-    for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
-        configured = set(state.looks[host].proxy_servers)
-        if api_servers - configured and state.looks[host].has_run:
+    for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.answered.keys()):
+        configured = set(state.answered[host].proxy_servers)
+        if api_servers - configured and state.answered[host].has_run:
             found, expected = some(sorted(configured)) or "none", some(sorted(api_servers))
             action = "Run site.yml. See the journal of local-proxy-servers.service on this host."
             status = WARN if api_servers & configured else FAIL
@@ -132,8 +135,8 @@ def _virtual_ip_holders(state: State) -> Iterator[Finding]:
     if not wanted.virtual_ip:
         return
     subject = f"virtual IP {wanted.virtual_ip.address}"
-    reachable = wanted.virtual_ip_hosts & state.looks.keys()
-    holders = sorted(host for host in reachable if state.looks[host].virtual_ip["has_address"])
+    reachable = wanted.virtual_ip_hosts & state.answered.keys()
+    holders = sorted(host for host in reachable if state.answered[host].virtual_ip["has_address"])
     if stale := _stale_holders(state, holders):
         command = f"ip address flush to {wanted.virtual_ip.address}"
         action = f"If a second report shows the same, run `{command}` on this host."
@@ -173,7 +176,7 @@ def _stale_holders(state: State, holders: Sequence[str]) -> dict[str, str]:
 @check("CertificateExpires", "certificates in files and on ports", "none that expires within 30 days")
 def certificates(state: State) -> Iterator[Finding]:
     now = datetime.datetime.now(datetime.timezone.utc)
-    files = {host: [*map(Expiry.from_dict, observation.certificates)] for host, observation in state.looks.items()}
+    files = {host: [*map(Expiry.from_dict, observation.certificates)] for host, observation in state.answered.items()}
     expired, expiring = renewal.check(files, now)
     yield from each(FAIL, expired)
     yield from each(WARN, expiring)
@@ -195,7 +198,7 @@ def certificate_requests(state: State) -> Iterator[Finding]:
 
 @check("DiskSpace", "disks, clocks and reboots", "enough space, the same time, and no reboot due")
 def disks_clocks_and_reboots(state: State) -> Iterator[Finding]:
-    machine_by_host = {host: observation.machine for host, observation in state.looks.items() if observation.machine}
+    machine_by_host = {host: observation.machine for host, observation in state.answered.items() if observation.machine}
     for host, machine in machine_by_host.items():
         yield from machine_checks.check_disks(host, machine)
     yield from machine_checks.check_clocks(machine_by_host, state.seconds)

@@ -51,7 +51,7 @@ def _effects_of_lost_virtual_ip(state: State, findings: Collection[Finding]) -> 
     """Without a holder, no host reaches the endpoint. With another address in the finding, it has another cause."""
     failed = [finding for finding in findings if finding.status == FAIL]
     cause = next((finding for finding in failed if finding.problem.code == "VirtualIPHolders"), None)
-    if not cause or any(observation.virtual_ip.get("has_address") for observation in state.looks.values()):
+    if not cause or any(observation.virtual_ip.get("has_address") for observation in state.answered.values()):
         return {}
     return {
         finding: cause

@@ -17,14 +17,14 @@ _CODE = "CertificateTimer"
 
 
 def is_used(state: State) -> bool:
-    return bool(state.wanted.certificate_renewal) or any(host.certificate_timer for host in state.looks.values())
+    return bool(state.wanted.certificate_renewal) or any(host.certificate_timer for host in state.answered.values())
 
 
 @check(_CODE, "timers for certificates", "one that works on each control plane")
 def timers(state: State) -> Iterator[Finding]:
     wanted = state.wanted.certificate_renewal
-    for host in sorted(state.wanted.control_plane & state.looks.keys()):
-        timer = state.looks[host].certificate_timer
+    for host in sorted(state.wanted.control_plane & state.answered.keys()):
+        timer = state.answered[host].certificate_timer
         if timer.get("schedule", "") != wanted:
             found = timer.get("schedule") or "none that works"
             yield Finding(WARN, Problem(host, TIMER, found, wanted or "none", "Run site.yml.", _CODE))

@@ -176,7 +176,7 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
     obstacles += [
         finding
         for finding in findings
-        if finding.problem.code == "EtcdMemberUnhealthy" and finding.problem.host not in state.looks
+        if finding.problem.code == "EtcdMemberUnhealthy" and finding.problem.host not in state.answered
     ]
     # A renewal is also the repair of a kube-vip whose certificate has expired.
     obstacles += [Finding(WARN, finding.problem) for finding in standby.before_api_server_restarts(state, hosts)]

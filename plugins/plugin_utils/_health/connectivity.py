@@ -75,12 +75,15 @@ def budgets(state: State) -> Iterator[Finding]:
 
 @check("EndpointUnreachable", "control plane endpoint", "an API server, for each host")
 def endpoint(state: State) -> Iterator[Finding]:
-    nodes = sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys())
+    nodes = sorted((state.wanted.control_plane | state.wanted.workers) & state.answered.keys())
     if not nodes:
         raise NotObserved("no node that answers")
     for host in nodes:
-        if not state.looks[host].endpoint_answers:
-            subject, found = f"endpoint {state.wanted.endpoint}", state.looks[host].endpoint_error or "no API server"
+        if not state.answered[host].endpoint_answers:
+            subject, found = (
+                f"endpoint {state.wanted.endpoint}",
+                state.answered[host].endpoint_error or "no API server",
+            )
             action = "Check the load balancers, and the network to them."
             if state.wanted.local_proxy:
                 action = "Check local-proxy.service on this host, and the network to the control planes."
@@ -90,7 +93,7 @@ def endpoint(state: State) -> Iterator[Finding]:
 @check(firewalls.CODE, "firewalls of nodes and etcd hosts", "nothing blocked that the cluster needs")
 def open_ports(state: State) -> Iterator[Finding]:
     """Open connections survive a new rule, and the requests of this report do not pass through each node."""
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         if observation.is_member:
             candidate = open_firewalls.candidate(state.wanted, host, observation)
             is_certain = firewalls.stops_build(
@@ -106,7 +109,7 @@ def _probed(state: State, kind: str) -> Iterator[Finding]:
     if not errors_by_host:
         raise NotObserved("no node that could ask")
     # A pod on a dead host tells nothing about the network.
-    on_dead_nodes = tuple(f" on {state.wanted.node_name(host)}" for host in state.seen.keys() - state.looks.keys())
+    on_dead_nodes = tuple(f" on {state.wanted.node_name(host)}" for host in state.seen.keys() - state.answered.keys())
     policies = _enforced_dns_policies(state)
     for host, errors in errors_by_host.items():
         for problem in probes.problems(host, kind, errors):
@@ -144,7 +147,7 @@ def _has_dns(state: State) -> bool:
 
 @check("PodRoutes", "routes of the network bridge", "none missing")
 def routes(state: State) -> Iterator[Finding]:
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         if state.wanted.network == "bridge" and observation.has_run and observation.missing_routes is None:
             action = "Run site.yml, which starts it."
             found, expected = "a stopped service", "a running one"

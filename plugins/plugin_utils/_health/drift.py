@@ -26,7 +26,7 @@ _NODE_FIELDS = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
 
 @check("StrayManifest", "files among the manifests", "one for each pod")
 def stray_manifests(state: State) -> Iterator[Finding]:
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         for path, pod in observation.stray_manifests.items():
             action = f"The kubelet reads both files, and may run this one. Move it out of {constants.MANIFESTS}."
             yield Finding(FAIL, Problem(host, path, f"a second manifest of {pod}", "only one", action, "StrayManifest"))
@@ -48,7 +48,7 @@ def changed_by_hand(state: State) -> Iterator[Finding]:
     recorded = settings.load(state.api.settings.get("cluster", ""))
     if not recorded:
         raise NotObserved("no kubeadm-config")
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         if not observation.control_plane:
             continue
         programs = observation.health.programs if observation.health else {}
@@ -93,7 +93,7 @@ def kubelets_by_hand(state: State) -> Iterator[Finding]:
         "An upgrade would undo it. To keep it, set it in cluster_node_kubelet_configuration of this host, and run "
         "site.yml. To replace it now, set it in cluster_kubelet_configuration."
     )
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         changed, _missing = _kubelet_drift(state, observation)
         for difference in changed:
             expected = f"{difference.wanted}, as in {settings.KUBELET_CONFIG}"
@@ -106,7 +106,7 @@ def kubelets_by_hand(state: State) -> Iterator[Finding]:
 @check("SettingDiffers", "control planes and kubelets", "the settings of the cluster")
 def missing_settings(state: State) -> Iterator[Finding]:
     recorded = settings.load(state.api.settings.get("cluster", ""))
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         differences = (
             control_plane.differences(recorded, observation.control_plane) if observation.control_plane else []
         )
@@ -159,9 +159,9 @@ def mounted_config_maps(state: State) -> Iterator[Finding]:
 
 @check("RoleLabel", "labels of control planes", "the role on each one")
 def role_labels(state: State) -> Iterator[Finding]:
-    for host in sorted(state.wanted.control_plane & state.looks.keys()):
-        node = state.api.nodes.get(state.looks[host].node_name)
-        if node and not node["control_plane"] and state.looks[host].control_plane:
+    for host in sorted(state.wanted.control_plane & state.answered.keys()):
+        node = state.api.nodes.get(state.answered[host].node_name)
+        if node and not node["control_plane"] and state.answered[host].control_plane:
             found, expected = "no label node-role.kubernetes.io/control-plane", "this label on a control plane"
             action = "Run site.yml with the cluster's present version, which sets the label and the taint."
             yield Finding(FAIL, Problem(host, "node", found, expected, action, "RoleLabel"))
@@ -180,7 +180,7 @@ def endpoints(state: State) -> Iterator[Finding]:
             yield Finding(
                 WARN, Problem(CLUSTER, f"server in the ConfigMap {name}", server, wanted, action, "StaleEndpoint")
             )
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         server_by_path = {
             **(observation.health.servers if observation.health else {}),
             **observation.endpoint_use.get("servers", {}),
@@ -211,7 +211,7 @@ def cgroup_drivers(state: State) -> Iterator[Finding]:
     shared = state.api.settings.get("kubelet", "") if state.control_planes else ""
     cluster_driver = settings.load(shared).get("cgroupDriver")
     for host, health in state.hosts.items():
-        kubelet_driver = settings.load(state.looks[host].kubelet.get("configuration", "")).get("cgroupDriver")
+        kubelet_driver = settings.load(state.answered[host].kubelet.get("configuration", "")).get("cgroupDriver")
         if not kubelet_driver or not health.cgroup_drivers or kubelet_driver in health.cgroup_drivers:
             continue
         if cluster_driver in health.cgroup_drivers:

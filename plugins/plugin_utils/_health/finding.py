@@ -70,14 +70,14 @@ class State:
     seconds: float = 0.0
 
     @cached_property
-    def looks(self) -> dict[str, Observation]:
+    def answered(self) -> dict[str, Observation]:
         """Return the observations of the hosts that have answered, sorted by host."""
         return {host: observation for host, observation in sorted(self.seen.items()) if observation}
 
     @cached_property
     def hosts(self) -> dict[str, Host]:
         """Return what runs on each of these hosts, if the run has inspected that."""
-        return {host: observation.health for host, observation in self.looks.items() if observation.health}
+        return {host: observation.health for host, observation in self.answered.items() if observation.health}
 
     @cached_property
     def control_planes(self) -> dict[str, Observation]:
@@ -85,7 +85,7 @@ class State:
 
         A control plane with a separate etcd would show an empty cluster.
         """
-        showing = conflicts.showing_cluster(self.looks)
+        showing = conflicts.showing_cluster(self.answered)
         return {host: observation for host, observation in showing.items() if host in self.wanted.control_plane}
 
     @cached_property
@@ -95,12 +95,12 @@ class State:
         def length_and_health(members: tuple[Member, ...]) -> tuple[int, int]:
             return len(members), sum(member.healthy for member in despite_alarm(members))
 
-        return max((observation.members for observation in self.looks.values()), key=length_and_health, default=())
+        return max((observation.members for observation in self.answered.values()), key=length_and_health, default=())
 
     @cached_property
     def unfinished(self) -> dict[str, Unfinished]:
         """Return the operations that were interrupted, by name."""
-        return {work.name: work for work in unfinished(self.looks, self.wanted.endpoint)}
+        return {work.name: work for work in unfinished(self.answered, self.wanted.endpoint)}
 
     @property
     def api(self) -> Observation:
@@ -122,7 +122,7 @@ class State:
     @cached_property
     def _hosts_by_node(self) -> dict[str, str]:
         names = {self.wanted.node_name(host): host for host in self.seen}
-        return names | {observation.node_name: host for host, observation in self.looks.items()}
+        return names | {observation.node_name: host for host, observation in self.answered.items()}
 
     @property
     def version_option(self) -> str:
@@ -142,7 +142,7 @@ class State:
 
     def join_of(self, host: str) -> str:
         """Return the command that makes a host a node. site.yml refuses two versions, and former nodes."""
-        observation = self.looks[host]
+        observation = self.answered[host]
         is_new = (
             UPGRADE not in self.unfinished and not observation.etcd.data and observation.node_name not in self.api.nodes
         )
@@ -150,11 +150,11 @@ class State:
 
     def is_empty(self, host: str) -> bool:
         """Return whether the host lacks the cluster's files, as after a reset or a new installation."""
-        return bool(self.api.ca) and not self.looks[host].ca
+        return bool(self.api.ca) and not self.answered[host].ca
 
     def zones_of(self, host: str) -> tuple[str, ...]:
         """Return the zone of the host's node, then the inventory's if it differs. Etcd hosts have only the latter."""
-        name = self.looks[host].node_name if host in self.looks else self.wanted.node_name(host)
+        name = self.answered[host].node_name if host in self.answered else self.wanted.node_name(host)
         node = self.api.nodes.get(name, {}) if self.control_planes else {}
         inventory_zone = self.wanted.details.nodes.get(host, {}).get("labels", {}).get(constants.ZONE)
         return tuple(dict.fromkeys(str(zone) for zone in (node.get("zone"), inventory_zone) if zone))
@@ -183,13 +183,13 @@ class Check:
     def __call__(self, state: State) -> list[Finding]:
         try:
             findings = [*self.function(state)]
-            if not findings and not state.looks:
+            if not findings and not state.answered:
                 raise NotObserved("no host that answers")
         except (NotObserved, yaml.YAMLError) as error:
             reason = str(error) if isinstance(error, NotObserved) else "a damaged configuration"
             action = "Correct the errors, and run again."
             return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, reason, self.good, action, self.code))]
-        good = self.good if len(state.looks) == len(state.seen) else f"{self.good}, as far as hosts answer"
+        good = self.good if len(state.answered) == len(state.seen) else f"{self.good}, as far as hosts answer"
         return findings or [Finding(PASS, Problem(CLUSTER, self.subject, good, "", "", self.code))]
 
 

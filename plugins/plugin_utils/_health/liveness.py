@@ -27,7 +27,7 @@ _SAME_END_SECONDS = 30
 
 @check("Unreachable", "hosts", "an answer from each one")
 def hosts(state: State) -> Iterator[Finding]:
-    for host in sorted(state.seen.keys() - state.looks.keys()):
+    for host in sorted(state.seen.keys() - state.answered.keys()):
         action = "See the message of SSH above. If the host is dead, recover.yml shows how to replace it."
         yield Finding(UNKNOWN, Problem(host, "connection", "no answer", "an answer", action, "Unreachable"))
 
@@ -42,13 +42,13 @@ def work(state: State) -> Iterator[Finding]:
 @check("NoAPIServer", "API servers", "an answer")
 def api_servers(state: State) -> Iterator[Finding]:
     if unfinished.RESTORE not in state.unfinished:
-        yield from each(FAIL, conflicts.empty_etcd(state.looks))
+        yield from each(FAIL, conflicts.empty_etcd(state.answered))
     unreadable = {
-        host for host, observation in state.looks.items() if observation.api_error.startswith(constants.ADMIN_CONF)
+        host for host, observation in state.answered.items() if observation.api_error.startswith(constants.ADMIN_CONF)
     }
-    if not unreadable and not any(observation.api_answers for observation in state.looks.values()):
+    if not unreadable and not any(observation.api_answers for observation in state.answered.values()):
         yield Finding(FAIL, conflicts.no_api_server(state.wanted.control_plane))
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         is_down = host in state.hosts and any(program.error for program in state.hosts[host].programs.values())
         if host in unreadable:
             found, action = (
@@ -65,9 +65,9 @@ def api_servers(state: State) -> Iterator[Finding]:
 def programs(state: State) -> Iterator[Finding]:
     balancers = state.wanted.load_balancers
     only_on = {"haproxy": balancers, "keepalived": balancers & state.wanted.virtual_ip_hosts}
-    voters = conflicts.expected_voters(state.wanted, state.looks)
+    voters = conflicts.expected_voters(state.wanted, state.answered)
     for host, health in state.hosts.items():
-        etcd = state.looks[host].etcd
+        etcd = state.answered[host].etcd
         for name, program in health.programs.items():
             if not program.error or (name in only_on and host not in only_on[name]):
                 continue
@@ -91,7 +91,7 @@ def _advice_for_program(name: str, program: Program) -> str:
 
 
 def _missing_manifests(state: State, host: str) -> Iterator[Finding]:
-    observation = state.looks[host]
+    observation = state.answered[host]
     if host not in state.wanted.control_plane or not observation.has_run:
         return
     needed = [] if observation.self_hosted else [*constants.POD_MANIFESTS]
@@ -106,7 +106,7 @@ def _missing_manifests(state: State, host: str) -> Iterator[Finding]:
 @check("ChangedHost", "settings of the hosts", "no harmful change")
 def settings(state: State) -> Iterator[Finding]:
     yield from each(WARN, host_changes.check(state.wanted, state.seen))
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         if names := [name for name in host_changes.since_preparation(observation) if name.startswith("sysctl ")]:
             action = "recover.yml -e recover_apply=true sets them again."
             yield Finding(
@@ -135,8 +135,8 @@ def nodes(state: State) -> Iterator[Finding]:
             action = unfinished.left_cordoned(name).action
         found, expected = "a cordoned node", "a schedulable one"
         yield Finding(WARN, Problem(state.host_of(name), "node", found, expected, action, "CordonedNode"))
-    for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.looks.keys()):
-        observation = state.looks[host]
+    for host in sorted((state.wanted.control_plane | state.wanted.workers) & state.answered.keys()):
+        observation = state.answered[host]
         if observation.node_name not in state.api.nodes:
             action = (
                 f"{'Restart its kubelet, and run' if observation.has_run else 'To join it, run'} {state.join_of(host)}."
@@ -191,7 +191,7 @@ def kube_proxy(state: State) -> Iterator[Finding]:
         return
     served = {pod.node for pod in state.cluster.pods if components.is_kube_proxy(pod)}
     for name in sorted(state.api.nodes.keys() - served):
-        if state.host_of(name) in state.looks and "Ready" not in state.cluster.conditions.get(name, ()):
+        if state.host_of(name) in state.answered and "Ready" not in state.cluster.conditions.get(name, ()):
             action = f"See `kubectl --namespace kube-system describe daemonset kube-proxy`. {replaced}"
             problem = Problem(state.host_of(name), "kube-proxy", "no pod", "one", action, "MissingKubeProxy")
             yield Finding(status, problem)

@@ -26,7 +26,7 @@ _BY_BLAME = {
 
 @check("PodsNotStarting", "pods of all namespaces", "none that its node keeps from starting or ending")
 def pods(state: State) -> Iterator[Finding]:
-    yield from each(FAIL, pod_ranges.stale(state.wanted.network, state.looks, state.api.nodes))
+    yield from each(FAIL, pod_ranges.stale(state.wanted.network, state.answered, state.api.nodes))
     for group in state.cluster.stuck:
         status, action = _BY_BLAME[group["blame"]]
         subject = f"pods {', '.join(group['pods'])}"
@@ -58,7 +58,7 @@ def mtu(state: State) -> Iterator[Finding]:
     """Between subnets, a router tells the sender of a smaller MTU. A switch drops the packet silently."""
     links = {
         host: observation.machine["link"]
-        for host, observation in state.looks.items()
+        for host, observation in state.answered.items()
         if observation.has_run and observation.machine.get("link")
     }
     for subnet, hosts in by_value({host: link["subnet"] for host, link in links.items()}).items():
@@ -67,7 +67,7 @@ def mtu(state: State) -> Iterator[Finding]:
         for host in hosts:
             if links[host]["mtu"] == usual:
                 continue
-            subject = f"MTU of {state.looks[host].machine['interface']}"
+            subject = f"MTU of {state.answered[host].machine['interface']}"
             expected = f"{usual}, as on other nodes in {subnet}"
             action = "Large packets between them get lost. Set the same MTU on all of them."
             yield Finding(WARN, Problem(host, subject, str(links[host]["mtu"]), expected, action, "MTU"))
@@ -76,9 +76,9 @@ def mtu(state: State) -> Iterator[Finding]:
 @check("DifferentKeys", "keys for tokens, and shared CAs", "the same on all control planes")
 def token_keys(state: State) -> Iterator[Finding]:
     members = frozenset(
-        host for host in state.wanted.control_plane & state.looks.keys() if state.looks[host].control_plane
+        host for host in state.wanted.control_plane & state.answered.keys() if state.answered[host].control_plane
     )
-    yield from each(FAIL, conflicts.different_keys(state.looks, members))
+    yield from each(FAIL, conflicts.different_keys(state.answered, members))
     key_ids_by_host = {
         host: {*observation.cluster_health.token_keys}
         for host, observation in state.control_planes.items()
@@ -101,7 +101,7 @@ def probe_findings(
 ) -> set[Finding]:
     """Return the findings of the probe pods, from the results of ``pod_probe`` on each host and of its last step."""
     findings = {Finding(WARN, verdict.problem_of(record)) for record in last_step_findings}
-    probed = [host for host in results if host in state.looks and state.looks[host].has_run]
+    probed = [host for host in results if host in state.answered and state.answered[host].has_run]
     for host in probed:
         if "findings" not in results[host]:
             default_reason = "a node that is not Ready" if state.control_planes else "no API server"

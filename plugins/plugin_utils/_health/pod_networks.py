@@ -24,7 +24,7 @@ def networks(state: State) -> dict[str, descriptions.Network]:
     return {
         host: descriptions.BY_NAME[observed.pod_network.name]
         for host, observed in state.hosts.items()
-        if observed.pod_network.name and state.looks[host].has_run
+        if observed.pod_network.name and state.answered[host].has_run
     }
 
 
@@ -83,7 +83,7 @@ def addresses(state: State) -> Iterator[Finding]:
     counts = {name: Counter(by_node.values()) for name, by_node in published.items()}
     cut_off = _cut_off(state)
     for host, network in networks(state).items():
-        observed = state.looks[host]
+        observed = state.answered[host]
         address = published.get(network.name, {}).get(observed.node_name)
         if not address or address in (observed.address, observed.machine.get("second_address")):
             continue
@@ -134,7 +134,7 @@ def tunnels(state: State) -> Iterator[Finding]:
 
 
 def _blocked_tunnels(state: State, host: str) -> list[str]:
-    blocked = state.looks[host].machine.get("blocked", ())
+    blocked = state.answered[host].machine.get("blocked", ())
     return [port for port in state.hosts[host].pod_network.tunnels if port in blocked]
 
 

@@ -54,7 +54,7 @@ def policies(state: State) -> Iterator[Finding]:
     if not served:
         return
     for name in sorted(state.api.nodes.keys() - served):
-        if state.host_of(name) in state.looks and "Ready" not in state.cluster.conditions.get(name, ()):
+        if state.host_of(name) in state.answered and "Ready" not in state.cluster.conditions.get(name, ()):
             action = f"Policies may not protect the pods of this node. See the pods of the DaemonSet {ENFORCER}."
             yield Finding(FAIL, Problem(state.host_of(name), POLICIES, "no Ready pod", "one", action, _POLICIES))
 

@@ -25,7 +25,7 @@ FAILS_ON: Mapping[str, Collection[str]] = {"fail": (FAIL, UNKNOWN), "warn": (FAI
 
 
 def cluster_id(state: State) -> str:
-    control_planes = [observation for host, observation in state.looks.items() if host in state.wanted.control_plane]
+    control_planes = [observation for host, observation in state.answered.items() if host in state.wanted.control_plane]
     return pki.cluster_id(next((observation.ca for observation in control_planes if observation.ca), None))
 
 

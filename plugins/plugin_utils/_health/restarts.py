@@ -26,7 +26,7 @@ _BALANCERS = (constants.HAPROXY, constants.KEEPALIVED, "haproxy.service", "keepa
 
 @check("MissingFiles", "files that the control plane reads", "all present")
 def missing_files(state: State) -> Iterator[Finding]:
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         if not observation.control_plane:
             continue
         readers: dict[str, list[str]] = {}
@@ -47,7 +47,7 @@ def missing_files(state: State) -> Iterator[Finding]:
 
 @check("DamagedFile", "certificates and keys", "complete pairs")
 def keys(state: State) -> Iterator[Finding]:
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         yield from each(FAIL, (Problem(host, *fields) for fields in observation.unusable))
 
 
@@ -55,7 +55,7 @@ def keys(state: State) -> Iterator[Finding]:
 def configurations(state: State) -> Iterator[Finding]:
     texts = {
         (host, constants.KUBELET_CONFIGURATION): observation.kubelet.get("configuration")
-        for host, observation in state.looks.items()
+        for host, observation in state.answered.items()
     }
     for observation in state.control_planes.values():
         texts[CLUSTER, f"ConfigMap {settings.KUBEADM_CONFIG}"] = observation.settings.get("cluster")
@@ -101,7 +101,7 @@ def unsupported_kubelets(state: State) -> Iterator[Finding]:
     oldest_server = min(
         filter(None, map(versions.find, state.api.versions.get("control_planes", {}).values())), default=None
     )
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         installed = versions.find(observation.programs.get("kubelet", {}).get("version"))
         running = versions.find(state.api.nodes.get(observation.node_name, {}).get("kubelet"))
         if not oldest_server or not installed or not running or installed == running:
@@ -117,7 +117,7 @@ def _unread_fields(state: State, host: str) -> list[str] | None:
 
     A newer file is no proof of a change, because kubeadm also writes an equal file again.
     """
-    observation = state.looks[host]
+    observation = state.answered[host]
     views = (control_plane.cluster_health for control_plane in state.control_planes.values())
     running = next((view.kubelet_settings.get(observation.node_name) for view in views if view), None)
     text = observation.kubelet.get("configuration")

@@ -17,7 +17,7 @@ from .finding import WARN, Finding, State
 
 
 def of_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
-    """Yield what would stop a restore on each host. ``hosts`` has the results of ``installed.look``."""
+    """Yield what would stop a restore on each host. ``hosts`` has the results of ``installed.observe``."""
     for host, observed in hosts.items():
         for problem in observed.get("restore_problems", ()):
             yield Finding(WARN, replace(Problem(**problem), host=host))
@@ -27,10 +27,10 @@ def of_disks(state: State) -> Iterator[Finding]:
     """Yield the disks of members that lack the space for a restore."""
     for member in state.members:
         host = state.host_of(member.name)
-        if host not in state.looks:
+        if host not in state.answered:
             continue
-        folder = state.looks[host].etcd.folder
-        disk = state.looks[host].machine.get("disks", {}).get(folder)
+        folder = state.answered[host].etcd.folder
+        disk = state.answered[host].machine.get("disks", {}).get(folder)
         if disk:
             for problem in restore_needs.space_problems(host, folder, disk["free_mb"], member.file_bytes):
                 yield Finding(WARN, problem)

@@ -23,7 +23,7 @@ _RUN = "Run site.yml."
 
 
 def _control_planes(state: State) -> dict[str, Observation]:
-    control_planes = {host: observation for host, observation in state.looks.items() if observation.control_plane}
+    control_planes = {host: observation for host, observation in state.answered.items() if observation.control_plane}
     if not control_planes:
         raise NotObserved("no control plane that answers")
     return control_planes
@@ -57,7 +57,7 @@ def _hosts_that_differ(state: State, control_planes: dict[str, Observation], par
     is_on, flags = part in state.wanted.profile.on, state.wanted.profile.part(part).flags
     differing = [
         host
-        for host, observation in state.looks.items()
+        for host, observation in state.answered.items()
         if observation.has_run and (part in observation.security.parts) != is_on
     ]
     if not is_on:
@@ -71,16 +71,16 @@ def _hosts_that_differ(state: State, control_planes: dict[str, Observation], par
 
 @check("SecurityProfile", "modes, owners and certificates of kubelets", "as the profile needs them")
 def hosts(state: State) -> Iterator[Finding]:
-    verifies = any(KUBELET_CA in observation.flags_of() for observation in state.looks.values())
-    for host, observation in state.looks.items():
+    verifies = any(KUBELET_CA in observation.flags_of() for observation in state.answered.values())
+    for host, observation in state.answered.items():
         for subject, (found, expected) in observation.security.faults.items():
             status = FAIL if verifies and subject.endswith("10250") else WARN
             yield Finding(status, Problem(host, subject, found, expected, _RUN, "SecurityProfile"))
-    records = (observation.security.kubelets for observation in state.looks.values())
+    records = (observation.security.kubelets for observation in state.answered.values())
     recorded = next((record for record in records if record is not None), None)
     nodes = {
         observation.node_name
-        for observation in state.looks.values()
+        for observation in state.answered.values()
         if KUBELET_CERTIFICATES in observation.security.parts
     }
     if recorded is not None and (unnamed := sorted(nodes - recorded.keys())):
@@ -97,7 +97,7 @@ def files(state: State) -> Iterator[Finding]:
     for path in sorted({*wanted}.union(*digests_by_host.values())):
         contents = by_value({host: digests.get(path, "") for host, digests in digests_by_host.items()})
         may_stay = {
-            host for host in digests_by_host if audit_policy.is_former(state.looks[host], path)
+            host for host in digests_by_host if audit_policy.is_former(state.answered[host], path)
         }  # the plan warns
         if path in wanted and (differing := sorted({*digests_by_host} - may_stay - {*contents.get(wanted[path], ())})):
             found = f"no file or another content on {some(differing)}"
@@ -126,7 +126,7 @@ def encryption(state: State) -> Iterator[Finding]:
 
 
 def _unreadable_secrets(state: State) -> Iterator[Finding]:
-    for host, observation in state.looks.items():
+    for host, observation in state.answered.items():
         if name := observation.security.unreadable:
             action = f"Its keys differ from those that have encrypted it. {_RUN} Or restore them from a snapshot."
             error, subject = "an error of its API server", f"Secret {name}"

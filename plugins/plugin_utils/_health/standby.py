@@ -76,8 +76,8 @@ def _holders_without_standby(state: State, hosts: Collection[str], faults: dict[
     # This run first waits for a standby that an interrupted run has taken down.
     cordoned = unfinished.cordoned(state.api) if state.control_planes else []
     is_returning = any(faults.get(state.host_of(node)) for node in cordoned)
-    for host in sorted(state.looks.keys() & set(hosts)):
-        if state.looks[host].virtual_ip.get("has_address"):
+    for host in sorted(state.answered.keys() & set(hosts)):
+        if state.answered[host].virtual_ip.get("has_address"):
             yield from each(WARN if is_returning else FAIL, _without_standby(state, host, faults))
 
 
@@ -99,8 +99,8 @@ def _server_lists(state: State, hosts: Collection[str]) -> Iterator[Problem]:
     if len(addresses) < 2:
         return
     for host in sorted(state.control_planes.keys() & set(hosts)):
-        only_this = {state.looks[host].address}
-        proxies = [name for name in state.looks if _servers_of(state, name) & addresses == only_this]
+        only_this = {state.answered[host].address}
+        proxies = [name for name in state.answered if _servers_of(state, name) & addresses == only_this]
         if proxies:
             yield Problem(
                 host=host,
@@ -114,7 +114,7 @@ def _server_lists(state: State, hosts: Collection[str]) -> Iterator[Problem]:
 
 
 def _servers_of(state: State, host: str) -> set[str]:
-    observation = state.looks[host]
+    observation = state.answered[host]
     if host in state.wanted.load_balancers:
         return set(observation.back_ends)
     return set(observation.proxy_servers) if state.wanted.local_proxy else set()

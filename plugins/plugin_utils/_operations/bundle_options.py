@@ -60,7 +60,7 @@ def _is_sources_list(lines: object) -> bool:
     return isinstance(lines, list) and all(re.fullmatch(r"deb [^\n]+", str(line)) for line in lines)
 
 
-def ask(inventory: Inventory, options: Mapping[str, Any], newest_release: Callable[[int], str]) -> needs.Request:
+def to_request(inventory: Inventory, options: Mapping[str, Any], newest_release: Callable[[int], str]) -> needs.Request:
     """Return the platforms, versions and charts that the bundle is for. The options must have passed ``check``.
 
     ``newest_release`` returns the last release of a minor version.

@@ -191,22 +191,22 @@ def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, 
     count = int(max_nodes) if max_nodes else len(hosts)
     this_run, later = ordered[:count], ordered[count:]
     size = _batch_size(batch, len(state.wanted.workers & set(hosts)))
-    turns = DrainOrder(batches=_batches(this_run, positions, size), size=size, later=later)
+    order = DrainOrder(batches=_batches(this_run, positions, size), size=size, later=later)
 
     # A half-done host can wait for its batch only if that is the first thing that the run does.
     continued = set()
     if begins_here and this_run:
         first_kind = positions[this_run[0]].kind
         continued = {host for host in this_run if host in leftovers.in_progress and positions[host].kind == first_kind}
-    turns.begun = sorted(
+    order.begun = sorted(
         host for host, open_hook in leftovers.open_hooks.items() if host in continued and open_hook.hook != BEFORE
     )
-    _handle_leftovers(turns, state, leftovers, set(hosts), continued)
-    return turns
+    _handle_leftovers(order, state, leftovers, set(hosts), continued)
+    return order
 
 
 def _handle_leftovers(
-    turns: DrainOrder, state: State, leftovers: _Leftovers, hosts: set[str], continued: set[str]
+    order: DrainOrder, state: State, leftovers: _Leftovers, hosts: set[str], continued: set[str]
 ) -> None:
     """Resume the unfinished hosts that do not continue in their batch, and report hooks that the run cannot repeat.
 
@@ -216,14 +216,14 @@ def _handle_leftovers(
         open_hook = leftovers.open_hooks.get(host, _OpenHook())
         if _can_resume(host, open_hook, state):
             if host not in continued:
-                turns.resumed[host] = {"operation": open_hook.operation, "hooks": _hooks_to_repeat(open_hook)}
+                order.resumed[host] = {"operation": open_hook.operation, "hooks": _hooks_to_repeat(open_hook)}
         elif open_hook.operation:
             problem = unfinished.open_hook(leftovers.nodes[host]["name"], open_hook.operation, open_hook.hook)
             is_in_inventory = host in state.wanted.workers or host in state.wanted.control_plane
             if hosts and is_in_inventory:
-                turns.refusals.append(problem)
+                order.refusals.append(problem)
             else:
-                turns.warnings.append(problem)
+                order.warnings.append(problem)
 
 
 def _kind(host: str, state: State, leftovers: _Leftovers) -> str:
@@ -239,7 +239,7 @@ def _position(host: str, state: State, leftovers: _Leftovers) -> _Position:
     return _Position(
         kind_index=KINDS.index(kind),
         is_untouched=host not in leftovers.in_progress,
-        has_virtual_ip=bool(state.looks[host].virtual_ip.get("has_address")),
+        has_virtual_ip=bool(state.answered[host].virtual_ip.get("has_address")),
         zones=state.zones_of(host) if kind == _WORKERS else (),
     )
 
@@ -268,7 +268,7 @@ def _can_resume(host: str, open_hook: _OpenHook, state: State) -> bool:
     """Return whether this run may finish what an earlier one has left on this host."""
     if open_hook.operation == "remove_node":
         return False  # the hooks of a removal can destroy what a node that stays still needs
-    return host in state.wanted.scope and host in state.looks
+    return host in state.wanted.scope and host in state.answered
 
 
 def _hooks_to_repeat(open_hook: _OpenHook) -> list[str]:

@@ -31,7 +31,7 @@ def findings(state: State, reported: Collection[Finding]) -> Iterator[Finding]:
     wanted = state.wanted
     # A host that does not answer would end the plan, and a new one is no part of the cluster yet.
     cluster_hosts = {
-        host for host, observation in state.looks.items() if observation.is_member or observation.back_ends
+        host for host, observation in state.answered.items() if observation.is_member or observation.back_ends
     }
     if not cluster_hosts & wanted.scope:
         return

@@ -53,10 +53,10 @@ class NetworkStep:
 def add_to_plan(plan: Upgrade, inventory: Inventory, state: State, *, is_requested: bool) -> NetworkStep | None:
     """Return the step for the pod network, if it has one. Without a request, only kube-vip's Lease can change."""
     if is_requested or plan.path:
-        plan.kube_vip = _kube_vip(inventory, state.wanted, state.looks, with_image=is_requested)
+        plan.kube_vip = _kube_vip(inventory, state.wanted, state.answered, with_image=is_requested)
     if plan.kube_vip and not plan.path:  # otherwise the plan has this check
         plan.add(standby.before_api_server_restarts(state, plan.kube_vip), state.wanted.needs)
-    cluster = state.looks[plan.api_host]
+    cluster = state.answered[plan.api_host]
     if is_requested:
         return _pod_network(inventory, state.wanted, cluster, plan)
     for work in unfinished.network_upgrade(cluster):
@@ -69,7 +69,7 @@ def unchanged_lines(plan: Upgrade, state: State, step: NetworkStep | None) -> li
     lines = []
     if not step and state.wanted.network in (pod_network.CALICO, pod_network.CILIUM):
         lines.append(f"  The pod network {state.wanted.network} stays as it is: this run has no newer release for it.")
-    running = (observation.virtual_ip.get("kube_vip", {}).get("image") for observation in state.looks.values())
+    running = (observation.virtual_ip.get("kube_vip", {}).get("image") for observation in state.answered.values())
     if (images := sorted(set(filter(None, running)))) and not plan.kube_vip:
         lines.append(f"  kube-vip keeps its image {some(images)}.")
     return lines

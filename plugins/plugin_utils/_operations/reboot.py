@@ -69,7 +69,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     scope = wanted.scope & (nodes | wanted.etcd | (wanted.load_balancers if ask.balancers else frozenset()))
     made.refusals += drain_order.check("reboot", ask.batch, ask.max_nodes)
     state = State(wanted, seen)
-    looks, members, cluster = state.looks, state.members, rolling.begin(made, state)
+    looks, members, cluster = state.answered, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
     # Otherwise, each run with max_nodes would reboot the same hosts.
@@ -113,14 +113,14 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
 def _check_balancers(made: Reboot, state: State) -> None:
     """Another load balancer has to take over."""
     wanted, rebooted = state.wanted, made.hosts.keys() & state.wanted.load_balancers
-    made.refusals += map(conflicts.silent, wanted.load_balancers & wanted.scope - state.looks.keys())
+    made.refusals += map(conflicts.silent, wanted.load_balancers & wanted.scope - state.answered.keys())
     for host in rebooted:
         others = wanted.load_balancers - {host}
         made.add(each(FAIL, health.problems(state, [liveness.programs, capacity.load_balancers], others)), wanted.needs)
         if not others or not wanted.virtual_ip:
             action = "Its clients do not reach the API during its reboot."
             made.warnings.append(Problem(host, "load balancer", "none that takes over", "one", action, "NoRedundancy"))
-        elif not others & state.looks.keys() and state.looks[host].virtual_ip.get("has_address"):
+        elif not others & state.answered.keys() and state.answered[host].virtual_ip.get("has_address"):
             expected, action = "one that takes over the virtual IP", "Start it, and include it in --limit."
             made.refusals.append(
                 Problem(host, "other load balancers", "none in this run", expected, action, "LoadBalancerLeftOut")

@@ -395,7 +395,7 @@ def _check_ca_rotation(diagnosis: _Diagnosis) -> None:
     state = State(diagnosis.wanted, diagnosis.seen)
     for name, node in state.api.nodes.items() if state.control_planes and CA_ROTATION in state.unfinished else ():
         host = state.host_of(name)
-        if not node["ready"] and (host not in state.looks or state.is_empty(host)):
+        if not node["ready"] and (host not in state.answered or state.is_empty(host)):
             remedy = f"If it does not return with its files, run remove_node.yml -e remove_node_name={name}."
             diagnosis.report(STOPS_ROTATION, name, "node not Ready", remedy, repaired=False)
 

@@ -83,14 +83,14 @@ def decide(wanted: Wanted, observations: Mapping[str, Observation | None], api_h
     state = State(wanted, observations)
     if not state.control_planes:
         return Repairs()
-    cluster = state.looks[api_host]
+    cluster = state.answered[api_host]
     # site.yml continues an interrupted kubeadm init.
     missing = {} if build.unfinished_init(wanted, cluster.node_name, cluster) else drift.missing_config_maps(state)
     configuration = Effective(wanted, observations).applied["cluster_configuration"]
     obstacles = sorted(set(_contradictions(wanted, state.control_planes, configuration))) if missing else []
-    host_drift = {host: host_changes.since_preparation(observation) for host, observation in state.looks.items()}
+    host_drift = {host: host_changes.since_preparation(observation) for host, observation in state.answered.items()}
     return Repairs(
-        kubelets=[host for host, observation in state.looks.items() if _only_the_kubelet_has_expired(observation)],
+        kubelets=[host for host, observation in state.answered.items() if _only_the_kubelet_has_expired(observation)],
         config_maps={} if obstacles else missing,
         hosts={host: names for host, names in host_drift.items() if names},
         labels=[finding.problem.host for finding in drift.role_labels.function(state)],
@@ -107,8 +107,8 @@ def _new_pod_ranges(state: State) -> dict[str, str]:
         return {}
     # The repair needs the container runtime, which site.yml would start only afterwards.
     ready = {name: node for name, node in state.api.nodes.items() if node["ready"]}
-    hosts = [problem.host for problem in pod_ranges.stale("bridge", state.looks, ready)]
-    return {host: state.api.nodes[state.looks[host].node_name]["pod_cidr"] for host in hosts}
+    hosts = [problem.host for problem in pod_ranges.stale("bridge", state.answered, ready)]
+    return {host: state.api.nodes[state.answered[host].node_name]["pod_cidr"] for host in hosts}
 
 
 def _only_the_kubelet_has_expired(observation: Observation) -> bool:

@@ -78,17 +78,17 @@ def begin(made: Rolling, state: State) -> Observation | None:
         conflicts.silent(host, _DEAD_WORKER)
         if host in wanted.workers - wanted.control_plane - wanted.etcd
         else replace(conflicts.silent(host), action=_DEAD_SERVER)
-        for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.looks.keys())
+        for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.answered.keys())
     ]
     able = [host for host, look in state.control_planes.items() if look.node_name in look.nodes]
-    emptied = split_brain.problems(state.looks) or conflicts.empty_etcd(state.looks)
+    emptied = split_brain.problems(state.answered) or conflicts.empty_etcd(state.answered)
     if emptied or not able:
         made.refusals += emptied or [conflicts.no_api_server(wanted.control_plane)]
         return None
     made.api_host = min(able)
-    cluster = state.looks[made.api_host]
+    cluster = state.answered[made.api_host]
     made.ca = cluster.ca
-    made.names = {host: look.node_name for host, look in state.looks.items() if host in hosts}
+    made.names = {host: look.node_name for host, look in state.answered.items() if host in hosts}
     down = {one.host for one in verdicts.of_nodes(cluster.nodes, cluster.nodes)}
     unlisted = cluster.nodes.keys() - {made.names.get(host) or wanted.node_name(host) for host in hosts}
     # A node stays Ready for a while after its host has died.
@@ -177,7 +177,7 @@ def look_first(made: Rolling, state: State, found: Iterable[Finding], drained: C
 
 def without_node(state: State, host: str) -> list[Problem]:
     """The problem of a host whose node is not in the cluster, or is that of a former installation."""
-    name = state.looks[host].node_name
+    name = state.answered[host].node_name
     if name in state.api.nodes and (state.api.nodes[name]["ready"] or not state.is_empty(host)):
         return []
     action = f"Run {state.join_of(host)} first, or leave the host out with --limit."

@@ -114,7 +114,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         ask: the user's options.
     """
     made, state = Upgrade(refusals=drain_order.check("upgrade", ask.batch, ask.max_nodes)), State(wanted, seen)
-    everyone, members, cluster = state.looks, state.members, rolling.begin(made, state)
+    everyone, members, cluster = state.answered, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
     _plan_runtimes(made, wanted, everyone)
@@ -258,7 +258,7 @@ def _plan_kubelets(made: Upgrade, state: State, cluster: Observation) -> None:
 
 def _check_cluster(made: Upgrade, state: State) -> None:
     """Check that the run includes all hosts that it needs, and that their nodes are Ready."""
-    wanted, looks = state.wanted, state.looks
+    wanted, looks = state.wanted, state.answered
     lagging = {
         "ControlPlaneLeftOut": ("control planes", {host for hosts in made.rounds for host in hosts}),
         "EtcdHostLeftOut": ("etcd hosts", _old_etcd_hosts(wanted, looks) if made.path else set()),
@@ -288,7 +288,7 @@ def _check_cluster(made: Upgrade, state: State) -> None:
 def _look_first(made: Upgrade, state: State) -> None:
     """Refuse what misleads the upgrade, and changes by hand that kubeadm undoes when it writes the manifests."""
     rewritten = {host for hosts in made.rounds for host in hosts}
-    misleading = health.problems(state, [drift.config_maps, drift.role_labels], state.looks)
+    misleading = health.problems(state, [drift.config_maps, drift.role_labels], state.answered)
     if any(problem.subject.endswith(settings.KUBEADM_CONFIG) for problem in misleading):
         made.refusals = [problem for problem in made.refusals if problem.code != "UnknownVersion"]
     findings = [Finding(FAIL, problem, ignorable="cluster-info" in problem.subject) for problem in misleading]
@@ -306,7 +306,7 @@ def _look_first(made: Upgrade, state: State) -> None:
 
 def _check_etcd(made: Upgrade, state: State) -> list[Problem]:
     """Unhealthy members, and versions of an etcd outside of the inventory that the target does not support."""
-    wanted, looks = state.wanted, state.looks
+    wanted, looks = state.wanted, state.answered
     if wanted.foreign_etcd:
         views = {host: look.external_etcd for host, look in looks.items() if look.external_etcd}
         refusals, warnings = external_etcd.judge(

@@ -126,7 +126,7 @@ class Observation:
         endpoint_answers: an API server answers at the control plane endpoint.
         endpoint_ca: public key hash of the CA that this API server publishes.
         endpoint_error: why there is no connection to the endpoint; None if it accepts or refuses connections.
-        endpoint_use: see ``endpoint_use.look``.
+        endpoint_use: see ``endpoint_use.observe``.
         api_answers: the host's own API server answers.
         api_error: why it does not answer; empty if it answers, or if there is none.
         api_forbids: it is ready, but the user of admin.conf has no permissions.
@@ -161,13 +161,13 @@ class Observation:
         servers: see ``cluster_facts.published_servers``.
         permits_proxies: see ``cluster_facts.api_state``.
         security: see there.
-        backup: see ``installed.look``.
-        releases: those of Helm; see ``releases.look``. Empty if they were not asked for.
+        backup: see ``installed.observe``.
+        releases: those of Helm; see ``releases.observe``. Empty if they were not asked for.
         certificate_timer: see ``observe`` in ``_renewal/installed.py``.
         patch_files: see ``patch_files.observe``.
         coredns: see ``observe`` in ``_coredns/installed.py``.
         manifests: see ``observe`` in ``_manifests/record.py``.
-        offline: what it has of a bundle; see ``_offline.state.look``. Empty without one.
+        offline: what it has of a bundle; see ``_offline.state.observe``. Empty without one.
         health: what runs on the host; None if it was not asked for.
         cluster_health: what its API server shows; None if it was not asked for, or without an answer.
         cluster_health_error: why there was no answer.

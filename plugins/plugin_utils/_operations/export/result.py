@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
 
 HostState = Mapping[str, Any]
-"""The state of a host; see ``reading.look``."""
+"""The state of a host; see ``reading.observe``."""
 
 SUPPLY, LEFT_OUT, UNMANAGED = "supply", "left_out", "unmanaged"
 

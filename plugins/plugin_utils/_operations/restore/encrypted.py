@@ -51,7 +51,7 @@ def chosen(src: str, cluster_id: str) -> str:
     return snapshots[0]
 
 
-def look(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> tuple[dict[str, Any], bytes]:
+def read_manifest(src: str, private_key: str, cluster_id: str, passphrase: str = "") -> tuple[dict[str, Any], bytes]:
     """Return the manifest of a snapshot, and the key of the file.
 
     Args:
@@ -101,7 +101,7 @@ def _file_key(file: BinaryIO, identity: str, passphrase: str = "") -> bytes:
 
 def _read(src: str, private_key: str, passphrase: str, files: Files, *, with_data: bool) -> Iterator[bytes]:
     """Fill in the files of a snapshot by their paths, and yield the pieces of etcd's data."""
-    format1_header, key = format1.read_header(src), look(src, private_key, "", passphrase)[1]
+    format1_header, key = format1.read_header(src), read_manifest(src, private_key, "", passphrase)[1]
     with open(src, "rb") as file:
         if format1_header:
             entries = format1.entries(file, format1_header, key)
@@ -123,7 +123,7 @@ def _read(src: str, private_key: str, passphrase: str, files: Files, *, with_dat
 
 
 def files_of(src: str, private_key: str, passphrase: str) -> Files:
-    """Return the mode and content of each file in a snapshot. For the errors, see ``look``."""
+    """Return the mode and content of each file in a snapshot. For the errors, see ``read_manifest``."""
     files: Files = {}
     for _piece in _read(src, os.path.expanduser(private_key), passphrase, files, with_data=False):
         pass
@@ -131,9 +131,9 @@ def files_of(src: str, private_key: str, passphrase: str) -> Files:
 
 
 def source_of(src: str, private_key: str, passphrase: str) -> Source:
-    """Verify a whole snapshot, and describe it. For the errors, see ``look``."""
+    """Verify a whole snapshot, and describe it. For the errors, see ``read_manifest``."""
     files: Files = {}
-    manifest = look(src, private_key, "", passphrase)[0]
+    manifest = read_manifest(src, private_key, "", passphrase)[0]
     # /tmp can be in memory.
     folder = os.environ.get("TMPDIR") or ("/var/tmp" if os.access("/var/tmp", os.W_OK) else None)
     with tempfile.TemporaryFile(dir=folder) as copy:

@@ -30,17 +30,17 @@ def decide(
         for flag, value in wanted.get(host, ())
         if value and not has_secret(f"{flag}={value}")  # an exported inventory lacks those, and must not remove them
     )
-    made = Decision(record=sorted({*record, *new}))
+    decision = Decision(record=sorted({*record, *new}))
     for host, node in nodes.items():
         for flag, value in dict(kubelet_flags.parse(node.kubelet.get("flags", ""))).items():
             name = f"kubelet --{flag}"
             if flag in dict(wanted.get(host, ())) or setting_names.is_of_kubeadm(name):
                 continue
             if (_digest(host, flag, value) in record or name in unwanted) and setting_names.is_removable(name):
-                made.removed.setdefault(host, []).append(flag)
+                decision.removed.setdefault(host, []).append(flag)
             else:
-                made.kept.add(name)
-    return made
+                decision.kept.add(name)
+    return decision
 
 
 def _digest(host: str, flag: str, value: str) -> str:

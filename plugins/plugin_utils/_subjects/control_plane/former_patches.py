@@ -37,7 +37,7 @@ def decide(
     """``wanted`` is ``cluster_patches`` by host, and ``unwanted`` is ``cluster_removed_settings``."""
     new = {(name, patches.text_of(content)) for host in joining for name, content in wanted.get(host, {}).items()}
     # An exported inventory lacks a patch that looks like a secret, and must not remove it.
-    made = Decision(
+    decision = Decision(
         record=sorted({*record, *(digest(name, text.encode()) for name, text in new if not has_secret(text))})
     )
     for host, node in nodes.items():
@@ -47,10 +47,10 @@ def decide(
                 continue  # it has no effect on a worker
             is_own = node.patch_files[name]["digest"] in record and not _may_have_moved(name, named, node)
             if (is_own or f"patch {name}" in unwanted) and _is_removable(name, node):
-                made.removed.setdefault(host, []).append(name)
+                decision.removed.setdefault(host, []).append(name)
             else:
-                made.kept.add(f"patch {name}")
-    return made
+                decision.kept.add(f"patch {name}")
+    return decision
 
 
 def _target(name: str) -> str:

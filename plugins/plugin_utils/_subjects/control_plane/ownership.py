@@ -87,7 +87,7 @@ def decide(
     record = _readable(cluster.get("record", {}))
     present = of_cluster(cluster)
     named = fragments(effective)
-    made = Decision(removed={*unwanted}, during=dict(record), errors=list(_contradictions(unwanted, named)))
+    decision = Decision(removed={*unwanted}, during=dict(record), errors=list(_contradictions(unwanted, named)))
 
     of_user = fragments(given)
     if exposes_metrics:
@@ -98,22 +98,24 @@ def decide(
             continue  # an exported inventory lacks it, and must not remove it
         if name in record or _is_change(present.get(name, {}), fragment, kubelets):
             earlier = [value for value in record.get(name, ()) if value != fragment]
-            made.during[name], made.after[name] = [*earlier, fragment], [fragment]
+            decision.during[name], decision.after[name] = [*earlier, fragment], [fragment]
 
     for name in record.keys() - named.keys():
         if name in present and all(settings.changes(present[name], value) for value in record[name]):
             continue  # somebody else has changed it since
         if setting_names.is_removable(name):
-            made.removed.add(name)
+            decision.removed.add(name)
         else:
-            made.after[name] = record[name]
+            decision.after[name] = record[name]
 
-    made.removed -= _volumes_in_use({**present, **named}, made.removed)
-    others = present.keys() - named.keys() - made.removed
-    made.foreign = sorted(name for name in others if name in made.after or _is_worth_naming(name, present[name]))
+    decision.removed -= _volumes_in_use({**present, **named}, decision.removed)
+    others = present.keys() - named.keys() - decision.removed
+    decision.foreign = sorted(
+        name for name in others if name in decision.after or _is_worth_naming(name, present[name])
+    )
     if not is_complete:
-        made.after = made.during
-    return made
+        decision.after = decision.during
+    return decision
 
 
 def of_cluster(cluster: Mapping[str, Any]) -> dict[str, Variables]:

@@ -20,10 +20,10 @@ from ..._input.wanted import Wanted
 from ..._state.observation import Observation
 from . import firewalls, machine_checks
 
-Seen = Mapping[str, "Observation | None"]
+Observations = Mapping[str, "Observation | None"]
 
 
-def decide(wanted: Wanted, observations: Seen) -> dict[str, Request]:
+def decide(wanted: Wanted, observations: Observations) -> dict[str, Request]:
     """Return the requests for the hosts whose active firewall does not have their rules yet."""
     requests = {}
     for host in sorted(wanted.details.open_firewalls):
@@ -45,7 +45,7 @@ def balancer_port(wanted: Wanted, host: str) -> int:
     return configured or split_endpoint(wanted.balanced_endpoint)[1]
 
 
-def vrrp_peers(wanted: Wanted, observations: Seen, host: str) -> list[str]:
+def vrrp_peers(wanted: Wanted, observations: Observations, host: str) -> list[str]:
     """Return the addresses of the other hosts whose keepalived shares the virtual IP with this host."""
     if not wanted.virtual_ip or wanted.virtual_ip.in_pods:
         return []
@@ -80,14 +80,14 @@ def _node_needs(wanted: Wanted, host: str, observation: Observation) -> dict[str
     return firewalls.needed(duties._replace(node_ports=node_ports, metrics=bool(wanted.needs.exposes_metrics)))
 
 
-def _balancer_needs(wanted: Wanted, observations: Seen, host: str) -> dict[str, int]:
+def _balancer_needs(wanted: Wanted, observations: Observations, host: str) -> dict[str, int]:
     if host not in wanted.load_balancers:
         return {}
     port, peers = balancer_port(wanted, host), vrrp_peers(wanted, observations, host)
     return firewalls.needed(firewalls.Duties(balancer_port=port, vrrp=bool(peers)))
 
 
-def _request(wanted: Wanted, observations: Seen, host: str, observation: Observation) -> Request:
+def _request(wanted: Wanted, observations: Observations, host: str, observation: Observation) -> Request:
     node_needs, balancer_needs = _node_needs(wanted, host, observation), _balancer_needs(wanted, observations, host)
     interfaces = (observation.machine.get("interface"), observation.virtual_ip.get("interface"))
     return Request(
@@ -107,7 +107,7 @@ def is_new_balancer(observation: Observation) -> bool:
     return observation.preparation is None and not observation.back_ends
 
 
-def options(wanted: Wanted, observations: Seen, host: str, request: Request, *, is_new: bool) -> dict[str, Any]:
+def options(wanted: Wanted, observations: Observations, host: str, request: Request, *, is_new: bool) -> dict[str, Any]:
     """Return the options of ``host_firewall``. The module fails for what the plan would refuse without new rules."""
     observation = observations[host]
     needed: dict[str, int] = {}
@@ -124,7 +124,7 @@ def options(wanted: Wanted, observations: Seen, host: str, request: Request, *, 
 
 
 def not_waiting(
-    wanted: Wanted, observations: Seen, opened: Collection[str], nodes: Mapping[str, Observation]
+    wanted: Wanted, observations: Observations, opened: Collection[str], nodes: Mapping[str, Observation]
 ) -> dict[str, Observation]:
     """Return the nodes, except those that cannot reach the endpoint until this run opens its host's firewall."""
     servers = (observations[host] for host in opened if host in wanted.load_balancers | wanted.control_plane)

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import self_hoste
 from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting import daemon_sets
 from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting.decisions import (
     COMPONENTS,
-    Look,
+    Observation,
     to_daemon_sets,
     to_static_pods,
 )
@@ -45,7 +45,7 @@ MIRRORS = {node: mirror(node, address) for node, address in ADDRESSES.items()}
 MANIFEST = f"    - --advertise-address=10.0.0.1\n    image: {IMAGE}\n"
 NODES = {node: {"ready": True, "address": address} for node, address in ADDRESSES.items()}
 SETS = {pod: daemon_sets.build(pod, MIRRORS, ADDRESSES) for pod in COMPONENTS}
-STATIC = Look(
+STATIC = Observation(
     "cp1",
     ID,
     20,
@@ -55,8 +55,8 @@ STATIC = Look(
     mirrors=dict.fromkeys(COMPONENTS, MIRRORS),
 )
 HOSTED = replace(STATIC, manifests={}, kept=COMPONENTS, hosted=COMPONENTS, daemon_sets=SETS, pods={"cp1": COMPONENTS})
-REBOOTED = Look("cp1", ID, 20, {}, kept=COMPONENTS, hosted=COMPONENTS)
-BY_HAND = Look("cp1", ID, None, {}, hosted=COMPONENTS)
+REBOOTED = Observation("cp1", ID, 20, {}, kept=COMPONENTS, hosted=COMPONENTS)
+BY_HAND = Observation("cp1", ID, None, {}, hosted=COMPONENTS)
 
 
 def with_metadata(**metadata):
@@ -155,7 +155,7 @@ def test_both_directions_begin_with_the_manifests_after_a_reboot(decide):
 def test_way_back_writes_only_what_kubeadms_command_has_deleted():
     assert to_static_pods(BY_HAND, "").write == [*COMPONENTS]
     assert to_static_pods(HOSTED, "").write == []
-    assert to_static_pods(Look("new", "", None, {}), "").steps() == []
+    assert to_static_pods(Observation("new", "", None, {}), "").steps() == []
 
 
 @pytest.mark.parametrize(

@@ -56,11 +56,11 @@ def test_restored_data_is_still_tried_with_the_etcd_of_the_cluster():
 
 
 def test_health_warns_until_the_host_has_the_image(module, tmp_path):
-    (finding,) = restorable.of_hosts({"cp1": installed.look(run)})
+    (finding,) = restorable.of_hosts({"cp1": installed.observe(run)})
     assert (finding.problem.host, finding.problem.code) == ("cp1", "RestoreImage")
     (tmp_path / "registry").write_text(WITH)
     assert restore.pull_tool_image(module, WITHOUT) == WITH
-    assert not [*restorable.of_hosts({"cp1": installed.look(run)})]
+    assert not [*restorable.of_hosts({"cp1": installed.observe(run)})]
 
 
 def test_registry_without_the_image_stops_a_restore_unless_the_own_image_has_the_tool(module, monkeypatch):

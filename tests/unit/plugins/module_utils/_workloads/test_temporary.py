@@ -22,9 +22,9 @@ def forbidden_once(message):
 
 
 def test_api_server_without_its_roles_is_asked_again():
-    assert temporary.patiently(forbidden_once(NO_ROLES_YET)) == "answer"
+    assert temporary.with_retries(forbidden_once(NO_ROLES_YET)) == "answer"
 
 
 def test_quota_ends_the_probe_at_once():
     with pytest.raises(RequestFailed, match="quota"):
-        temporary.patiently(forbidden_once(QUOTA))
+        temporary.with_retries(forbidden_once(QUOTA))

@@ -270,7 +270,7 @@ def test_mirrors_in_the_files_of_others_are_named(tmp_path, monkeypatch):
     monkeypatch.setattr(containerd.runtime_files, "CONTAINERD_HOSTS", str(tmp_path))
     monkeypatch.setattr(containerd.runtime_files, "CONTAINERD_CONFIG", __file__)
     monkeypatch.setattr(containerd, "find_program", str)
-    read = containerd.look(lambda _argv: (0, "", ""))
+    read = containerd.observe(lambda _argv: (0, "", ""))
     report = writing.report(with_containerd({}, **read))
     assert [registry for registry in texts if f"{registry}/hosts.toml" in report] == ["quay.io"]
     assert SECRET not in str(read)
