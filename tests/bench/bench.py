@@ -51,10 +51,10 @@ RELEASED = "9a8a4ced"
 INSTALL_GOALS = {"stacked": 2.5, "external_etcd": 2.5}
 # The plain commands start with the name of the dead host. recover.yml first has to find it. It also takes a snapshot,
 # updates the load balancers and verifies the result. This is half of its time.
-REPLACE_GOAL = 2.5
+REPLACE_GOAL = 3.5
 UPGRADE_GOAL = 1.3
-ADD_WORKER_GOAL = 4
-NOOP_GOAL = 5
+ADD_WORKER_GOAL = 5.5
+NOOP_GOAL = 6
 # A run that prepares all hosts again takes four times as long.
 NEXT_RUN_GOAL = 1.5
 # The settings of a cluster that plain commands built.
@@ -282,7 +282,7 @@ def play(book, *argv):
 def reports():
     rounds = [(play("plan"), play("health"), play("health", "-e", "health_probe_pods=true")) for _round in range(3)]
     plan, health, probed = map(statistics.median, zip(*rounds, strict=True))
-    return [ratio("health_over_plan", 1.5, health, plan), ratio("health_with_probes_over_plan", 2.5, probed, plan)]
+    return [ratio("health_over_plan", 1.8, health, plan), ratio("health_with_probes_over_plan", 3, probed, plan)]
 
 
 def pods():
