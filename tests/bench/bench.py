@@ -46,7 +46,7 @@ from support import INVENTORY, ROOT, STATE, api, cluster_id, executions, extende
 
 DEAD = "cp3"
 CONTROL_PLANES, WORKERS, NEW = ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
-RELEASED = "9a8a4ced"
+RELEASED = "fbac968f"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
 INSTALL_GOALS = {"stacked": 2.5, "external_etcd": 2.5}
 # The plain commands start with the name of the dead host. recover.yml first has to find it. It also takes a snapshot,
