@@ -468,8 +468,8 @@ releases:
           not answer. The diagnosis also prints the errors of this plan.
         - recover - no longer fails at its end if the inventory has the first control
           plane in ``cluster_dead``.
-        - recover - the summary of a failed run says ``Not finished`` instead of ``Repaired``.
         - recover - the mixed versions of an unfinished upgrade do not block a repair.
+        - recover - the summary of a failed run says ``Not finished`` instead of ``Repaired``.
         - recover - with an empty or null ``recover_private_key``, restores ``recover_snapshot``.
           Before, it could restore the older data of an earlier restore.
         - rehearse_restore - large Secrets need less memory.
@@ -483,17 +483,19 @@ releases:
         - reset - removes kube-proxy's tables of nftables, and its sets of addresses.
         - site - a kubelet setting that all kubelets have, and that only ``kubelet-config``
           lacks, is no longer among the changed settings.
+        - site - a move of etcd's data folder can be undone on a full disk, and after
+          the new folder has lost its data. A bind mount of the same folder causes
+          no move.
         - site - accepts the kernel of the Red Hat family 9. It refuses new hosts
           with version 8, whose Python is too old.
-        - site - a move of etcd's data folder can be undone on a full disk, and after
-          the new folder has lost its data. A bind mount of the same folder causes no
-          move.
         - site - an undone move of etcd's data folder leaves no copies of the data.
           After such a move with 1.0.0, delete the folders ``member-TIME`` in both
           places, because they contain all Secrets.
         - site - can raise the quota of an etcd that has the alarm ``NOSPACE``.
         - site - check mode works with empty lists of apt, and with new repositories
           of dnf.
+        - site - creates ``/etc/kubernetes/manifests`` on a worker that joins, so
+          that its kubelet does not log an error each second.
         - site - does not call a host of ``cluster_dead`` missing from the inventory,
           or a member that is down missing from ``cluster_etcd_endpoints``.
         - site - fails if the cluster has no scheduler, or if Services, the pod network
@@ -508,11 +510,9 @@ releases:
         - site - refuses new hosts that send from a temporary IPv6 address, and accepts
           addresses from DHCPv6 beside a virtual IP.
         - site - sets a sysctl again that was changed on a host.
-        - site - creates ``/etc/kubernetes/manifests`` on a worker that joins, so
-          that its kubelet does not log an error each second.
-        - site, recover - start a kubelet that was stopped on a node of the cluster.
         - site, recover - a joining control plane gets the files that are mounted
           by hand on the others.
+        - site, recover - start a kubelet that was stopped on a node of the cluster.
         - site, remove_node - use ``cluster_proxy`` for the packages of sealed joins,
           and of load balancers that are restored.
         - site, upgrade - a crashing cloud controller no longer counts as a static
@@ -933,3 +933,307 @@ releases:
           name: renamed
           namespace: null
     release_date: '2026-12-31'
+  1.2.0:
+    changes:
+      breaking_changes:
+        - A host keeps only three snapshots of upgrades, and ``reset.yml`` deletes
+          all of them. Copy those that you need to another place.
+        - A setting of Kubernetes that this release has applied leaves the cluster
+          when a later run of ``site.yml`` lacks it. So keep lasting settings in the
+          inventory, and do not pass them with ``-e``.
+        - A variable that guards a run, but would have no effect, now stops the run.
+          Examples are ``cluster_approved_plan`` with the value ``null`` or with a
+          misspelt name, and ``upgrade_max_nodes`` if it is set only for the group
+          ``workers`` or hidden by an empty extra variable. Correct the variable that
+          the error names.
+        - If the inventory has ``snapshot_public_key`` or ``cluster_backup``, the
+          rollback of an upgrade needs ``recover_private_key``. Keep the private key
+          at hand.
+        - Many messages and names of tasks have other words. The codes of messages
+          stay, so let scripts search for the codes.
+        - The digest of a plan covers more steps than in release 1.1. If you have
+          approved a plan and not yet run it, approve it again.
+        - 'The health report has more checks, such as ``ProbeRepeated``, so a cluster
+          that passed can get new warnings. Check scheduled jobs that have ``health_fail_on:
+          warn``. To accept a warning, add its code to ``health_waivers``.'
+        - The playbooks refuse Mitogen (``UnsupportedStrategy``). With Mitogen, a
+          run lost its lease, and tasks ran in the network of a probe pod. Set ``ANSIBLE_STRATEGY=linear``.
+        - With Kubernetes 1.34.0 and 1.34.1, restores and rehearsals need the image
+          ``etcd:3.6.5-0``. Add this image to your own registry, or run ``bundle.yml``
+          again.
+        - '``preflight_more_packages`` in an inventory now takes effect in ``site.yml``.
+          If you set it and use an offline bundle, run ``bundle.yml`` again.'
+      bugfixes:
+        - Fetching the snapshot ``latest`` from S3 no longer needs ``os.memfd_create``,
+          which macOS and conda's Python lack.
+        - From ansible-core 2.19 on, the collection does not import ``ansible.utils.unsafe_proxy``,
+          which Ansible plans to remove.
+        - If a run rolls back the changed manifest of a static pod, its error says
+          whether the etcd member or the API server came back.
+        - If a static pod ends with a panic after a change, the error quotes the panic
+          instead of the last line of its stack trace.
+        - Requests to S3 are repeated after the HTTP statuses 429, 500, 502, 503 and
+          504.
+        - Restores and rehearsals no longer fail with Kubernetes 1.34.0 and 1.34.1,
+          whose image of etcd has no ``etcdutl``.
+        - The advice for an unknown key or variable no longer leads you to drop the
+          setting. It also says if the right name has another unit or meaning.
+        - The digest of a plan changes with a variable of ``reboot.yml``, ``upgrade.yml``
+          or ``recover.yml`` that only some hosts have, such as ``reboot_timeout_seconds``
+          for the workers.
+        - The health report and the playbooks no longer warn of a critical pod that
+          is only starting.
+        - The plan refuses a hook file of more than 8 MiB before it reads the file.
+        - The plan refuses hooks with wrong keywords or missing imports, schedules
+          that systemd refuses, and addresses for MetalLB that overlap. These mistakes
+          used to fail late in the run.
+        - '``operation_result.steps`` and the digest of a plan include the timer for
+          backups, the pod network, uncordons, repeated hooks and other steps that
+          were missing.'
+        - drain_plan - the plans of reboots, upgrades and removals no longer compare
+          each pod with each node. With 1,000 nodes, that took minutes if most nodes
+          were full, or if the pods selected a node pool.
+        - export.yml - the report no longer calls Debian's idle ``haproxy.service``
+          unmanaged on nodes with a node-local load balancer.
+        - health.yml - during a CA rotation, the report no longer calls the rotation's
+          own signing file a change by hand.
+        - health.yml - findings such as ``RestartChanges`` and ``RebootDue`` no longer
+          advise a restart that would do harm. They name what to correct first.
+        - health.yml - if a node is not Ready because its pod network does not run,
+          the report names the pods of that network.
+        - health.yml - if the control plane endpoint is down, ``StaleEndpoint`` no
+          longer advises only to change the ConfigMap of kube-proxy.
+        - reboot.yml, upgrade.yml - the run no longer takes down the only host that
+          can serve the control plane endpoint. The plan stops with the code ``NoStandby``,
+          which ``cluster_kubeadm_ignore_preflight_errors`` can ignore.
+        - reboot.yml, upgrade.yml, recover.yml - the time of their plans no longer
+          grows with the square of the hosts, because each host no longer validates
+          the list of all hosts.
+        - recover.yml - a restore rebuilds the bridge of a node that got another pod
+          range after the snapshot. Such a node started no pod.
+        - recover.yml - after a restore with Calico, a pod that had restarted since
+          the snapshot used an address that Calico considered free. The run now restarts
+          such pods one at a time, and ``health.yml`` names them (``StalePodAddress``).
+        - recover.yml - with an external cloud provider, a rebuilt node could lack
+          its addresses for minutes after a restore.
+        - remove_node.yml - in a cluster of two nodes, the run no longer waits for
+          a second pod of Cilium's operator.
+        - reset.yml, remove_node.yml - the addresses that kube-vip announces for Services
+          no longer stay on the interface of a host.
+        - reset.yml, remove_node.yml - the run keeps CNI configurations that belong
+          to other programs, and that Cilium has renamed.
+        - reset.yml, remove_node.yml - the run removes Cilium's BPF programs, with
+          which the next cluster on the host had no DNS. It also removes the mounts
+          and IP sets of Calico and Cilium. The plan of ``site.yml`` warns of such
+          programs on a new host (``FormerNetwork``).
+        - site.yml - a build that continues after a failure of the pod network spreads
+          the pods of cluster DNS over the nodes.
+        - site.yml - a build with kube-vip and a chart could fail with ``kubernetes
+          cluster unreachable``. Helm now uses the API server of its own host.
+        - site.yml - if kubeadm or the kubelet of a node prints no version, as on
+          an overloaded host, the plan no longer advises an upgrade.
+        - site.yml - the plan's advice for Calico with kube-proxy's mode ``nftables``
+          fits the release of Calico, and also appears for new clusters. With Calico
+          3.32, a change of kube-proxy's mode waits for calico-node before it tests
+          a node.
+        - site.yml - with Kubernetes 1.30 or older, the plan for a new control plane
+          crashed if the cluster had ``extraArgs``.
+        - site.yml and recover.yml - a run no longer restarts a kubelet with a ``cgroupDriver``
+          that somebody has changed only in its file. It sets the cluster's driver
+          again.
+      minor_changes:
+        - A run that cannot renew its lease warns with ``LeaseExpired``, because another
+          run would not wait for it.
+        - Backups warn with ``BackupVersions`` if a bucket with versioning keeps the
+          deleted snapshots.
+        - Each plan prints its steps above its digest. They are the same as in ``operation_result.steps``.
+        - Errors of apt and dnf have a code and a remedy, and name the file of a broken
+          package source. The module ``host_packages`` has the option ``failure``
+          for such errors.
+        - If a wait, a drain or a chart fails, the error names the pods that the run
+          waited for, with their events and last log lines (``AwaitedPod``). The waits
+          for Ready nodes and for a chart end early if their pods can never start.
+        - Runs no longer change the garbage collection of Ansible or patch Python's
+          zipimport on hosts, and upgrades no longer annotate mirror pods to hurry
+          the kubelet. These shortcuts relied on the internals of other programs.
+          Runs and upgrades take somewhat longer without them.
+        - The collection has alert rules for Prometheus. ``docs/operations/monitoring.md``
+          describes them.
+        - The example inventories ``home.yml``, ``company.yml`` and ``research.yml``
+          in ``inventories/sites`` each describe a whole site.
+        - The manual has a short page for each task, and the details are in ``docs/reference``.
+          ``docs/tested.md`` shows which versions, systems, networks and endpoints
+          are tested.
+        - The plan warns if ``cluster_oidc.username_prefix`` is ``-``. For no prefix,
+          use an empty string.
+        - The plan warns if ``preflight_sysctls`` drops IP forwarding.
+        - The plan warns if a variable of a role or playbook is set for a group that
+          does not read it.
+        - 'The plan warns of repeated keys in the ``values_files`` of charts and in
+          patches. It also warns of a list that replaces the flags of a preset, and
+          of a preset with ``state: absent`` that lacks its namespace.'
+        - With kube-vip, a control plane gives the virtual IP to a healthy control
+          plane before a planned restart or its removal. Clients of the API no longer
+          have to wait until kube-vip's Lease expires.
+        - container_runtime - the role warns with ``IgnoredLogin`` if containerd does
+          not read the login for a registry.
+        - etcd's leader gives its role to another member before its restart, the reboot
+          of its host, or its removal. Writes do not have to wait for an election.
+        - export.yml - the report names the releases of Helm that runs have installed,
+          because the exported inventory lacks them.
+        - health.yml - the report finds a node whose bridge has a former pod range
+          (``StalePodRange``), as after ``kubectl delete node``. With the network
+          ``bridge``, ``recover.yml`` repairs it.
+        - health.yml - the report finds static pods that have not read their renewed
+          credentials. It also finds an unsupported or damaged kubelet on the disk,
+          and flags with which the kubelet would not start again.
+        - health.yml - the report has the warning ``ProbeRepeated`` for each host
+          on which a probe or a read has succeeded only after a failure.
+        - health.yml - the report names a file of HAProxy or keepalived that has changed
+          since the service read it (``RestartChanges``).
+        - health.yml - the report names a host that still has the virtual IP although
+          another host has taken it over.
+        - health.yml - the report names faults of the pod network as causes, and lists
+          their effects under them. These faults are a closed tunnel port, a wrong
+          node address, a refused token, a missing file and a full address pool.
+        - health.yml - the report warns if a host lacks the image that a restore needs.
+          It also warns if the last backup has a damaged key or certificate, or if
+          the controller cannot find that backup in the bucket.
+        - health.yml - with the network ``bridge``, the report names pods whose address
+          has no lease (``StalePodAddress``), and ``recover.yml`` restarts them. A
+          node also gives its bridge a lost address back.
+        - plan.yml, site.yml - the plan warns of hooks that an upgrade or a reboot
+          would refuse.
+        - pod_probe - the return value ``repeated`` has the requests that have succeeded
+          only after a failure.
+        - preflight - the role loads the kernel module ``nf_conntrack``. It also raises
+          the limits of inotify, unless the host sets its own.
+        - reboot.yml - the plan refuses to reboot a host whose kubelet would not start
+          again.
+        - site.yml - ``cluster_calico_mode`` chooses VXLAN, IP-in-IP or plain BGP
+          for Calico, with the matching firewall ports. A running cluster keeps its
+          mode.
+        - site.yml - ``cluster_certificate_renewal`` installs a timer with which the
+          control planes renew their certificates.
+        - site.yml - ``cluster_coredns`` sets the forwarders, further zones, replicas
+          and resources of CoreDNS.
+        - site.yml - ``cluster_dns_cache`` installs NodeLocal DNSCache. A reset removes
+          its interface and its rules.
+        - site.yml - ``cluster_manifests`` applies Kubernetes manifests after the
+          charts. They can be files, folders, URLs, or objects in the inventory.
+        - site.yml - ``cluster_sysctls``, ``cluster_kernel_modules``, ``cluster_host_packages``
+          and ``cluster_host_services`` add kernel settings, kernel modules, packages
+          and services to nodes. They can differ by host or group.
+        - site.yml - a build writes the administrator's kubeconfig as soon as the
+          API answers, so ``kubectl`` works after a failed build. A restore does the
+          same if the file is missing.
+        - 'site.yml - a chart or a manifest with ``early: true`` comes before all
+          other charts, as a cloud controller manager needs.'
+        - 'site.yml - a chart or a manifest with ``once: true`` is installed, and
+          then left to a tool such as Argo CD or Flux.'
+        - site.yml - a new or removed worker no longer makes the run prepare and probe
+          all other hosts again. A new control plane leaves the workers alone, too.
+          Hosts with ``cluster_hosts_entries`` still get the new addresses.
+        - site.yml - if you remove a flag, a volume, a patch, or a field of the kubelet
+          or of kube-proxy from the inventory, the run removes it from the cluster.
+          Settings that earlier releases or other tools have applied stay, unless
+          ``cluster_removed_settings`` lists them.
+        - site.yml - the build warns at once if an etcd host cannot pull etcd's image.
+        - site.yml - the plan warns with ``EtcdQuorum`` if an unhealthy member will
+          stop a change of etcd's settings, and names that member.
+        - site.yml - the plan warns with ``EtcdVersion`` if the ``imageTag`` of etcd
+          hosts skips a minor version, goes back to an older one, or lacks a necessary
+          patch release.
+        - site.yml - the pod network ``calico`` supports dual stack.
+        - site.yml - with ``cluster_expose_metrics``, other hosts can read the metrics
+          of etcd, the scheduler, the controller manager and kube-proxy.
+        - site.yml, upgrade.yml - from Kubernetes 1.38 on, hosts without containerd
+          2 get containerd 2.3.4 from upstream's archive. The plan warns of a release
+          of containerd that is out of support (``RuntimeEndOfLife``).
+        - snapshot.yml - the run warns if the host of an etcd member lacks the space
+          or the image that a restore needs.
+        - upgrade.yml - the next ``site.yml`` does not prepare and probe the upgraded
+          hosts again. The module ``host_prepared`` has the option ``upgraded`` for
+          this.
+        - upgrade.yml - the plan warns with ``EtcdVersion`` if the cluster pins a
+          stacked etcd that is too old for the new kubeadm.
+        - upgrade.yml - with ``upgrade_network``, the run upgrades Calico, Cilium
+          and kube-vip, one node at a time. It checks the traffic of pods after each
+          node.
+        - virtual_ip - a changed ``virtual_ip_image`` goes to one host at a time.
+          If kube-vip does not run with it, the run restores the former image.
+        - virtual_ip - kube-vip has a Lease of seven seconds instead of ten. A running
+          cluster gets the shorter Lease with its next upgrade.
+      release_summary: This release looks after Calico, Cilium and kube-vip in upgrades,
+        restarts, resets and the health report. It adds manifests, settings of CoreDNS,
+        a DNS cache, metrics with alert rules, and a timer that renews certificates.
+        Settings that leave the inventory now leave the cluster. All names, clusters
+        and snapshots of earlier releases keep working. Read the notes for upgrading
+        before the first run.
+      security_fixes:
+        - reset.yml - the run deletes the snapshots of upgrades, which have all Secrets.
+          ``reset_keep_snapshots`` keeps them.
+        - upgrade.yml - the snapshot for a rollback, which has all Secrets, is encrypted
+          if the inventory has ``snapshot_public_key`` or ``cluster_backup``. A host
+          keeps three such snapshots, and the plan names those that the run deletes.
+    fragments:
+      - awaited-pods.yml
+      - certificate-timer.yml
+      - cloud-restore.yml
+      - containerd.yml
+      - dns.yml
+      - etcd-image-tag.yml
+      - export-releases.yml
+      - flat-cost.yml
+      - handover.yml
+      - helm-endpoint.yml
+      - host-additions.yml
+      - inputs.yml
+      - join-with-flags.yml
+      - large-clusters.yml
+      - late-failures.yml
+      - manifests.yml
+      - manual.yml
+      - monitoring.yml
+      - next-start.yml
+      - no-version.yml
+      - plain-speed.yml
+      - pod-addresses.yml
+      - pod-networks.yml
+      - pod-range.yml
+      - probe-repeated.yml
+      - quorum-in-plan.yml
+      - removed-settings.yml
+      - reset-service-addresses.yml
+      - stale-node.yml
+      - stale.yml
+      - summary.yml
+      - upgrade-network.yml
+      - upgrade-snapshots.yml
+    modules:
+      - description: Install or remove the timer that renews the certificates of this
+          control plane
+        name: certificate_timer
+        namespace: ''
+      - description: Apply and remove the entries of cluster\_manifests
+        name: cluster_manifests
+        namespace: ''
+      - description: Set the forwarders, zones, replicas and resources of CoreDNS
+        name: coredns_settings
+        namespace: ''
+      - description: Move the virtual IP of kube\-vip away from this control plane
+        name: kube_vip_handover
+        namespace: ''
+      - description: Give kube\-vip another image, or the default Lease
+        name: kube_vip_upgrade
+        namespace: ''
+      - description: Replace the pod of the pod network on one node
+        name: network_agent
+        namespace: ''
+      - description: Restart the pods of this node whose address is not reserved
+        name: pod_addresses
+        namespace: ''
+      - description: Replace a bridge that has a former pod range of this node
+        name: pod_bridge
+        namespace: ''
+    release_date: '2027-01-04'
