@@ -129,8 +129,16 @@ def has_all_static_pods():
     return len(pods) == 4 * len(CONTROL_PLANES)
 
 
+def all_api_servers_are_ready():
+    ask = "kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout 5s get --raw /readyz"
+    ask += " --server https://127.0.0.1:6443 --tls-server-name kubernetes"
+    return all(host(name).run(ask).succeeded for name in CONTROL_PLANES)
+
+
 def expect_healthy(folder):
     eventually(has_all_static_pods, "each control plane has its four pods", 240)
+    # Just after the start of a kubelet, its pods still have their former status.
+    eventually(all_api_servers_are_ready, "each API server is ready", 240)
     wait_until_ready()
     succeed(report(folder)[0])
 
