@@ -29,7 +29,7 @@ NO_KUBE_VIP = RELEASE.image("kube-scheduler")
 ONLY_NET_RAW = "0000000000002000"
 HANDOVER = "tests/virtual_ip/handover.yml"
 REBOOT = "playbooks/reboot.yml"
-LONGEST_GAP_SECONDS = 3
+LONGEST_GAP_SECONDS = 2
 """Without a handover, the address moves only after its Lease has expired."""
 
 pytestmark = [
@@ -64,7 +64,7 @@ def standbys():
 @contextlib.contextmanager
 def without_outage(label):
     with Writer(label, per_second=4) as writer:
-        yield
+        yield writer
         writer.goes_on()
     print(f"{label}: the longest gap between two writes is {writer.longest_gap:.1f} s")
     assert writer.lost() == writer.wrong == []
@@ -95,6 +95,16 @@ def test_handover_passes_over_a_standby_that_hangs(run):
         host(hanging).check_output("pkill -CONT -x kube-vip")
     assert holder() == working
     assert succeed(run(HANDOVER, "--limit", first)).changes == set()
+
+
+def test_holder_serves_until_its_successor_has_announced_the_address(run):
+    """kube-vip announces every three seconds, so a single handover can be short by chance."""
+    with without_outage("handovers") as writer:
+        for _round in range(4):
+            first = holder()
+            succeed(run(HANDOVER, "--limit", first))
+            assert holder() != first
+    assert writer.longest_gap < 1, writer.gap_began
 
 
 def test_holder_without_a_standby_is_not_taken_down_until_site_has_repaired_one(run):

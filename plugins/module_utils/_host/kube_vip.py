@@ -28,6 +28,8 @@ LEASE = f"{leaders.LEASES}/plndr-cp-lock"
 _OFFER_SECONDS = 3.0
 # The holder reads the Lease each second. If it ends before it has seen its successor, it empties the Lease.
 _NOTICE_SECONDS = 1.5
+# A leader announces the address every 3 s, and not when it gets the Lease (StartAdvertisement in its pkg/arp/arp.go).
+_ANNOUNCEMENT_SECONDS = 3.2
 _SEARCH_SECONDS = 30.0
 _ANSWER_SECONDS = 5.0
 # A leader announces the address for up to 7 s after it has lost the Lease. The holder corrects that every 3 s.
@@ -69,6 +71,7 @@ def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Prob
     while candidates:
         if not wait.result(lambda: _transfer_lease(api, candidates), _SEARCH_SECONDS, pause=1.0):
             break
+        _serve_until_announcement(address)
         _restart()
         if held_address():
             return _no_standby(address, "the address on this host again")
@@ -81,6 +84,15 @@ def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Prob
             return _no_standby(address, f"no answer at the address since {successor} has taken the Lease")
         time.sleep(_FALSE_ANNOUNCEMENT_SECONDS)
     return _no_standby(address, f"no working kube-vip with a ready API server on {some(sorted(standbys))}")
+
+
+def _serve_until_announcement(address: str) -> None:
+    """Keep the address until the successor has announced it, because clients send to this host until then."""
+    for link in virtual_ip_probe.interfaces():
+        if virtual_ip_probe.has([link], address):
+            with contextlib.suppress(OSError):  # the handover then only takes the API away for some seconds
+                virtual_ip_probe.wait_for_announcement(link, address, _ANNOUNCEMENT_SECONDS)
+            return
 
 
 def _accepts_connections(address: str) -> bool:

@@ -188,6 +188,21 @@ def listen(interface: str, mac: str, address: str, seconds: float) -> Heard:
     return heard
 
 
+def wait_for_announcement(link: Mapping[str, Any], address: str, seconds: float) -> None:
+    """Wait until another machine announces the address on this link, or until the time is over. This sends nothing.
+
+    Raises:
+        OSError: the process cannot open raw sockets, which need CAP_NET_RAW.
+    """
+    version = ipaddress.ip_address(address).version
+    heard = Heard()
+    end = time.monotonic() + seconds
+    with _neighbour_socket(link["ifname"], version) as neighbours:
+        while heard.answered_by <= {link.get("address")} and (left := end - time.monotonic()) > 0:
+            if select.select([neighbours], [], [], left)[0]:
+                _note_neighbour(heard, neighbours.recv(2048), address, version)
+
+
 def _vrrp_socket(interface: str, version: int) -> socket.socket:
     group = socket.inet_pton(socket.AF_INET if version == 4 else socket.AF_INET6, _VRRP_GROUPS[version])
     index = socket.if_nametoindex(interface)
