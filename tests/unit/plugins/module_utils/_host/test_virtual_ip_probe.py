@@ -138,6 +138,29 @@ def test_parse_advertisement(packet: bytes, expected: Any) -> None:
     assert probe.parse_advertisement(packet) == expected
 
 
+def unread_after_waiting(monkeypatch, address, packets):
+    sender, receiver = socket.socketpair(type=socket.SOCK_DGRAM)
+    with sender, receiver:
+        monkeypatch.setattr(probe, "_neighbour_socket", lambda _interface, _version: receiver.dup())
+        for packet in (*packets, b"end"):
+            sender.send(packet)
+        probe.wait_for_announcement(link("eth0"), address, 0.2)
+        sender.send(b"nothing")
+        return receiver.recv(2048)
+
+
+def test_wait_ends_only_at_the_announcement_of_another_machine(monkeypatch):
+    others = [arp(1, "192.0.2.12", "192.0.2.12"), arp(1, "192.0.2.12", ADDRESS)]
+    assert unread_after_waiting(monkeypatch, ADDRESS, others) == b"nothing"
+    assert unread_after_waiting(monkeypatch, ADDRESS, [*others, arp(1, ADDRESS, ADDRESS)]) == b"end"
+
+
+def test_wait_ignores_the_own_advertisement_that_ipv6_loops_back(monkeypatch):
+    own, other = (ADVERTISEMENT + bytes.fromhex(f"02010200000000{mac}") for mac in ("01", "07"))
+    assert unread_after_waiting(monkeypatch, "2001:db8::10", [own]) == b"nothing"
+    assert unread_after_waiting(monkeypatch, "2001:db8::10", [own, other]) == b"end"
+
+
 # As keepalived 2.2.7 sent them: version 3 without, version 2 with a password.
 VERSION_3 = bytes.fromhex("310ac8010032b8a1") + socket.inet_aton(ADDRESS)
 VERSION_2 = bytes.fromhex("210ac8010101b8a1") + socket.inet_aton(ADDRESS) + b"s3cret\0\0"
