@@ -69,10 +69,11 @@ def hand_over() -> Problem | None:
 def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Problem | None:
     candidates = dict(standbys)
     while candidates:
+        former = processes()  # it can end by itself during the handover
         if not wait.result(lambda: _transfer_lease(api, candidates), _SEARCH_SECONDS, pause=1.0):
             break
         _serve_until_announcement(address)
-        _restart()
+        _restart(former)
         if held_address():
             return _no_standby(address, "the address on this host again")
         if wait.until(lambda: _accepts_connections(address), _ANSWER_SECONDS):
@@ -87,7 +88,10 @@ def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Prob
 
 
 def _serve_until_announcement(address: str) -> None:
-    """Keep the address until the successor has announced it, because clients send to this host until then."""
+    """Keep the address until the successor announces it, because clients send to this host until then.
+
+    An earlier announcement does not count, because this host may have sent its own after that.
+    """
     for link in virtual_ip_probe.interfaces():
         if virtual_ip_probe.has([link], address):
             with contextlib.suppress(OSError):  # the handover then only takes the API away for some seconds
@@ -115,9 +119,8 @@ def _transfer_lease(api: kube_api.KubeApi, standbys: dict[str, str]) -> bool:
     return False
 
 
-def _restart() -> None:
+def _restart(former: set[int]) -> None:
     """End kube-vip, which would announce the address for some more seconds, and wait until it is a standby again."""
-    former = processes()
     _terminate(former)
 
     def has_started() -> bool:
