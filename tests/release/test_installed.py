@@ -5,6 +5,8 @@ import json
 import re
 
 import pytest
+import s3
+from kubelab.settings import CONTROLLER_ADDRESS
 from release_tools import ARCHIVE, run
 from restores import Cluster
 from support import host, lab
@@ -17,17 +19,21 @@ PROCESSES = "systemctl show --property MainPID kubelet containerd"
 def install(folder, source, unknown=None):
     """Return a function that runs a playbook of this installation, outside of each clone and without an ansible.cfg."""
     folder.mkdir()
-    alone = {"ANSIBLE_COLLECTIONS_PATH": str(folder), "PYTHONPATH": ""}
+    alone = {"ANSIBLE_COLLECTIONS_PATH": str(folder), "PYTHONPATH": "", "no_proxy": CONTROLLER_ADDRESS}
     run(folder, "ansible-galaxy", "collection", "install", str(source), **alone)
 
-    def play(cluster, book, **given):
-        inventory = cluster.inventory()
+    def play(cluster, book, inventory=None, **given):
+        inventory = inventory or cluster.inventory()
         for file in inventory.rglob("*.yml") if unknown else ():
             file.write_text(re.sub(rf"(?m)^ *{unknown}: .*\n", "", file.read_text()))
         argv = (f"kubeadm.ha.{book}", "-i", str(inventory), "-e", json.dumps(given))
         return run(folder, "ansible-playbook", *argv, **alone)
 
     return play
+
+
+def containers():
+    return set(host("cp1").check_output("crictl ps --quiet").split())
 
 
 @pytest.fixture
@@ -50,16 +56,69 @@ def test_earlier_cluster_keeps_its_containers_and_its_snapshot_restores(clone, c
     cluster.write("before")
     earlier(cluster, "snapshot", snapshot_public_key=owner.public, snapshot_directory=str(owner.folder / "kept"))
     cluster.write("later")
-    running = set(host(cluster.nodes[0]).check_output("crictl ps --quiet").split())
+    running = containers()
     services = host("cp1").check_output(PROCESSES)
     present(cluster, "site")
     if release == "fbac968f":
         assert host("cp1").check_output(PROCESSES) == services
     assert len(running) >= 5
-    assert running <= set(host(cluster.nodes[0]).check_output("crictl ps --quiet").split())
+    assert running <= containers()
 
     lab("reinstall", *cluster.hosts)
     given = cluster.confirmed(recover_snapshot=str(owner.snapshots[0]), recover_private_key=str(owner.private))
     present(cluster, "recover", **given)
     assert (cluster.has("before"), cluster.has("later")) == (True, False)
     cluster.expect_new_pods()
+
+
+@pytest.mark.parametrize("release", ["9a8a4ced", "fbac968f"])
+def test_earlier_export_changes_no_container(clone, cluster, tmp_path, release):
+    earlier = install(tmp_path / "earlier", f"git+file://{clone},{release}", unknown=r"cluster_helm_\w+")
+    present, exported = install(tmp_path / "present", clone / ARCHIVE), tmp_path / "exported/hosts.yml"
+    earlier(cluster, "site")
+    earlier(cluster, "export", export_path=str(exported.parent))
+    running = containers()
+    present(cluster, "site", exported)
+    assert containers() == running
+    assert re.search(r"cp1 +: ok=\d+ +changed=0 ", present(cluster, "site", exported))
+
+
+@pytest.fixture
+def bucket(clone, cluster, tmp_path, tmp_path_factory):
+    """Release 1.1 has built the cluster. The last backup of its timer has the Secret ``before``, and not ``later``."""
+    with s3.served(tmp_path_factory.mktemp("s3"), CONTROLLER_ADDRESS) as server:
+        backup = {"public_keys": [cluster.owner.public], "schedule": "yearly", "s3": server.settings}
+        cluster.variables |= {"cluster_backup": backup, "snapshot_directory": str(tmp_path / "downloads")}
+        install(tmp_path / "earlier", f"git+file://{clone},fbac968f")(cluster, "site")
+        cluster.write("before")
+        host("cp1").check_output("kubeadm-ha-backup")
+        cluster.write("later")
+        assert len(server.snapshots) == 2
+        yield server
+
+
+def expect_one_more_backup(bucket, earlier_backups):
+    present_backups = {*bucket.snapshots}
+    host("cp1").check_output("kubeadm-ha-backup")
+    assert len({*bucket.snapshots} - present_backups) == 1
+    assert {path: path.read_bytes() for path in earlier_backups} == earlier_backups
+
+
+def test_earlier_timer_goes_on_with_its_bucket(clone, cluster, tmp_path, bucket):
+    earlier_backups, running = {path: path.read_bytes() for path in bucket.snapshots}, containers()
+    present = install(tmp_path / "present", clone / ARCHIVE)
+    present(cluster, "site")
+    assert containers() == running
+    expect_one_more_backup(bucket, earlier_backups)
+    present(cluster, "health")
+
+
+def test_latest_backup_of_an_earlier_bucket_restores(clone, cluster, tmp_path, bucket, monkeypatch):
+    monkeypatch.setenv("no_proxy", CONTROLLER_ADDRESS)
+    earlier_backups = {path: path.read_bytes() for path in bucket.snapshots}
+    lab("reinstall", *cluster.hosts)
+    given = cluster.confirmed(recover_snapshot="latest", recover_private_key=str(cluster.owner.private))
+    install(tmp_path / "present", clone / ARCHIVE)(cluster, "recover", **given)
+    assert (cluster.has("before"), cluster.has("later")) == (True, False)
+    cluster.expect_new_pods()
+    expect_one_more_backup(bucket, earlier_backups)
