@@ -343,7 +343,8 @@ def unchanged() -> list[Figure]:
             took = [seconds(lambda tree=tree: idle(tree)) for _round in range(3)]
             say("  " + ", ".join(f"{one:.1f} s" for one in took))
             times[tree] += took
-    return [ratio("noop_over_release", 1.0, statistics.median(times[ROOT]), statistics.median(times[released]))]
+    # That release saves a fifth with shortcuts that rely on the internals of Python.
+    return [ratio("noop_over_release", 1.4, statistics.median(times[ROOT]), statistics.median(times[released]))]
 
 
 def presets():
