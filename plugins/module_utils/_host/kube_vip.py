@@ -69,9 +69,9 @@ def hand_over() -> Problem | None:
 def _move(api: kube_api.KubeApi, address: str, standbys: dict[str, str]) -> Problem | None:
     candidates = dict(standbys)
     while candidates:
-        former = processes()  # it can end by itself during the handover
         if not wait.result(lambda: _transfer_lease(api, candidates), _SEARCH_SECONDS, pause=1.0):
             break
+        former = processes()  # it can end by itself during the next wait
         _serve_until_announcement(address)
         _restart(former)
         if held_address():
