@@ -489,7 +489,7 @@ def main() -> None:
     with ThreadPoolExecutor(3) as beside:
         inspection = None
         if options["health"]:
-            # Python compiles each imported file in every run, and site.yml does not need this third of them.
+            # Python compiles each imported file in every run, and site.yml does not need these.
             from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.health import Inspection
 
             inspection = Inspection(beside, module.run_command, version, options["timeout_seconds"])
