@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import pytest
 from support import ROOT, playbook
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
 
 BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
@@ -124,3 +125,14 @@ def test_empty_digest_approves_nothing(tmp_path):
 )
 def test_mistake_in_a_variable_of_an_operation_is_named(tmp_path, book, given, words):
     assert words in run(tmp_path, book, CLUSTER, "-e", given).output
+
+
+@pytest.mark.parametrize("as_file", [False, True], ids=["text", "file"])
+def test_private_key_in_place_of_the_public_one_is_named_but_not_shown(tmp_path, as_file):
+    key = age.new_identity()
+    file = tmp_path / "key.txt"
+    file.write_text(f"# public key: age1example\n{key}\n")
+    done = run(tmp_path, "snapshot", CLUSTER, "-e", f"snapshot_public_key={file if as_file else key}")
+    assert "snapshot_public_key: found a private key" in done.output
+    assert "age-keygen -y" in done.output
+    assert key not in done.output

@@ -156,7 +156,7 @@ def test_search_for_secrets_has_seen_the_check_mode_of_both_readers() -> None:
 def test_refuses_a_private_key_as_public_key_and_sends_it_to_no_host(owner: Owner, secret: None) -> None:
     run = owner.take("-vvvv", key=age.new_identity())
     assert run.code != 0
-    assert "recipient: found another text, expected age1" in run.output
+    assert "snapshot_public_key: found a private key" in run.output
     assert '"public_key": "AGE-SECRET-KEY' not in run.output
     assert len(owner.snapshots) <= 1
 

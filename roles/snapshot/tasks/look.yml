@@ -23,6 +23,14 @@
   when: __snapshot_missing | length > 0
   run_once: true
 
+- name: look | Refuse a private key
+  ansible.builtin.fail:
+    msg: >-
+      cluster: snapshot_public_key: found a private key, expected a public key or its file [EncryptionKey].
+      Set it to the public key, which `age-keygen -y key.txt` prints.
+  when: __snapshot_has_private_key
+  run_once: true
+
 - name: look | Check which hosts can take a snapshot
   kubeadm.ha.cluster_snapshot:
     dest: "{{ __snapshot_dest }}"

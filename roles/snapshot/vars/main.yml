@@ -10,9 +10,10 @@ __snapshot_missing: >-
   | map('expanduser') | map('realpath') | reject('file') | list }}
 __snapshot_etcd_keys: "{{ __snapshot_sealed.results | default([]) | map(attribute='etcd_ca_keys', default={}) | combine }}"
 # A private key that is given by mistake must not reach a host.
+__snapshot_has_private_key: "{{ __snapshot_given is search('PRIVATE KEY|(?i:SECRET-KEY|AGE-PLUGIN)') }}"
 __snapshot_recipient: >-
   {{ __snapshot_given if __snapshot_given is search('(?m)^[^#a-z]?age1|PUBLIC KEY-----')
-  and __snapshot_given is not search('PRIVATE KEY|(?i:SECRET-KEY|AGE-PLUGIN)') else '' }}
+  and not __snapshot_has_private_key else '' }}
 # Relative to the folder in which Ansible was started, and not to the role.
 __snapshot_directory: "{{ snapshot_directory | expanduser | realpath }}"
 __snapshot_file: "{{ __snapshot_directory }}/{{ __snapshot_taken.name }}"
