@@ -1050,6 +1050,8 @@ releases:
         - Errors of apt and dnf have a code and a remedy, and name the file of a broken
           package source. The module ``host_packages`` has the option ``failure``
           for such errors.
+        - If ``snapshot_public_key`` is a private key, the error says so, and names
+          the command that prints the public one.
         - If a wait, a drain or a chart fails, the error names the pods that the run
           waited for, with their events and last log lines (``AwaitedPod``). The waits
           for Ready nodes and for a chart end early if their pods can never start.
@@ -1072,6 +1074,8 @@ releases:
         - 'The plan warns of repeated keys in the ``values_files`` of charts and in
           patches. It also warns of a list that replaces the flags of a preset, and
           of a preset with ``state: absent`` that lacks its namespace.'
+        - The summary of ``recover.yml`` says that the saved state has all Secrets
+          and is not encrypted.
         - With kube-vip, a control plane gives the virtual IP to a healthy control
           plane before a planned restart or its removal. Clients of the API no longer
           have to wait until kube-vip's Lease expires.
@@ -1194,6 +1198,7 @@ releases:
       - late-failures.yml
       - manifests.yml
       - manual.yml
+      - messages.yml
       - monitoring.yml
       - next-start.yml
       - no-version.yml

@@ -49,6 +49,7 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
     assert not api().find(f"{CONFIG_MAPS}/after-the-snapshot")
     saved, name = re.search(r"The state before the repair is in\s+(\S+)\s+on\s+(\w+)\.", run.output).groups()
     assert host(name).run(f"grep -q after-the-snapshot {saved}").rc == 0
+    assert "This file has all Secrets, and is not encrypted." in run.output
     assert all(f"etcd member {one}: healthy" in run.output for one in CONTROL_PLANES)
 
     api().delete(f"{NAMESPACES}/deleted")
