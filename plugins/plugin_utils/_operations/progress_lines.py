@@ -126,7 +126,7 @@ class Watch:
                 self._last_shown_at[task] = now
                 hosts = some(sorted(running.host for running in on_hosts if now - running.began >= SECONDS))
                 awaited = AWAITED.get(on_hosts[0].module, "its end")
-                lines.append(f"waiting: [{hosts}]: {task} has waited {now - began:.0f} s for {awaited}")
+                lines.append(f"waiting: [{hosts}]: {task}. It has waited {now - began:.0f} s for {awaited}")
         return lines
 
     def _watch(self) -> None:

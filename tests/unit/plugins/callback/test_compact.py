@@ -69,13 +69,13 @@ def test_long_task_shows_what_it_waits_for_every_30_seconds_until_it_ends():
     assert at(29) == []
     watch.begin("w3", "Drain the node", "kubeadm.ha.node_drain")  # it has only just begun, so it is not named
     assert at(30) == [
-        "waiting: [w1, w2]: Drain the node has waited 30 s "
+        "waiting: [w1, w2]: Drain the node. It has waited 30 s "
         "for evicted pods to end, PodDisruptionBudgets, and attached volumes"
     ]
     watch.end("w2")
     watch.end("w3")
     assert at(59) == []
-    assert at(60)[0].startswith("waiting: [w1]: Drain the node has waited 60 s")
+    assert at(60)[0].startswith("waiting: [w1]: Drain the node. It has waited 60 s")
     watch.end("w1")
     assert at(90) == []
 
