@@ -1003,6 +1003,8 @@ releases:
           the report names the pods of that network.
         - health.yml - if the control plane endpoint is down, ``StaleEndpoint`` no
           longer advises only to change the ConfigMap of kube-proxy.
+        - health.yml - the report warns of nodes that a change of kube-proxy's mode
+          has not reached (``ProxyMode``).
         - reboot.yml, upgrade.yml - the run no longer takes down the only host that
           can serve the control plane endpoint. The plan stops with the code ``NoStandby``,
           which ``cluster_kubeadm_ignore_preflight_errors`` can ignore.
@@ -1190,6 +1192,7 @@ releases:
       - export-releases.yml
       - flat-cost.yml
       - handover.yml
+      - health-proxy-mode.yml
       - helm-endpoint.yml
       - host-additions.yml
       - inputs.yml
@@ -1241,4 +1244,4 @@ releases:
       - description: Replace a bridge that has a former pod range of this node
         name: pod_bridge
         namespace: ''
-    release_date: '2027-01-04'
+    release_date: '2027-01-05'

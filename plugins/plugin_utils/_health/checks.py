@@ -132,6 +132,8 @@ def _checks_for(state: State) -> list[Check]:
     checks += [check for check, preset in preset_checks.PRESETS.items() if state.wanted.preset(preset)]
     if state.wanted.coredns:
         checks.append(coredns.settings)
+    if state.control_planes and state.api.settings.get("proxy_waiting"):
+        checks.append(drift.proxy_mode)
     if certificate_timer.is_used(state):
         checks.append(certificate_timer.timers)
     if pod_networks.networks(state):

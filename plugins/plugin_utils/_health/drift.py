@@ -17,7 +17,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import publ
 
 from .._state.observation import Observation
 from .._subjects.control_plane import settings
-from .finding import FAIL, WARN, Finding, NotObserved, State, check
+from .._subjects.network import proxy_move
+from .finding import FAIL, WARN, Finding, NotObserved, State, check, each
 
 _ADDONS = ("coredns", "kube-proxy")
 _NODE_FIELDS = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
@@ -195,6 +196,11 @@ def endpoints(state: State) -> Iterator[Finding]:
                 yield Finding(
                     WARN, Problem(host, f"server in {path}", server_by_path[path], wanted, action, "StaleEndpoint")
                 )
+
+
+@check("ProxyMode", "mode of kube-proxy", "the same on all nodes")
+def proxy_mode(state: State) -> Iterator[Finding]:
+    yield from each(WARN, proxy_move.unfinished(state.api))
 
 
 @check("StaleKubeconfig", "kubeconfigs of users on control planes", "valid for this cluster")

@@ -79,6 +79,12 @@ def decide(wanted: str, version: Version, cluster: Observation, nodes: Mapping[s
     return Move(new, configuration, tuple(hosts), tuple(left), tuple(notes))
 
 
+def unfinished(cluster: Observation) -> Iterator[Problem]:
+    """Warn of the nodes that a change has not reached. A node that was deleted meanwhile does not count."""
+    waiting = sorted(cluster.nodes.keys() & cluster.settings.get("proxy_waiting", ()))
+    return Move(mode_of(cluster.settings.get("kube_proxy", "")), left=tuple(waiting)).warnings()
+
+
 def _notes(old: str, new: str, configuration: Mapping[str, Any], version: Version) -> Iterator[str]:
     yield f"On each node, the run removes the rules of {old}, and tries a Service. It stops at the first failure."
     yield "New connections to Services can fail for some seconds on that node."

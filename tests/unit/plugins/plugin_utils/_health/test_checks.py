@@ -226,6 +226,19 @@ def test_each_fault_has_one_finding(given, expected):
     assert found(given) == ({tuple(expected.split())} if expected else set())
 
 
+@pytest.mark.parametrize(
+    ("waiting", "expected"), [([], []), (["deleted"], []), (["w1", "deleted", "cp3"], ["cp3", "w1"])]
+)
+def test_nodes_that_wait_for_the_mode_of_kube_proxy_are_named(waiting, expected):
+    settings = {**state().api.settings, "kube_proxy": "mode: nftables", "proxy_waiting": waiting}
+    given = state(planes={"settings": settings})
+    assert found(given) == ({("warn", "cluster", "ProxyMode")} if expected else set())
+    for problem in checks.problems(given, [drift.proxy_mode], NODES):
+        assert [name for name in (*NODES, "deleted") if name in problem.found] == expected
+        assert "nftables" in problem.expected
+        assert "Run site.yml" in problem.action
+
+
 @pytest.mark.parametrize("text", ["maxPods: [oops", "- a list"])
 def test_damaged_configuration_is_named_and_the_report_goes_on(text):
     given = state({"requests": ["csr-a"]}, w1={"has_run": True, "kubelet": {"configuration": text}})
