@@ -993,6 +993,8 @@ releases:
         - drain_plan - the plans of reboots, upgrades and removals no longer compare
           each pod with each node. With 1,000 nodes, that took minutes if most nodes
           were full, or if the pods selected a node pool.
+        - etcd_restore - a restore that follows an unfinished one no longer fails
+          with "Directory not empty" if it takes less than a second.
         - export.yml - the report no longer calls Debian's idle ``haproxy.service``
           unmanaged on nodes with a node-local load balancer.
         - health.yml - during a CA rotation, the report no longer calls the rotation's
@@ -1197,6 +1199,7 @@ releases:
       - host-additions.yml
       - inputs.yml
       - join-with-flags.yml
+      - kept-data-name.yml
       - large-clusters.yml
       - late-failures.yml
       - manifests.yml

@@ -129,14 +129,27 @@ def client_context() -> ssl.SSLContext | None:
         return None
 
 
+def _unused_paths(data_dir: str) -> tuple[str, str]:
+    """Return a path beside the data directory and one inside it, with the first time from now on that no folder has.
+
+    A fast restore can keep two folders in one second: that of an unfinished restore, and its own.
+    """
+    moment = datetime.datetime.now(datetime.timezone.utc)
+    while True:
+        stamp = moment.strftime("%Y%m%dT%H%M%SZ")
+        beside, below = f"{data_dir.rstrip('/')}-before-{stamp}", f"{data_dir}/before-{stamp}"
+        if not os.path.lexists(beside) and not os.path.lexists(below):
+            return beside, below
+        moment += datetime.timedelta(seconds=1)
+
+
 def keep(folder: str, data_dir: str) -> str:
     """Rename a folder in the data directory, so that its name has the time. Returns the new path.
 
     The new place is beside the data directory, where kubeadm reset does not delete it. If the data directory is a mount
     point, the folder stays inside.
     """
-    stamp = datetime.datetime.now(datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ")
-    beside, below = f"{data_dir.rstrip('/')}-before-{stamp}", f"{data_dir}/before-{stamp}"
+    beside, below = _unused_paths(data_dir)
     try:
         os.rename(folder, beside)
     except OSError as error:
