@@ -51,6 +51,13 @@ systemd-analyze:
 
 test test-all: systemd-analyze
 
+# Without it, ansible-test skips the shell scripts, and the sanity tests fail.
+.PHONY: shellcheck
+shellcheck:
+	command -v shellcheck >/dev/null || { apt-get update -qq; apt-get install -qq -y shellcheck; }
+
+sanity test-all: shellcheck
+
 .PHONY: test-tools
 test-tools: $(VENV)/installed age ## install what you need to run a test file with pytest
 

@@ -60,7 +60,8 @@ def _identity(folder):
 
 def _free_ports(count):
     with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+        servers = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _number in range(count)]
+        return [server.getsockname()[1] for server in servers]
 
 
 @contextlib.contextmanager

@@ -20,6 +20,7 @@ hardened = pytest.mark.skipif(not HARDENED, reason="needs Kubernetes 1.32")
 
 @pytest.fixture(scope="module")
 def run(tmp_path_factory):
+    # pylint: disable-next=contextmanager-generator-missing-cleanup  # pytest runs each fixture to its end
     with small_cluster.serve(tmp_path_factory.mktemp("release")) as downloads:
         yield small_cluster.runner(downloads, tmp_path_factory.mktemp("inventory"))
 

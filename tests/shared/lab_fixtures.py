@@ -35,7 +35,7 @@ class Needs:
     """
 
     state: object
-    _: KW_ONLY
+    _keywords: KW_ONLY
     read_only: bool = False
     older: bool = False
     bytecode: bool = True

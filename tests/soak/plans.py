@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
@@ -49,7 +48,7 @@ class Plan:
         (folder / FILE).write_text(json.dumps(asdict(self) | {"steps": [str(step) for step in self.steps]}))
 
 
-def read(saved: Path, variables: Mapping[str, str] = os.environ) -> Plan:
+def read(saved: Path, variables: Mapping[str, str]) -> Plan:
     """Return the plan, or raise a ValueError. ``saved`` is the folder with the saved states."""
 
     def number(name: str, default: int) -> int:

@@ -90,7 +90,9 @@ def run(clone, *arguments, tests=None, **variables):
     }
     # A shell starts its background jobs with SIGINT ignored, and their children inherit that.
     command = ["env", "--default-signal=INT", clone / "tests/run", *arguments]
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, start_new_session=True, timeout=200)
+    done = subprocess.run(
+        command, env=environment, capture_output=True, text=True, start_new_session=True, timeout=200, check=False
+    )
     return Run((clone / ".cache/ran").read_text().split(), done.returncode, done.stderr + done.stdout)
 
 

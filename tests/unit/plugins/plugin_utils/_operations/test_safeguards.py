@@ -42,11 +42,11 @@ FROM_ANY_HOST = (
 OF_NO_GROUP = ("cluster_plan_", "etcd_restore_", "recovery_", "open_snapshot_", "snapshot_open_", "rehearse_restore_")
 
 
-def load(everyone=None, scope=HOSTS, extra=None, play=None, **by_host):
+def load(everyone=None, scope=tuple(HOSTS), extra=None, play=None, **by_host):
     hosts = {host: {**(everyone or {}), **by_host.get(host, {}), **(extra or {})} for host in [*HOSTS, "localhost"]}
     given = task_vars(hosts, groups=GROUPS, **(play or {}))
     given["hostvars"]._variable_manager = SimpleNamespace(extra_vars=extra or {})
-    return Inventory.of_run(scope, given, Templar(None))
+    return Inventory.of_run(list(scope), given, Templar(None))
 
 
 def named(inventory):
