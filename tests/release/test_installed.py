@@ -3,6 +3,7 @@
 
 import json
 import re
+import time
 
 import pytest
 import s3
@@ -83,6 +84,11 @@ def test_earlier_export_changes_no_container(clone, cluster, tmp_path, release):
     assert re.search(r"cp1 +: ok=\d+ +changed=0 ", present(cluster, "site", exported))
 
 
+def back_up():
+    time.sleep(1)  # a backup replaces one of the same second, because its name has the time in seconds
+    host("cp1").check_output("kubeadm-ha-backup")
+
+
 @pytest.fixture
 def bucket(clone, cluster, tmp_path, tmp_path_factory):
     """Release 1.1 has built the cluster. The last backup of its timer has the Secret ``before``, and not ``later``."""
@@ -91,7 +97,7 @@ def bucket(clone, cluster, tmp_path, tmp_path_factory):
         cluster.variables |= {"cluster_backup": backup, "snapshot_directory": str(tmp_path / "downloads")}
         install(tmp_path / "earlier", f"git+file://{clone},fbac968f")(cluster, "site")
         cluster.write("before")
-        host("cp1").check_output("kubeadm-ha-backup")
+        back_up()
         cluster.write("later")
         assert len(server.snapshots) == 2
         yield server
@@ -99,7 +105,7 @@ def bucket(clone, cluster, tmp_path, tmp_path_factory):
 
 def expect_one_more_backup(bucket, earlier_backups):
     present_backups = {*bucket.snapshots}
-    host("cp1").check_output("kubeadm-ha-backup")
+    back_up()
     assert len({*bucket.snapshots} - present_backups) == 1
     assert {path: path.read_bytes() for path in earlier_backups} == earlier_backups
 
