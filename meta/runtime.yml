@@ -104,6 +104,7 @@ action_groups:
     - user_access
     - verified_binaries
     - virtual_ip_info
+    - yaml_library
 # Ansible requires a removal version. Old names stay in every release: see docs/compatibility.md.
 plugin_routing:
   action:
@@ -118,14 +119,17 @@ plugin_routing:
         warning_text: Use kubeadm.ha.compact. No removal is planned.
   modules:
     cluster_snapshot_info:
+      action_plugin: kubeadm.ha.yaml_library
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.open_snapshot in check mode. No removal is planned.
     cluster_snapshot_open:
+      action_plugin: kubeadm.ha.yaml_library
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
     kubeadm_config:
+      action_plugin: kubeadm.ha.yaml_library
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.kubeadm_init or kubeadm.ha.kubeadm_join. No removal is planned.
@@ -143,3 +147,76 @@ plugin_routing:
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.remove_node_plan. No removal is planned.
+    # Each module without an action plugin of its own. This one gives PyYAML to a host that lacks it.
+    api_server_etcd: &with_yaml
+      action_plugin: kubeadm.ha.yaml_library
+    before_shutdown: *with_yaml
+    bundle_packages: *with_yaml
+    certificate_info: *with_yaml
+    certificate_issue: *with_yaml
+    certificate_renew: *with_yaml
+    certificate_request: *with_yaml
+    certificate_timer: *with_yaml
+    cluster_ca: *with_yaml
+    cluster_ca_published: *with_yaml
+    cluster_dns: *with_yaml
+    cluster_endpoint: *with_yaml
+    cluster_health: *with_yaml
+    cluster_node: *with_yaml
+    cluster_snapshot: *with_yaml
+    container_runtime: *with_yaml
+    control_plane_pods: *with_yaml
+    control_plane_settings: *with_yaml
+    coredns_settings: *with_yaml
+    encryption_keys: *with_yaml
+    etcd_authority: *with_yaml
+    etcd_image: *with_yaml
+    etcd_maintenance: *with_yaml
+    etcd_member: *with_yaml
+    etcd_member_info: *with_yaml
+    etcd_restore: *with_yaml
+    etcd_snapshot: *with_yaml
+    etcd_static_pod: *with_yaml
+    etcd_wipe: *with_yaml
+    export_info: *with_yaml
+    held_packages: *with_yaml
+    host_firewall: *with_yaml
+    host_prepared: *with_yaml
+    interrupted_packages: *with_yaml
+    join_credentials: *with_yaml
+    kube_proxy_mode: *with_yaml
+    kube_proxy_settings: *with_yaml
+    kube_vip_handover: *with_yaml
+    kube_vip_upgrade: *with_yaml
+    kubeadm_init: *with_yaml
+    kubeadm_join: *with_yaml
+    kubeadm_reset: *with_yaml
+    kubeadm_upgrade: *with_yaml
+    kubelet_certificate: *with_yaml
+    kubelet_restart: *with_yaml
+    kubelet_settings: *with_yaml
+    kubelet_upgrade: *with_yaml
+    kubernetes_objects: *with_yaml
+    kubespray_etcd: *with_yaml
+    kubespray_node: *with_yaml
+    local_proxy: *with_yaml
+    network_agent: *with_yaml
+    node_drain: *with_yaml
+    node_endpoint: *with_yaml
+    node_labels: *with_yaml
+    node_ready: *with_yaml
+    node_security: *with_yaml
+    node_settings: *with_yaml
+    pki_export: *with_yaml
+    pki_import: *with_yaml
+    pod_addresses: *with_yaml
+    pod_bridge: *with_yaml
+    pod_probe: *with_yaml
+    reboot_info: *with_yaml
+    self_hosting: *with_yaml
+    service_config: *with_yaml
+    snapshot_etcd_key: *with_yaml
+    static_pod_restart: *with_yaml
+    upgrade_settings: *with_yaml
+    user_access: *with_yaml
+    virtual_ip_info: *with_yaml

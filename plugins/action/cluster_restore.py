@@ -10,15 +10,15 @@ import json
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import encrypted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 
-class ActionModule(ActionBase):
+class ActionModule(HostAction):
     """See plugins/modules/cluster_restore.py for options and return values."""
 
     TRANSFERS_FILES = False

@@ -14,9 +14,10 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 
-class ActionModule(Normal):
+class ActionModule(HostAction, Normal):
     """See plugins/modules/drain_plan.py for options and return values."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

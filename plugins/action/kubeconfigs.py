@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
@@ -27,6 +26,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kube
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import dump
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 try:
     from cryptography import x509
@@ -59,7 +59,7 @@ class Owner:
     days: int | None = None
 
 
-class ActionModule(ActionBase):
+class ActionModule(HostAction):
     """plugins/modules/kubeconfigs.py documents the options and results."""
 
     TRANSFERS_FILES = False

@@ -21,6 +21,7 @@ from ansible.release import __version__ as ansible_version
 from ansible_collections.kubeadm.ha.plugins.lookup import host_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 CHECK = "__cluster_plan_check_in"
 """A variable of the role's task. It names the variable with the result of the check. Other tasks do not have it."""
@@ -37,7 +38,7 @@ _SUDO_RS = "If the host has sudo-rs, as Ubuntu 26.04 does, set `ansible_become_e
 host_settings.read_roles()
 
 
-class ActionModule(Normal):
+class ActionModule(HostAction, Normal):
     """See plugins/modules/node_info.py for options and return values."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

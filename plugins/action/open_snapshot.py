@@ -9,16 +9,16 @@ import os
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.encrypted import chosen, read_manifest
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 
-class ActionModule(ActionBase):
+class ActionModule(HostAction):
     """See plugins/modules/open_snapshot.py for the options and results."""
 
     TRANSFERS_FILES = True

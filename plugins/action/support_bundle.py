@@ -22,7 +22,6 @@ from urllib.parse import quote
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
@@ -30,6 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.bundle import Scrubber
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 ALL_BYTES = 256 << 20
 ALL_SECONDS = 600
@@ -42,7 +42,7 @@ _WITH_PASSWORDS = (
 )
 
 
-class ActionModule(ActionBase):
+class ActionModule(HostAction):
     """See plugins/modules/support_bundle.py for options and return values."""
 
     TRANSFERS_FILES = False

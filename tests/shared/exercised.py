@@ -109,6 +109,7 @@ BY_FILE = {
 """If all tests of such a file pass, it must have run these. A unit test checks that none is missing."""
 
 UNRECORDED = {
+    "tests/unit/test_yaml_library.py": ("yaml_library",),
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
     "tests/etcd/test_restore.py": ("etcd_restore",),  # the same
     "tests/offline/test_bundle.py": ("bundle_packages",),  # the action host_packages calls it

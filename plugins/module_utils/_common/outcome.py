@@ -13,6 +13,7 @@ from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
+from . import yaml_library
 from .problems import Failure, Refusal, describe, message
 
 NO_CRYPTOGRAPHY = (
@@ -27,9 +28,16 @@ def require_cryptography(module: AnsibleModule, import_error: str | None) -> Non
         module.fail_json(msg=NO_CRYPTOGRAPHY, exception=import_error)
 
 
+def require_yaml(module: AnsibleModule) -> None:
+    """End the module if the host has no PyYAML. Call it before the first change, because the module then runs again."""
+    if not yaml_library.is_available():
+        module.fail_json(msg=yaml_library.MISSING)
+
+
 @contextlib.contextmanager
 def reported(module: AnsibleModule) -> Iterator[None]:
-    """End the module with the message of an expected error, and without a traceback."""
+    """End the module with the message of an expected error, and without a traceback. Begins with ``require_yaml``."""
+    require_yaml(module)
     try:
         yield
     except Refusal as refusal:

@@ -13,16 +13,21 @@ import zipfile
 from pathlib import Path
 from types import ModuleType
 
+from .._common import yaml_library
 from .._common.changes import difference
 from .._common.files import write_atomic
 from . import systemd
 
 
 def build(main: ModuleType) -> bytes:
-    """Return a zip application of the files that this process has imported from the collection, without their times."""
+    """Return a zip application of the files that this process has imported from the collection, without their times.
+
+    It has PyYAML, too, because the host may have no package with it.
+    """
     root = __name__.rsplit(".", 2)[0]
     entry = main.__name__.replace(root, "kubeadm_ha")
     sources = {"__main__.py": f"from {entry} import main\nraise SystemExit(main())\n"}
+    sources |= {f"yaml/{name}": source for name, source in yaml_library.sources().items()}
     for name, module in [*sys.modules.items()]:
         if f"{name}.".startswith(f"{root}."):
             path = name.replace(root, "kubeadm_ha").replace(".", "/")

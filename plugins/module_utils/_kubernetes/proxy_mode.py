@@ -13,10 +13,9 @@ other. A second ConfigMap, the record, exists until the last node has passed. It
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterator, Mapping
 
-from .._common import constants, wait
+from .._common import constants, wait, yaml_text
 from .._common.changes import Change
 from .._common.https_json import Document
 from .._common.problems import Problem, Refusal
@@ -30,8 +29,8 @@ _KUBE_PROXY_PODS = f"{_PODS}?labelSelector=k8s-app%3Dkube-proxy"
 
 
 def mode_of(configuration: str) -> str:
-    match = re.search(r"""(?m)(?:^mode|"mode"): *["']?(ipvs|nftables|userspace)""", configuration)
-    return match[1] if match else "iptables"
+    mode = yaml_text.load(configuration, "kube-proxy's configuration").get("mode")
+    return str(mode) if mode in ("ipvs", "nftables", "userspace") else "iptables"
 
 
 def configured(api: KubeApi) -> str:

@@ -12,16 +12,16 @@ from typing import Any
 from urllib.parse import quote
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
 
+from ..host_action import HostAction
 from . import artifacts
 from .store import Store
 
 
-class Delivering(ActionBase):
+class Delivering(HostAction):
     """An action plugin that sends files. They are streamed, and Ansible deletes them after the task."""
 
     TRANSFERS_FILES = False
