@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import redaction
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import PAUSED_DIGEST
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import presets
@@ -43,7 +43,8 @@ class ActionModule(Delivering):
         helm = Helm(inventory.cluster, self.store)
         if self._task.check_mode and step["is_new_cluster"]:
             objects = helm.objects(release, inventory.cluster["cluster_kubernetes_version"], hooks=False)
-            return {"changed": True, "action": "installed", "diff": rendered.differences([], objects, release.values)}
+            diffs = redaction.of_release([], objects, release.values, (release.name, release.namespace))
+            return {"changed": True, "action": "installed", "diff": diffs}
         installation = self._install_helm(inventory, host)
         if installation.get("failed"):
             return installation

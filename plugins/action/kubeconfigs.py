@@ -21,11 +21,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import dump
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import git_ignore
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 try:
@@ -147,7 +148,11 @@ class ActionModule(HostAction):
                 "This run deletes them. Kubernetes cannot revoke certificates. Until it expires, the user's "
                 "certificate keeps the permissions that others have given to this name or its groups."
             )
-        if not result["changed"]:
+        needs_cluster = result["changed"]
+        if new_rules := self._keep_out_of_git(owners, reasons):
+            result["changed"] = True
+            result["diff"] += new_rules
+        if not needs_cluster:
             return result
         keys = {owner: ec.generate_private_key(ec.SECP256R1()) for owner in reasons}
         signed = self._execute_module(
@@ -175,6 +180,34 @@ class ActionModule(HostAction):
             rendered = kubeconfig.render(cluster=options["cluster"], user=owner.name, config=config)
             write_atomic(owner.path, rendered.encode(), 0o600)
         return result
+
+    def _keep_out_of_git(self, owners: list[Owner], renewed: Mapping[Owner, str]) -> list[dict[str, str]]:
+        """Let Git ignore the kubeconfigs, and the copies that ``_set_aside`` makes. Return the diffs."""
+        existing = [owner for owner in owners if owner in renewed or os.path.exists(owner.path)]
+        tracked = [owner for owner in existing if git_ignore.is_tracked(owner.path)]
+        if refused := [_tracked(owner.path) for owner in tracked if owner in renewed]:
+            raise AnsibleActionFail(str(Refusal(refused)))
+        for owner in tracked:
+            Display().warning(str(_tracked(owner.path)))
+        diffs = []
+        for owner in existing:
+            folder, name = os.path.split(os.path.abspath(owner.path))
+            patterns = [git_ignore.literal(name), f"{git_ignore.literal(name)}.*Z"]
+            if owner in renewed or os.access(folder, os.W_OK):
+                rules = git_ignore.add(folder, patterns, check_mode=self._task.check_mode)
+                diffs += [difference(f"{folder}/.gitignore", "", _lines(rules))] if rules else []
+        return diffs
+
+
+def _tracked(path: str) -> Problem:
+    return Problem(
+        host="controller",
+        subject=path,
+        found="a file that Git tracks",
+        expected="an untracked one, because it has a private key",
+        action="Run `git rm --cached` for it. A key that was committed stays valid until its certificate expires.",
+        code="TrackedKubeconfig",
+    )
 
 
 def _one_control_plane(nodes: Mapping[str, Any], path: str) -> str:

@@ -26,9 +26,10 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.bundle import Scrubber
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.scrubber import Scrubber
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import git_ignore
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 ALL_BYTES = 256 << 20
@@ -223,6 +224,7 @@ class Parts:
         name = time.strftime("health-bundle-%Y%m%dT%H%M%SZ", time.gmtime())
         path = Path(directory, f"{name}.tar.gz").absolute()
         path.parent.mkdir(parents=True, exist_ok=True)
+        git_ignore.add(path.parent, ["health-bundle-*.tar.gz"])
         handle, temporary = tempfile.mkstemp(dir=path.parent, prefix=f".{name}.")  # with mode 0600
         try:
             with os.fdopen(handle, "wb") as file, tarfile.open(fileobj=file, mode="w:gz", compresslevel=6) as archive:

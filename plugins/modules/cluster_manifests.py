@@ -69,8 +69,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     describe,
     some,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import redaction
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply, client
-from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import redaction
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests.change import Change, Manifest
 
 

@@ -17,7 +17,7 @@ description:
   - Without O(adopt), it keeps a definition that has another owner and content, and warns of it.
   - Marks an interrupted revision as failed, and upgrades the release. It first waits for a Helm that may still run.
   - Refuses to uninstall a pod network.
-  - A diff shows no data of Secrets, and no values below names such as C(password) and C(token).
+  - A diff names the objects and fields that change, and shows no values.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -113,7 +113,7 @@ from functools import partial
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases, rendered
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_release
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
@@ -158,9 +158,10 @@ def main() -> None:
             action = release.make()
         except change.WaitFailed as failure:
             release_pods = partial(awaited_pods.of_namespace, namespace=options["namespace"])
-            hide = partial(rendered.hidden, values=values)
             module.fail_json(
-                msg=awaited_pods.explain(failure.problems, release_pods, awaited_pods.of_system, hide=hide)
+                msg=awaited_pods.explain(
+                    failure.problems, release_pods, awaited_pods.of_system, hide=release.without_values
+                )
             )
     module.exit_json(changed=bool(action), action=action, diff=release.diffs)
 

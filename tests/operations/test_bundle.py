@@ -90,7 +90,7 @@ def test_healthy_cluster_has_no_finding_and_its_bundle_has_no_secret(tmp_path):
     codes = {one["code"] for one in findings if one["status"] != "pass"} - WARNINGS_OF_THE_MACHINE
     assert codes == (set() if has_coredns() else {"ClusterDNS", "PodNetwork"})
     (archive,) = reports.glob("health-bundle-*.tar.gz")
-    assert {path.name for path in reports.iterdir()} == {*REPORT, archive.name}
+    assert {path.name for path in reports.iterdir()} == {*REPORT, archive.name, ".gitignore"}
     assert archive.stat().st_mode & 0o777 == 0o600
 
     with tarfile.open(archive) as opened:

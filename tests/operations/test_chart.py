@@ -48,7 +48,8 @@ def test_chart_changes_after_helm_was_killed(site):
 
     changed = succeed(site(values={"greeting": "welcome", "password": "Another-Kanarienvogel"}))
     assert "revision 2 has the status pending-upgrade" in changed.output
-    assert '+  "text": "welcome"' in changed.output
+    assert "+.text: (not shown, changed)" in changed.output
+    assert '"welcome"' not in changed.output
     assert (objects(), history(CONTROL_PLANE)) == ("Deployment Greeting welcome", ["superseded", "failed", "deployed"])
 
 

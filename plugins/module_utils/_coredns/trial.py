@@ -10,6 +10,7 @@ import copy
 from .._common import wait
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import CLUSTER, Problem, Refusal
+from .._common.scrubber import Scrubber
 from .._kubernetes import dns, pods
 from .._kubernetes.client import KubeApi, is_ready
 from .._workloads import temporary
@@ -61,7 +62,7 @@ def _for_trial(spec: Document, config_map: str) -> Document:
 def _cause(pod: Document) -> str:
     for container in pods.containers(pod):
         if terminated := container["state"].get("terminated"):
-            lines = terminated.get("message", "").strip().splitlines()
+            lines = Scrubber().text(terminated.get("message", "")).strip().splitlines()
             return ": ".join([terminated.get("reason", "ended"), *lines[-1:]])
     return str(pod["status"].get("message") or pods.reason(pod))
 

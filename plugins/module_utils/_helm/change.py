@@ -21,7 +21,7 @@ from .._common.problems import CLUSTER, Problem, Refusal, some
 from .._common.proxy import without_proxy
 from .._kubernetes import apply
 from .._kubernetes.client import KubeApi
-from . import releases, rendered
+from . import redaction, releases, rendered
 from .watchdog import Watchdog
 
 LOCK = "/run/kubeadm-ha-helm.lock"
@@ -95,6 +95,9 @@ class Change:
                 releases.mark_failed(self._api, last_secret)
             self._upgrade(revision.number + 1 if revision else 1)
         return "upgraded" if exists else "installed"
+
+    def without_values(self, message: str) -> str:
+        return redaction.without_chart_values(message, self._values, (self._name, self._namespace))
 
     def _last(self) -> Document | None:
         return releases.last_secrets(self._api, self._namespace).get(f"{self._namespace}/{self._name}")
@@ -181,7 +184,9 @@ class Change:
 
     def _compare(self, content: Document, manifest: str) -> None:
         before, after = self._objects(content.get("manifest", "")), self._objects(manifest)
-        self.diffs += rendered.differences(before, after, self._values, content.get("config"))
+        self.diffs += redaction.of_release(
+            before, after, [self._values, content.get("config")], (self._name, self._namespace)
+        )
 
     def _upgrade(self, number: int) -> None:
         deadline = time.monotonic() + _WEBHOOK_SECONDS
@@ -253,9 +258,7 @@ class Change:
         return f"release {self._namespace}/{self._name}"
 
     def _failed(self, error: str) -> Refusal:
-        text = (
-            " ".join(rendered.hidden(error.rpartition("Error: ")[2], self._values).split())[:1500] or "Helm has ended"
-        )
+        text = " ".join(self.without_values(error.rpartition("Error: ")[2]).split())[:1500] or "Helm has ended"
         action = next(
             (advice for words, advice in _ADVICE.items() if words in error), "Correct its entry or the cause."
         )

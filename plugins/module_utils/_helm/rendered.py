@@ -14,7 +14,6 @@ from .._common.constants import CNI_CONFIGURATIONS
 from .._common.https_json import Document
 from .._common.problems import SECRET_WORDS, without_secrets
 from .._kubeadm.values import find
-from .._kubernetes import apply
 
 # In logs, the further words would also match ordinary text.
 _SECRET_NAME = re.compile(rf"{SECRET_WORDS}|pass|pwd|[\w.-]key$|^secure.", re.IGNORECASE)
@@ -60,16 +59,11 @@ def _in_text(text: str) -> Iterator[str]:
             yield from secrets(value, is_secret=True)
 
 
-def hidden(text: str, values: Any, former: Any = None) -> str:
-    """Return the text without private keys, logins in URLs, and the secrets in these values and the former ones."""
-    text, former_secrets = _PRIVATE_KEY.sub(_HIDDEN, text), {*secrets(former)}
-    all_secrets = sorted({*secrets(values), *former_secrets}, key=len, reverse=True)
-    if all_secrets:
-        changed = "(not shown, changed)" if former_secrets else _HIDDEN
-        forms = "|".join(f"({_in_any_quoting(secret)})" for secret in all_secrets)
-        text = re.sub(
-            forms, lambda match: _HIDDEN if all_secrets[(match.lastindex or 1) - 1] in former_secrets else changed, text
-        )
+def hidden(text: str, values: Any) -> str:
+    """Return the text without private keys, logins in URLs, and the secrets in these values."""
+    text = _PRIVATE_KEY.sub(_HIDDEN, text)
+    if longest_first := sorted({*secrets(values)}, key=len, reverse=True):
+        text = re.sub("|".join(map(_in_any_quoting, longest_first)), _HIDDEN, text)
     return without_secrets(text)
 
 
@@ -91,21 +85,6 @@ def _in_any_quoting(secret: str) -> str:
     return r"(?:\\|%5C)+".join([first, *(rf"[n\n]{part[1:]}" if part[:1] == "n" else part for part in rest)])
 
 
-def differences(
-    before: Iterable[Document], after: Iterable[Document], values: Any, former: Any = None
-) -> list[dict[str, str]]:
-    """Return the objects that differ, for Ansible's diff mode."""
-    old, new = ({_key(document): document for document in objects} for objects in (before, after))
-    diffs = []
-    for key in [*new, *(key for key in old if key not in new)]:
-        if key not in new:
-            gone = apply.difference(None, old[key])
-            diffs.append({**gone, "before": gone["after"], "after": ""})
-        elif old.get(key) != new[key]:
-            diffs.append(apply.difference(old.get(key), new[key]))
-    return [{**diff, **{side: hidden(diff[side], values, former) for side in ("before", "after")}} for diff in diffs]
-
-
 def objects(documents: Iterable[Any]) -> Iterator[Document]:
     """Yield the objects with a name, also those in a List."""
     for document in documents:
@@ -118,7 +97,3 @@ def objects(documents: Iterable[Any]) -> Iterator[Document]:
 def is_pod_network(manifest: str) -> bool:
     """Return whether a release writes the configuration of CNI on the nodes."""
     return "DaemonSet" in manifest and CNI_CONFIGURATIONS in manifest
-
-
-def _key(document: Document) -> tuple[str, str]:
-    return document["metadata"].get("namespace") or "", apply.title(document)

@@ -11,6 +11,7 @@ import re
 
 from .._common import constants
 from .._common.files import read_text
+from .._common.scrubber import Scrubber
 
 # etcd prints its usage after a wrong flag, and Go prints a stack trace after a panic.
 _CAUSE = re.compile(r"flag provided but not defined|invalid .*value .* for (flag )?-|panic: ")
@@ -32,7 +33,7 @@ def last_message(pod: str, folder: str = constants.POD_LOGS, container: str = ""
 
 
 def words(log: str, lines: int = 8) -> str:
-    """The last lines of a container's log, without the prefix of the runtime.
+    """The last lines of a container's log, without the prefix of the runtime, and without secrets.
 
     Source: the CRI's log format (time, stream, tag, text). Docker writes one JSON object for each line.
     """
@@ -40,4 +41,4 @@ def words(log: str, lines: int = 8) -> str:
     for line in log.splitlines():
         match = re.match(r"^\S+ (?:stdout|stderr) [FP] (.*)$", line) or re.match(r'^\{"log":"(.*?)(?:\\n)?","', line)
         messages.append(match[1] if match else line)
-    return "\n".join(messages[-lines:])
+    return Scrubber().text("\n".join(messages[-lines:]))

@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import read_text, write_atomic
 from .._common.problems import Failure
+from .._common.scrubber import Scrubber
 
 if TYPE_CHECKING:  # the program for backups imports this file without Ansible
     from ansible.module_utils.basic import AnsibleModule
@@ -313,8 +314,9 @@ class Service:
         return bool(self._changes)
 
     def journal(self) -> str:
-        """The last lines of the service's journal."""
-        return self.module.run_command(["journalctl", "--unit", self.name, "--lines", "10", "--no-pager"])[1]
+        """The last lines of the service's journal, without secrets."""
+        argv = ["journalctl", "--unit", self.name, "--lines", "10", "--no-pager"]
+        return Scrubber().text(self.module.run_command(argv)[1])
 
 
 def _is_secret(path: str) -> bool:

@@ -21,6 +21,7 @@ from typing import Any
 from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
+from .._common.scrubber import Scrubber
 from .._host import certificates, commands, local_proxy, own_node, reboot, runtime_releases, static_pods
 from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
@@ -255,4 +256,4 @@ def _service(unit: str, error: str) -> Program:
         if {*state.split()} == {"LoadState=loaded", "ActiveState=inactive"}:  # a crash gives "failed" or "activating"
             return Program(f"{error}, {STOPPED}", "", [])
         journal = commands.output("journalctl", f"--unit={unit}", "--lines=8", "--output=cat") if error else ""
-    return Program(error, logs.decisive(journal), [])
+    return Program(error, logs.decisive(Scrubber().text(journal)), [])

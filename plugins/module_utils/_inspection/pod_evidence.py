@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterable, Iterator
 
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import SECRET_WORDS
+from .._common.scrubber import Scrubber
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
-from .bundle import Scrubber
 
 Hide = Callable[[str], str]
 """Removes the secrets that only the caller knows."""

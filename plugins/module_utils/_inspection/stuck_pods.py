@@ -14,6 +14,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
 from .._common.https_json import Document
+from .._common.scrubber import Scrubber
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi, is_ready
 from .components import seconds_since
@@ -91,7 +92,7 @@ def sign(pod: Document) -> Sign | None:
         runs = runs or "running" in state
         # Other messages of a container that has ended are the application's own text.
         if "running" not in state and terminated.get("reason") in ("StartError", "ContainerCannotRun"):
-            return Sign(*place, False, seconds, "RunContainerError", terminated.get("message", ""))
+            return Sign(*place, False, seconds, "RunContainerError", Scrubber().text(terminated.get("message", "")))
         if "waiting" in state and not (runs and state["waiting"].get("reason") in _BEFORE_START):
             return Sign(*place, False, seconds, state["waiting"].get("reason", ""), state["waiting"].get("message", ""))
         if "terminated" in state and terminated.get("exitCode"):

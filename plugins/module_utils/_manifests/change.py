@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from .._common import wait
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import CLUSTER, Problem, Refusal
+from .._helm import redaction
 from .._kubernetes import apply
 from .._kubernetes.client import KubeApi
 from .._kubernetes.discovery import Discovery
-from . import redaction
 from .record import Applied, Record, with_version
 
 CODE = "ManifestFailed"

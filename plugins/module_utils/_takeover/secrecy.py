@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from .._common.problems import without_secrets
-from .._inspection.bundle import Scrubber
+from .._common.scrubber import Scrubber
 
 # The patterns would take these for the values of secrets: the duration of a token, and the digest of an image.
 _HARMLESS = re.compile(r"""(?<=[=:]) *["']?([0-9]+(h|m|s|ms))+["']?(?![^\s,])|(?<=sha256:)[0-9a-f]{64}""")

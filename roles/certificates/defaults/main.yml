@@ -4,7 +4,7 @@ certificates_renew: false
 certificates_renewed: false
 certificates_rotate_ca: ""
 certificates_rotated: 0
-certificates_kubeconfig: "{{ cluster_kubeconfig_path | default(inventory_dir ~ '/kubeconfig', true) }}"
+certificates_kubeconfig: "{{ cluster_kubeconfig_path | default(lookup('kubeadm.ha.kubeconfig_path'), true) }}"
 certificates_endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 certificates_cluster_name: "{{ cluster_name | default('kubernetes', true) }}"
 certificates_users: "{{ cluster_users | default([], true) }}"

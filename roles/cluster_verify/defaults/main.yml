@@ -8,4 +8,4 @@ cluster_verify_external_etcd: {}
 cluster_verify_ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
 cluster_verify_timeout_seconds: 180
 cluster_verify_users: "{{ cluster_users | default([], true) }}"
-cluster_verify_kubeconfig: "{{ cluster_kubeconfig_path | default(inventory_dir ~ '/kubeconfig', true) }}"
+cluster_verify_kubeconfig: "{{ cluster_kubeconfig_path | default(lookup('kubeadm.ha.kubeconfig_path'), true) }}"

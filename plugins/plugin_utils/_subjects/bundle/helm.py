@@ -20,7 +20,7 @@ from urllib.parse import urlsplit
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases, rendered
+from ansible_collections.kubeadm.ha.plugins.module_utils._helm import redaction, releases, rendered
 
 from ..._input import documents, limits
 from ..._input.charts.release import Release
@@ -203,7 +203,8 @@ class Helm:
         try:
             return tools.run([self._program, *argv], stdin=stdin, environment={"KUBECONFIG": os.devnull})
         except tools.Failed as error:
-            text = tools.Failed(_NOISE.sub("", rendered.hidden(error.printed, release.values)))
+            printed = redaction.without_chart_values(error.printed, release.values, (release.name, release.namespace))
+            text = tools.Failed(_NOISE.sub("", printed))
             expected, action = "values that the chart accepts", "Correct its entry."
             if code != INVALID:
                 expected = f"the chart {release.address} {release.version}"

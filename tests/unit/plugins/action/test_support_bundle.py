@@ -37,7 +37,8 @@ def test_index_names_what_the_limits_and_dead_hosts_leave_out(tmp_path, monkeypa
     assert files.keys() == {"health.json", "index.json", "hosts/a/x"}
     notes = json.loads(files["index.json"])["notes"]
     assert notes.keys() == {"api", "hosts/a/y", "hosts/b", "hosts/hangs", "hosts/dead"}
-    assert len([*tmp_path.iterdir()]) == 1
+    assert len([*tmp_path.iterdir()]) == 2
+    assert (tmp_path / ".gitignore").read_text() == "/health-bundle-*.tar.gz\n"
 
 
 def test_bundle_has_a_time_limit(tmp_path, monkeypatch):

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Differences of charts show changes, and no secret."""
+"""Messages about charts show no secret."""
 
 from __future__ import annotations
 
 import base64
+import json
 import re
 
 import pytest
@@ -12,10 +13,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm import rendered
 
 KEY = "-----BEGIN PRIVATE KEY-----\ngeheimgeheimgeheimgeheim\n-----END PRIVATE KEY-----\n"
 IMAGE = f"quay.io/cilium/cilium:v1.19.6@sha256:{'0' * 64}"
-
-
-def config(**data):
-    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "web"}, "data": data}
 
 
 @pytest.mark.parametrize(
@@ -40,21 +37,11 @@ def config(**data):
         ({}, KEY),
     ],
 )
-def test_secret_in_another_object_than_a_secret_is_hidden(values, text):
-    (shown,) = rendered.differences([], [config(value=text, image=IMAGE)], values)
-    assert "geheim" not in shown["after"]
-    assert text not in shown["after"]
-    assert IMAGE in shown["after"]
-
-
-def test_changed_password_is_a_difference_and_a_removed_secret_is_hidden():
-    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "old"}, "data": {"a": "Z2VoZWlt"}}
-    changed, removed = rendered.differences(
-        [config(pw="geheim1"), secret], [config(pw="geheim2")], {"password": "geheim2"}, {"password": "geheim1"}
-    )
-    assert changed["before"] != changed["after"]
-    assert (removed["before_header"], removed["after"]) == ("Secret old", "")
-    assert not any(word in str([changed, removed]) for word in ("geheim", "Z2VoZWlt"))
+def test_secret_in_a_message_is_hidden(values, text):
+    shown = rendered.hidden(f"{text} of {IMAGE}", values)
+    assert "geheim" not in shown
+    assert text not in shown
+    assert IMAGE in shown
 
 
 @pytest.mark.parametrize(
@@ -71,10 +58,10 @@ def test_secret_is_hidden_in_each_quoting_of_a_chart(quoted):
     assert re.sub(r'\\"', "", shown) == "a: (not shown) b"
 
 
-def test_diff_hides_a_secret_with_a_backslash_before_an_n():
+def test_secret_with_a_backslash_before_an_n_is_hidden():
     secret = "geheim\\nanderes"
-    (shown,) = rendered.differences([], [config(value=secret)], {"password": secret})
-    assert ("geheim" in shown["after"], "anderes" in shown["after"]) == (False, False)
+    shown = rendered.hidden(json.dumps(secret).replace("\\n", "\n"), {"password": secret})
+    assert ("geheim" in shown, "anderes" in shown) == (False, False)
 
 
 def test_switches_and_names_in_a_text_are_no_secrets():
