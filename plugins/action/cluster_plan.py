@@ -19,7 +19,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import cluster_input, hooks, pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import charts_and_images, run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
+    charts_and_images,
+    default_enforcer,
+    run_notes,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     UNCHANGED,
@@ -85,6 +89,7 @@ class ActionModule(PlanAction):
         has_begun = bool(task_vars["groups"].get("restore_hosts"))
         if has_begun:
             wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))
+        wanted = default_enforcer.for_site(inventory, wanted, seen)
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
         charts_and_images.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
         if has_begun:  # the run has prepared the hosts, and records that at its end
@@ -104,6 +109,8 @@ class ActionModule(PlanAction):
             digests = [step["digest"] for step in (*made.charts, *made.manifests.get("steps", ()))]
             run_notes.add(steps=[*map(vars, of_site(made))], charts=digests)
         network = {"kept_for": kept, "is_chart": pod_network.is_chart(inventory.cluster)}
+        if default_enforcer.is_recorded(wanted, seen):
+            network["enforcer"] = True
         if recorded.get("paused"):  # only upgrade.yml goes on with a release that may have failed
             network["paused"] = True
         return {**site.result(wanted, seen, made), "network": network}

@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import (
     checks,
     formats,
     pod_checks,
+    preset_checks,
     report,
     restorable,
 )
@@ -41,6 +42,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
     action,
     backup_settings,
+    default_enforcer,
     known_faults,
     run_notes,
 )
@@ -74,10 +76,12 @@ class ActionModule(action.PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         action.refuse(action.input_problems(inventory, first=False))
         seconds = time.time() - (options["looked_since"] or time.time())
-        state = State(action.wanted_of(options, inventory), action.gather(options, task_vars), seconds)
+        seen = action.gather(options, task_vars)
+        state = State(default_enforcer.kept(action.wanted_of(options, inventory), seen), seen, seconds)
         module_errors = action.module_errors(action.registered(options, task_vars))
 
         findings = [*checks.run(state), *each(UNKNOWN, module_errors)]
+        findings += preset_checks.ignored_policies(state)
         findings += list(known_faults.findings(state, findings))
         findings += _probe_findings(state, options, task_vars)
         findings += _backup_findings(state, backup_settings.read(inventory), options["snapshot_directory"])

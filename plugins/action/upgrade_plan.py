@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
     charts_and_images,
+    default_enforcer,
     drain_order,
     network_upgrade,
     new_version,
@@ -63,6 +64,7 @@ class ActionModule(PlanAction):
         releases, problems = releases_of(options["versions"])
         files, wrong = hooks.read(inventory, options["scope"], self._loader)
         wanted, seen = cluster_state(inventory, options, task_vars, problems + wrong)
+        wanted = default_enforcer.kept(wanted, seen)
         if inventory.cluster["cluster_bundle"]:
             try:
                 releases = {one.minor: one for one in reversed(Store.of(inventory.cluster).releases())} | releases

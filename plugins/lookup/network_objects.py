@@ -58,6 +58,11 @@ options:
     type: bool
     version_added: 1.2.0
     default: false
+  enforcer:
+    description: Whether the record says that the cluster is built with kube-router for NetworkPolicy objects.
+    type: bool
+    version_added: 2.0.0
+    default: false
   bundle:
     description: A folder that C(bundle.yml) has written. It has the manifests with a URL.
     type: str
@@ -105,8 +110,9 @@ class LookupModule(LookupBase):
             "cluster_bundle": self.get_option("bundle"),
             "cluster_calico_mode": self.get_option("calico_mode"),
         }
+        enforcer = self.get_option("enforcer")
         if self.get_option("chart"):
-            return [pod_network.record(asked["cluster_network"], ())]
+            return [pod_network.record(asked["cluster_network"], (), enforcer=enforcer)]
         problems = pod_network.check_choice(asked)
         objects: list[dict[str, Any]] = []
         if not problems:
@@ -118,5 +124,5 @@ class LookupModule(LookupBase):
             pod_network.use_node_address(objects)
         if self.get_option("paused"):
             rollout.pause_calico(objects)
-        record = pod_network.record(network, objects, asked["cluster_calico_mode"])
+        record = pod_network.record(network, objects, asked["cluster_calico_mode"], enforcer=enforcer)
         return [record, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

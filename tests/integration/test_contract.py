@@ -54,7 +54,7 @@ def run(folder, book, groups, *argv):
         f"{groups}[all:vars]\nansible_ssh_executable={ssh}\n"
         "cluster_kubernetes_version=1.34.3\ncluster_control_plane_endpoint=192.0.2.10:6443\n"
         # Downloads must not leave this machine.
-        "cluster_release_url=http://127.0.0.1:1\n"
+        "cluster_release_url=http://127.0.0.1:1\ncluster_helm_url=http://127.0.0.1:1\n"
     )
     given = ("-e", json.dumps(OPTIONS.get(book, {})), *argv)
     done = playbook(

@@ -52,8 +52,9 @@ def names(made, host, kind):
 def test_each_host_needs_the_images_and_packages_of_its_role(collect):
     made = collect(cluster_configuration={"etcd": {"local": RELEASE.etcd}})
     web = "docker.io/library/web:latest"
-    assert names(made, "cp1", "image") == {*RELEASE.images, web}
-    assert names(made, "w1", "image") == {*map(RELEASE.image, ("kube-proxy", "coredns", "pause")), web}
+    of_charts = {web, "docker.io/cloudnativelabs/kube-router:v2.11.1"}
+    assert names(made, "cp1", "image") == {*RELEASE.images, *of_charts}
+    assert names(made, "w1", "image") == {*map(RELEASE.image, ("kube-proxy", "coredns", "pause")), *of_charts}
     assert (names(made, "lb1", "image"), names(made, "lb1", "package")) == (set(), {"haproxy"})
     assert names(made, "cp1", "program") - names(made, "w1", "program") == {"helm"}
     assert made.always_pulled == {"web"}
@@ -66,7 +67,10 @@ def test_nodes_get_the_images_that_an_operator_starts_unless_they_are_skipped(co
     text = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata: {data}"
     (tmp_path / "operator/templates/settings.yaml").write_text(text)
     chart = {"name": "operator", "chart": str(tmp_path / "operator")}
-    made = collect(more=[chart], cluster_bundle_skip_images=["web", "a/unused", RELEASE.image("coredns")])
+    made = collect(
+        more=[chart],
+        cluster_bundle_skip_images=["web", "a/unused", "cloudnativelabs/kube-router", RELEASE.image("coredns")],
+    )
     assert made.optional == {"docker.io/library/tool:latest", "docker.io/a/used:1"}
     assert names(made, "w1", "image") == {*map(RELEASE.image, ("kube-proxy", "coredns", "pause")), *made.optional}
     assert not made.optional & (names(made, "lb1", "image") | names(made, "etcd1", "image"))

@@ -356,6 +356,7 @@ class TestSite:
             "cluster_control_plane_endpoint": f"{HOSTS[WORKER].address}:8443",
             "cluster_virtual_ip": "",
             "cluster_network": "bridge",
+            "cluster_network_policy": False,
             "cluster_configuration": {"etcd": {"local": RELEASE.etcd}},
             "cluster_containerd_cri_settings": {"restrict_oom_score_adj": True},
             "cluster_kube_proxy_configuration": {"conntrack": {"maxPerCore": 0}},

@@ -59,17 +59,21 @@ def digest(chart: str, values: Any) -> str:
 def observe(api: KubeApi, asked: Collection[str]) -> dict[str, Any]:
     """Return the last ``revisions`` by ``namespace/name``, or an ``error``. Those ``asked`` for have all fields.
 
-    Those with the name of an add-on are also in ``add_ons``; see ``preset_objects.observe``.
+    Those with the name of an add-on are also in ``add_ons``; see ``preset_objects.observe``. If they are installed,
+    ``value_names`` has the top-level names of their values.
     """
     manifests = {key: "" for key in asked if key.partition("/")[2] in preset_objects.NAMES}
-    revisions = {}
+    revisions, value_names = {}, {}
     try:
         for key, metadata in last_secrets(api).items():
             content = stored(api, metadata) if key in asked else {}
             revisions[key] = asdict(revision(metadata, content))
             if key in manifests:
                 manifests[key] = content.get("manifest", "")
+                value_names[key] = sorted(content.get("config") or ())
         states = {key: preset_objects.observe(api, key, manifest) for key, manifest in manifests.items()}
+        for key, names in value_names.items():
+            states[key]["value_names"] = names
     except RequestFailed as error:
         return {"revisions": {}, "error": str(error)}
     return {"revisions": revisions, "error": "", **({"add_ons": states} if states else {})}

@@ -190,7 +190,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     Returns:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
         has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``. For
-        Calico, it has ``calico.installation``, and the ``calico_mode`` of the last run.
+        Calico, it has ``calico.installation``, and the ``calico_mode`` of the last run. ``built_with_enforcer`` is
+        there if the first run has planned kube-router.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -199,6 +200,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
     if "network" not in data:
         return {}
     network = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
+    if "policies" in data:
+        network["built_with_enforcer"] = True
     if data["network"] == "bridge":
         network["applied"] = bridge.is_applied(api)
     if data["network"] == "calico":

@@ -33,7 +33,10 @@ def ignored(network: Mapping[str, Any]) -> list[Problem]:
             subject="NetworkPolicy objects",
             found=f"{some(policies)}, which the pod network {network['network']} ignores",
             expected="none",
-            action="They block no traffic. Unless another program enforces them, set cluster_network_policy: true.",
+            action=(
+                "They block no traffic. To enforce them, set cluster_network_policy: true, and run site.yml. "
+                "Set it to false if they may have no effect, or if another program enforces them."
+            ),
             code="NetworkPolicyIgnored",
         )
     ]

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects im
     STORAGE,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.preset_probes import TIMEOUT
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import ENFORCER
 
 from .._subjects.charts import chart_steps, preset_conflicts
@@ -57,6 +58,17 @@ def policies(state: State) -> Iterator[Finding]:
         if state.host_of(name) in state.answered and "Ready" not in state.cluster.conditions.get(name, ()):
             action = f"Policies may not protect the pods of this node. See the pods of the DaemonSet {ENFORCER}."
             yield Finding(FAIL, Problem(state.host_of(name), POLICIES, "no Ready pod", "one", action, _POLICIES))
+
+
+def ignored_policies(state: State) -> list[Finding]:
+    """Find policies without an effect. Only the report has this finding, so that it stops no repair."""
+    if not state.control_planes or state.wanted.ignores_policies:
+        return []
+    release = state.wanted.preset(POLICIES)
+    if release and release.key in chart_steps.installed(state.api):
+        return []  # the check above names what the release lacks
+    problems = network_policies.ignored(state.api.network)
+    return [Finding(FAIL, problem) for problem in problems if not state.wanted.needs.ignores(problem.code)]
 
 
 @check(_STORAGE, "local-path storage", "a class, and a provisioner without errors")

@@ -288,9 +288,13 @@ def name(document: Mapping[str, Any]) -> str:
     return f"{kind} " + (f"{metadata['namespace']}/" if metadata.get("namespace") else "") + str(metadata["name"])
 
 
-def record(network: str, objects: Iterable[Mapping[str, Any]], calico_mode: str = "") -> Document:
+def record(
+    network: str, objects: Iterable[Mapping[str, Any]], calico_mode: str = "", *, enforcer: bool = False
+) -> Document:
     """The ConfigMap that records the network and its objects, for the checks of later runs."""
     data = {"network": network, "objects": "".join(f"{line}\n" for line in sorted(map(name, objects)))}
+    if enforcer:
+        data["policies"] = "kube-router"
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",

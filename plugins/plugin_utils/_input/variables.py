@@ -212,7 +212,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_name": Variable(str, "kubernetes", form=_NAME, shared=True),
     "cluster_network": Variable(str, "bridge", tuple(pod_network.NETWORKS), shared=True),
     "cluster_network_manifests": Variable(list, shared=True),
-    "cluster_network_policy": Variable(bool, False, shared=True),
+    "cluster_network_policy": Variable(bool, shared=True),
     "cluster_node_address": Variable(str, form=_NODE_ADDRESS),
     "cluster_node_kubelet_configuration": Variable(dict, groups=("control_plane", "workers")),
     "cluster_node_labels": Variable(dict),

@@ -124,7 +124,9 @@ class Wanted:
         virtual_ip: the virtual IP of the endpoint.
         node_names: node names from the inventory, by host.
         profile: the security profile, and the files of the control planes.
-        charts: the releases of Helm.
+        charts: the releases of Helm. See ``enforcement.settled`` for that of kube-router.
+        default_enforcer: the release of kube-router, if no variable turns it on or off and the cluster can run it.
+        ignores_policies: ``cluster_network_policy`` is false.
         certificate_renewal: the schedule of its timer, with a time zone.
         coredns: ``cluster_coredns``.
         manifests: the names of the entries of ``cluster_manifests`` that the cluster should have.
@@ -157,6 +159,8 @@ class Wanted:
     node_names: Mapping[str, str] = field(default_factory=dict)
     profile: Profile = field(default_factory=Profile)
     charts: tuple[Release, ...] = ()
+    default_enforcer: Release | None = None
+    ignores_policies: bool = False
     details: Details = field(default_factory=Details)
     local_proxy: bool = False
     external_endpoint: str = ""

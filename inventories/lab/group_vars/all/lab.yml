@@ -5,6 +5,9 @@ cluster_control_plane_endpoint: 10.210.0.10:6443
 cluster_virtual_ip: 10.210.0.10
 cluster_kubeconfig_path: "{{ inventory_dir | dirname }}/kubeconfig"
 
+# The lab has no image of kube-router, which enforces NetworkPolicy objects by default.
+cluster_network_policy: false
+
 # Hosts of the lab are containers: they cannot lower OOM scores, or set conntrack's size from a network namespace.
 cluster_containerd_cri_settings:
   restrict_oom_score_adj: true

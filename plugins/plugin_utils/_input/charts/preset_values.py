@@ -11,6 +11,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import GATEWAY
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
 
 from .. import machine_needs, pod_network, subnets
@@ -21,6 +22,7 @@ _PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 _WORKER = {"matchExpressions": [{"key": _CONTROL_PLANE, "operator": "DoesNotExist"}]}
 _PREFER_WORKERS = {"nodeAffinity": {_PREFERRED: [{"weight": 100, "preference": _WORKER}]}}
 _CRITICAL = "system-cluster-critical"
+_ENFORCER_FROM_MINOR = 21
 
 
 def anti_affinity(name: str) -> dict[str, Any]:
@@ -31,7 +33,20 @@ def anti_affinity(name: str) -> dict[str, Any]:
 
 def needs_enforcer(cluster: Mapping[str, Any]) -> bool:
     """Return whether network policies are on, and the pod network does not enforce them itself."""
-    return bool(cluster["cluster_network_policy"]) and cluster["cluster_network"] in IGNORED_BY
+    if cluster["cluster_network"] not in IGNORED_BY:
+        return False
+    if cluster["cluster_network_policy"] is not None:
+        return bool(cluster["cluster_network_policy"])
+    skipped = kubeadm_config.skipped_phases(cluster["cluster_configuration"], cluster["cluster_kubeadm_skip_phases"])
+    return not enforcer_lacks(versions.parse(cluster["cluster_kubernetes_version"]), skipped)
+
+
+def enforcer_lacks(version: versions.Version, skipped_phases: Collection[str]) -> str:
+    """Return what kube-router needs, and such a cluster does not have; empty if it can run."""
+    if version.minor < _ENFORCER_FROM_MINOR:
+        return f"Kubernetes 1.{_ENFORCER_FROM_MINOR} or later"
+    # It reaches the API through the Service kubernetes.
+    return "kube-proxy" if {"addon", "addon/kube-proxy"} & {*skipped_phases} else ""
 
 
 def policies(cluster: Mapping[str, Any]) -> dict[str, Any]:
@@ -91,7 +106,7 @@ def check(cluster: Mapping[str, Any]) -> Iterator[Problem]:
         yield Problem(CLUSTER, "cluster_network_policy", found, expected, action, "ConflictingVariables")
     # kube-router reads EndpointSlices of v1, and the definitions of Gateway API use CEL's functions for addresses.
     for name, is_on, minor in (
-        ("cluster_network_policy", needs_enforcer(cluster), 21),
+        ("cluster_network_policy", needs_enforcer(cluster), _ENFORCER_FROM_MINOR),
         ("cluster_gateway", cluster["cluster_gateway"] == GATEWAY, 31),
     ):
         if is_on and version.minor < minor:

@@ -98,7 +98,13 @@ def releases(
         groups: the hosts by group.
         folder: the base of relative paths.
     """
-    presets = {release.name: release for release in _presets(cluster, groups)}
+    # An entry with its own chart or state is the user's release, and changes no preset that the user has not asked for.
+    own = {entry["name"] for entry in entries if entry.get("chart") or entry.get("state") == ABSENT}
+    presets = {
+        release.name: release
+        for release in _presets(cluster, groups)
+        if not (release.is_default and release.name in own)
+    }
     network = cluster["cluster_network"] if pod_network.is_chart(cluster) else ""
     names = [entry["name"] for entry in entries]
     # Nothing runs without the pod network. Entries before it can have definitions that it needs.
@@ -183,7 +189,12 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
     if preset_values.needs_enforcer(cluster):
         chart = str(_BUNDLED_CHARTS / POLICIES)
         yield Release(
-            POLICIES, PRESETS[POLICIES].namespace, chart, values=preset_values.policies(cluster), preset=POLICIES
+            POLICIES,
+            PRESETS[POLICIES].namespace,
+            chart,
+            values=preset_values.policies(cluster),
+            preset=POLICIES,
+            is_default=cluster["cluster_network_policy"] is None,
         )
     if cluster[dns_cache.VARIABLE]:
         chart = str(_BUNDLED_CHARTS / DNS_CACHE)

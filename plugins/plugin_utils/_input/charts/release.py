@@ -30,6 +30,7 @@ class Release:
         is_network: it is the pod network.
         preset: the name of its preset; empty without one.
         follows: the user has not chosen its version, so it keeps the installed one.
+        is_default: no variable has asked for it, so the state of the cluster decides whether a run installs it.
     """
 
     name: str
@@ -54,6 +55,7 @@ class Release:
     follows: bool = False
     once: bool = False
     early: bool = False
+    is_default: bool = False
 
     @property
     def key(self) -> str:

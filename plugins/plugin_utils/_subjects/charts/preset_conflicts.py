@@ -22,6 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
+from ..._input.charts.preset_values import enforcer_lacks
 from ..._input.charts.release import Release
 from ..._input.wanted import Wanted
 from ..._state.findings import FAIL, WARN, Finding
@@ -137,10 +138,17 @@ def network_lines(wanted: Wanted, network: Mapping[str, Any]) -> list[str]:
     if wanted.needs.calico_mode:
         return [f"{title}, in the mode {wanted.needs.calico_mode}"]
     if wanted.network not in IGNORED_BY:
-        return [title] if wanted.network in descriptions.BY_NAME else []
+        if wanted.network in descriptions.BY_NAME:
+            return [title]
+        return [f"{title}: NetworkPolicy objects apply only if your own network enforces them"] * bool(wanted.network)
     enforced = f"{title}, with kube-router for NetworkPolicy objects"
     if wanted.preset(POLICIES):
         return [enforced, *(f"  The policy {name} begins to apply" for name in ignored or ())]
     if network and ignored is None and not any(release.name == POLICIES for release in wanted.charts):
         return [f"{enforced}. It stays until an entry of cluster_charts uninstalls it"]
-    return [f"{title}, which ignores NetworkPolicy objects"]
+    lines = [f"{title}, which ignores NetworkPolicy objects"]
+    if wanted.default_enforcer:
+        lines.append("  upgrade.yml brings kube-router for them. With cluster_network_policy: true, site.yml does")
+    elif not wanted.ignores_policies and (lacking := enforcer_lacks(wanted.version, wanted.skip_phases)):
+        lines.append(f"  kube-router would enforce them, but it needs {lacking}")
+    return lines

@@ -11,6 +11,7 @@ cluster_certificate_distribution: sealed
 cluster_kubeconfig_path: "{{ inventory_dir | dirname | dirname | dirname }}/.lab/kubeconfig"
 
 # The same as in inventories/lab, because the hosts are the same.
+cluster_network_policy: false
 cluster_containerd_cri_settings:
   restrict_oom_score_adj: true
 cluster_docker_settings:

@@ -9,6 +9,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import coredns, 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import dns_cache, presets
 
 CLUSTER = {**variables.DEFAULTS, "cluster_kubernetes_version": "1.34.3", "cluster_dns_cache": True}
+CLUSTER["cluster_network_policy"] = False
 
 
 @pytest.mark.parametrize(

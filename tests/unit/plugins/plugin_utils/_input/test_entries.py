@@ -61,7 +61,7 @@ def test_values_files_reach_helm_untouched_between_the_preset_and_the_values(loa
     (tmp_path / "v").write_bytes(VaultLib(VAULT).encrypt("\ufeff" + text))
     given = "cluster_metrics_server: true\n"
     given += "cluster_charts: [{name: metrics-server, values_files: [v], values: {replicas: 7}}]"
-    (release,) = load(given).charts
+    release = load(given).charts[-1]
     assert f"\n{text}" in release.for_helm
     assert [one["replicas"] for one in documents.load(release.for_helm, limits.VARIABLE) if one] == [1, 5, 7]
     assert release.values["password"] == "geheim"  # so that diffs hide it
@@ -79,12 +79,12 @@ def test_ordinary_input_is_accepted(load):
     fields = "adopt: 'no'\n  timeout_seconds: '600'\n  values: {from: 2024-04-01, tcp: {53: a, b: c}, grafana.ini: {}}"
     found = load(f"cluster_type: proxmox\n{CHART}{fields}\n{FILE}secret: 'false'\n  content: text")
     assert [*action.input_problems(found), *found.details({}).warnings] == []
-    assert (found.charts[0].adopt, found.charts[0].timeout_seconds, found.profile.files[0].secret) == (
+    assert (found.charts[-1].adopt, found.charts[-1].timeout_seconds, found.profile.files[0].secret) == (
         False,
         600,
         False,
     )
-    assert found.charts[0].values == {"from": "2024-04-01", "tcp": {"53": "a", "b": "c"}, "grafana.ini": {}}
+    assert found.charts[-1].values == {"from": "2024-04-01", "tcp": {"53": "a", "b": "c"}, "grafana.ini": {}}
 
 
 @pytest.mark.parametrize(
@@ -144,7 +144,7 @@ def test_ca_loses_its_byte_order_mark(load):
     pem = authority().pem
     oidc = {"issuer": "https://example.com", "client_id": "a", "ca": "\ufeff" + pem}
     found = load(CHART + "ca: '{{ cluster_oidc.ca }}'", cluster_oidc=oidc)
-    assert found.charts[0].ca == pem
+    assert found.charts[-1].ca == pem
     assert "FEFF" not in found.profile.all_files()[0].content
 
 

@@ -37,7 +37,7 @@ def installation(preset, present=(), coming=(), **entry):
     return chart_steps.Step(release, "install", ""), source, {release.key: [own], "other/chart": coming}
 
 
-def test_all_are_off_by_default_and_released_entries_keep_their_namespace():
+def test_none_is_in_every_cluster_and_released_entries_keep_their_namespace():
     assert wanted().charts == ()
     assert [one.key for one in wanted(cluster_charts=[{"name": "traefik", "state": "absent"}]).charts] == [
         "default/traefik"

@@ -197,7 +197,7 @@ def test_entry_with_another_namespace_gets_a_warning():
 
 
 def test_pool_goes_with_metallb_also_without_its_variable():
-    found = releases(cluster_charts=[{"name": "metallb", "state": "absent"}]).values()
+    found = releases(cluster_network_policy=False, cluster_charts=[{"name": "metallb", "state": "absent"}]).values()
     assert [(one.key, one.state) for one in found] == [
         (f"metallb-system/metallb{end}", "absent") for end in ("-pool", "")
     ]

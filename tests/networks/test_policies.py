@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Without any variable, a cluster enforces NetworkPolicy objects. The tests build on each other.
+
+NETWORK_IMAGES is a folder with kube-router's image from `docker save` in kube-router/*.tar.
+"""
+
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+from restores import Cluster
+from support import STATE, eventually, findings, import_images, succeed
+from traffic import PODS, pod
+
+IMAGES = sorted(Path(os.environ.get("NETWORK_IMAGES", ""), "kube-router").glob("*.tar"))
+pytestmark = [
+    pytest.mark.state("empty"),
+    pytest.mark.skipif(not IMAGES, reason="NETWORK_IMAGES must name a folder with kube-router/*.tar"),
+]
+CONTROL_PLANE, WORKER = NODES = "cp1", "w1"
+POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
+CLOSED = {"metadata": {"name": "closed"}, "spec": {"podSelector": {"matchLabels": {"app": "server"}}}}
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    groups = {"control_plane": [CONTROL_PLANE], "workers": [WORKER]}
+    cluster = Cluster(tmp_path_factory.mktemp("policies"), groups, cluster_network_policy=None).empty()
+    import_images(NODES, IMAGES)
+    return cluster
+
+
+def start_pods(cluster):
+    cluster.api.create(PODS, pod("server", WORKER, ["httpd", "-f", "-p", "8080", "-h", "/bin"], restart="Always"))
+    for node in NODES:
+        cluster.api.create(PODS, pod(node, node, ["sleep", "3600"]))
+    for name in ("server", *NODES):
+        eventually(lambda name=name: cluster.api.get(f"{PODS}/{name}")["status"]["phase"] == "Running", f"{name} runs")
+
+
+def admitted(cluster):
+    """The nodes whose client reaches the server."""
+    address = cluster.api.get(f"{PODS}/server")["status"]["podIP"]
+    kubectl = [STATE / "kubectl", "--kubeconfig", cluster.variables["cluster_kubeconfig_path"], "exec"]
+    fetch = ["sh", "-c", f"wget -T 3 -qO /dev/null http://{address}:8080/busybox && echo yes || echo no"]
+    return {node for node in NODES if subprocess.check_output([*kubectl, node, "--", *fetch], text=True) == "yes\n"}
+
+
+def test_new_cluster_denies_a_connection(cluster):
+    assert "with kube-router for NetworkPolicy objects" in succeed(cluster.run("site")).output
+    start_pods(cluster)
+    eventually(lambda: admitted(cluster) == {*NODES}, "both clients reach the server")
+    cluster.api.create(POLICIES, CLOSED)
+    eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
+
+
+def test_second_run_changes_nothing_and_the_cluster_is_healthy(cluster):
+    assert succeed(cluster.run("site")).changes == set()
+    assert not findings(succeed(cluster.run("health", health_probe_pods=True))) & {
+        "NetworkPolicyIgnored",
+        "PolicyEnforcement",
+    }
+
+
+def test_deleted_enforcer_fails_the_report_until_a_run_restores_it(cluster):
+    cluster.api.delete("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-router-policies")
+    eventually(lambda: admitted(cluster) == {*NODES}, "the end of the rules")
+    report = cluster.run("health")
+    assert report.code != 0
+    assert "PolicyEnforcement" in findings(report)
+    succeed(cluster.run("site"))
+    eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
