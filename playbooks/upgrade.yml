@@ -299,6 +299,9 @@
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
         exclusive: true
 
+- name: Encrypt the Secrets of a cluster that stores them as plain text
+  ansible.builtin.import_playbook: phases/upgrade_encryption.yml
+
 - name: Verify
   hosts: upgrade_end
   gather_facts: false

@@ -199,6 +199,15 @@
           traffic: "{{ cluster_network | default('bridge', true) != 'none' }}" # the user may install one later
       when: not ansible_check_mode and inventory_hostname in cluster_plan_made.node_labels
 
+# Before the record, because the next run leaves the timer of a prepared host alone.
+- name: Schedule the renewal of certificates
+  hosts: plan_renewal:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Install or remove the timer for certificates
+      kubeadm.ha.certificate_timer:
+        schedule: "{{ cluster_plan_made.certificate_renewal }}"
+
 - name: Record which hosts are prepared
   hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
   gather_facts: false
@@ -210,14 +219,6 @@
       vars:
         ansible_pipelining: true # the settings have passwords
       changed_when: false # the record is for the next run, and changes nothing on the host
-
-- name: Schedule the renewal of certificates
-  hosts: plan_renewal:!cluster_dead
-  gather_facts: false
-  tasks:
-    - name: Install or remove the timer for certificates
-      kubeadm.ha.certificate_timer:
-        schedule: "{{ cluster_plan_made.certificate_renewal }}"
 
 - name: Schedule the backups
   hosts: plan_backup:!cluster_dead

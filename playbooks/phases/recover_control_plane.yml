@@ -23,6 +23,7 @@
     - name: Encrypt the secret files of the inventory for this host
       kubeadm.ha.control_plane_files:
         state: sealed
+        kept: "{{ cluster_plan_made.security.kept }}"
       register: __site_files
       when: "'plan_files' in __recover_host_plan.groups"
 

@@ -121,6 +121,7 @@
         name: kubeadm.ha.encryption
       vars:
         __encryption_action: share
+        __encryption_provider: "{{ cluster_plan_made.security.provider }}"
 
 - name: Change the settings of control planes, one at a time
   hosts: plan_control_plane_settings
@@ -132,6 +133,7 @@
     - name: Encrypt the secret files of the inventory for this host
       kubeadm.ha.control_plane_files:
         state: sealed
+        kept: "{{ cluster_plan_made.security.kept }}"
       register: __site_files
       when: "'plan_files' in group_names"
 

@@ -39,6 +39,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.steps import of_site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import kubespray, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads, manifests
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates, settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support, size
@@ -90,6 +91,7 @@ class ActionModule(PlanAction):
         if has_begun:
             wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))
         wanted = default_enforcer.for_site(inventory, wanted, seen)
+        wanted = in_force.settled(wanted, seen, may_be_new=alone)
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
         charts_and_images.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
         if has_begun:  # the run has prepared the hosts, and records that at its end

@@ -27,7 +27,7 @@ class ActionModule(HostAction):
             return {**result, **self._execute_module(task_vars=task_vars)}
         inventory = Inventory.of_run([task_vars["inventory_hostname"]], task_vars, self._templar)
         refuse(inventory.problems_of_profile())
-        profile_files = inventory.profile.all_files()
+        profile_files = inventory.profile.keeping(self._task.args.get("kept") or {}).all_files()
         secret_files = {file.path: file.content.encode() for file in profile_files if file.secret}
         result |= {"changed": False, "files": [entry(file) for file in profile_files]}
         if secret_files and not self._task.check_mode:

@@ -14,10 +14,13 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.keys import PROVIDERS
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import ENCRYPTION
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import ENCRYPTION, Profile
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import with_encryption
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation, settings
 
 
 class ActionModule(action.PlanAction):
@@ -25,6 +28,8 @@ class ActionModule(action.PlanAction):
 
     OPTIONS = {
         "action": {"type": "str", "choices": [*key_rotation.ACTIONS], "default": key_rotation.SHOW},
+        "provider": {"type": "str", "choices": [key_rotation.NONE, *PROVIDERS]},
+        "recorded": {"type": "str"},
         "scope": {"type": "list", "elements": "str", "required": True},
         "observation": {"type": "str", "required": True},
     }
@@ -50,7 +55,7 @@ class ActionModule(action.PlanAction):
         nodes = sorted(answer["node"] for answer in answers.values())
         absent = _absent_control_planes(results.keys(), answers)
         secrets_by_key = next((answer["secrets"] for answer in answers.values() if answer["secrets"] is not None), None)
-        provider = inventory.profile.on.get(ENCRYPTION, key_rotation.NONE)
+        provider = options["provider"] or _provider(inventory.profile, keyrings)
         plan = key_rotation.decide(requested, provider, keyrings, secrets_by_key or (), absent, secrets.token_hex(4))
         needs_etcd = requested not in (key_rotation.SHOW, key_rotation.SHARE)
         if not answers or (needs_etcd and secrets_by_key is None):
@@ -66,7 +71,19 @@ class ActionModule(action.PlanAction):
         else:
             action.refuse(plan.refusals)
         stage_options = {"target": plan.target, "needed": plan.needed, "known": plan.known, "nodes": nodes}
-        return {"stages": plan.stages, "options": stage_options, "secrets": secrets_by_key}
+        planned = {"stages": plan.stages, "options": stage_options, "secrets": secrets_by_key}
+        return planned | (_settings(options["recorded"]) if options["recorded"] else {})
+
+
+def _settings(recorded: str) -> dict[str, Any]:
+    cluster = with_encryption(recorded)
+    return {"cluster": cluster, "recorded": settings.dump(cluster)}
+
+
+def _provider(profile: Profile, keyrings: Mapping[str, Keyring]) -> str:
+    """Return the provider of the inventory, or that of the present keys if the inventory leaves it open."""
+    present = in_force.provider_of(label for keyring in keyrings.values() for label in keyring.labels)
+    return profile.keeping({ENCRYPTION: present}).on.get(ENCRYPTION) or key_rotation.NONE
 
 
 def _absent_control_planes(hosts: Collection[str], answers: Mapping[str, Mapping[str, Any]]) -> set[str]:

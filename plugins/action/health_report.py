@@ -47,6 +47,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
     run_notes,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
 
 _PROBE_STEP_VARIABLES = ("__health_started", "__health_ended")
 """Variables of the role health, with the results of the steps of ``pod_probe`` that run on one control plane."""
@@ -77,7 +78,8 @@ class ActionModule(action.PlanAction):
         action.refuse(action.input_problems(inventory, first=False))
         seconds = time.time() - (options["looked_since"] or time.time())
         seen = action.gather(options, task_vars)
-        state = State(default_enforcer.kept(action.wanted_of(options, inventory), seen), seen, seconds)
+        wanted = in_force.settled(action.wanted_of(options, inventory), seen)
+        state = State(default_enforcer.kept(wanted, seen), seen, seconds)
         module_errors = action.module_errors(action.registered(options, task_vars))
 
         findings = [*checks.run(state), *each(UNKNOWN, module_errors)]

@@ -33,7 +33,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore imp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import report as restore_report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force, split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 
@@ -76,7 +76,7 @@ class ActionModule(PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         wanted, seen = cluster_state(inventory, options, task_vars, _left_out(options))
         details = dataclasses.replace(inventory.details(task_vars["groups"]), only_repairs=not options["confirm"])
-        wanted = dataclasses.replace(wanted, details=details)
+        wanted = in_force.settled(dataclasses.replace(wanted, details=details), seen)
         looks = registered(options, task_vars)
         ask = recover.Ask(
             forget=frozenset(map(str.strip, options["forget"])),

@@ -36,8 +36,11 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     refuse,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import rules
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import encryption
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import plan as protections
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import rollback
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store
@@ -81,6 +84,8 @@ class ActionModule(PlanAction):
         state, network = State(wanted, seen), None
         if made.api_host:
             network = network_upgrade.add_to_plan(made, inventory, state, is_requested=options["network"])
+            made.protections = _protections(inventory, task_vars, state, made)
+            made.refusals += made.protections.refusals
         supplied = charts_and_images.of_upgrade(inventory, wanted, seen, made, network)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
@@ -123,6 +128,18 @@ class ActionModule(PlanAction):
         return {**result, "images": supplied.images, "lasting_images": supplied.lasting}
 
 
+def _protections(
+    inventory: Inventory, task_vars: Mapping[str, Any], state: State, made: upgrade.Upgrade
+) -> protections.Protections:
+    """Decide which of the protections of a new cluster this run brings."""
+    wanted = replace(state.wanted, details=inventory.details(task_vars["groups"]))
+    state = State(in_force.settled(wanted, state.seen), state.seen)
+    offers = [
+        encryption.offer(state, made),
+    ]
+    return protections.decide(offers, continues=bool(unfinished(state.answered)))
+
+
 def _public_key(inventory: Inventory, host: str) -> tuple[str, list[Problem]]:
     given = inventory.value(host, "snapshot_public_key")
     keys, warnings = snapshot_keys.of(inventory.value(host, "cluster_backup"), given)
@@ -163,6 +180,7 @@ def answer(
         },
         "etcd_images": made.etcd_images,
         "kube_vip": made.kube_vip,
+        "protections": made.protections.result(),
         "files": {
             host: [entry(audit_policy.FILE)] for host, look in seen.items() if look and audit_policy.is_former(look)
         },
@@ -197,5 +215,7 @@ def groups(wanted: Wanted, made: upgrade.Upgrade, *, apply: bool) -> dict[str, l
     for host in wanted.control_plane & wanted.scope:
         if made.names.get(host) in made.nodes:
             found[host].append("upgrade_static_pods")
+    for host, names in found.items():
+        names += made.protections.groups(host)
     found[min(found)].append("upgrade_end")
     return found

@@ -67,6 +67,8 @@ Description=Renew the certificates of this Kubernetes control plane
 
 [Timer]
 OnCalendar={{}}
+# A host that is off at this time renews after its next boot.
+Persistent=true
 
 [Install]
 WantedBy=timers.target

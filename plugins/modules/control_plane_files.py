@@ -30,6 +30,11 @@ options:
     type: str
     choices: [sealed, requested, exported, present]
     default: present
+  kept:
+    description: With O(state=sealed), the parts of the profile that stay on without a variable. The plan returns them.
+    type: dict
+    default: {}
+    version_added: 2.0.0
   receivers:
     description: With O(state=exported), the public keys to encrypt the files for, by host.
     type: dict
@@ -96,6 +101,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "state": {"type": "str", "choices": ["sealed", "requested", "exported", "present"], "default": "present"},
+            "kept": {"type": "dict", "default": {}},
             "receivers": {"type": "dict", "default": {}},
             **files.ARGUMENT_SPEC,
         },

@@ -25,6 +25,15 @@ options:
     type: str
     choices: [show, rewrite, rotate, disable, share]
     default: show
+  provider:
+    description: It replaces C(cluster_encryption). Without both, the present keys decide.
+    type: str
+    choices: [none, secretbox, aescbc]
+    version_added: 2.0.0
+  recorded:
+    description: The ClusterConfiguration in the ConfigMap C(kubeadm-config), to get RV(cluster) and RV(recorded).
+    type: str
+    version_added: 2.0.0
   scope:
     description: The control planes of this run.
     type: list
@@ -55,6 +64,16 @@ options:
   description: The options C(target), C(needed), C(known) and C(nodes) of that module.
   returned: success
   type: dict
+cluster:
+  description: The ClusterConfiguration with which API servers read the keys, for M(kubeadm.ha.control_plane_settings).
+  returned: with O(recorded)
+  type: dict
+  version_added: 2.0.0
+recorded:
+  description: The same as text, for the ConfigMap.
+  returned: with O(recorded)
+  type: str
+  version_added: 2.0.0
 secrets:
   description: The number of Secrets in etcd, by key. V(identity) means no encryption. None if it is unknown.
   returned: success

@@ -508,6 +508,10 @@ def main() -> None:
         found["security"] = security.observe(
             module.run_command, options["security"], options["timeout_seconds"], api_answers=answers
         )
+        if options["rolling"]:
+            found["security"] |= security.before_encryption(
+                options["timeout_seconds"], api_answers=answers, has_bundle=options["bundle"]
+            )
         found |= {"coredns": {}, "manifests": {}, "releases": {}}
         if answers:
             api = kube_api.local_admin(options["timeout_seconds"])

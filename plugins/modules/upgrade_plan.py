@@ -148,6 +148,11 @@ files:
   returned: when O(decide) is true
   type: dict
   version_added: 1.1.0
+protections:
+  description: By protection that the run brings, its C(action), its C(hosts), and the C(options) for its plays.
+  returned: when O(decide) is true
+  type: dict
+  version_added: 2.0.0
 etcd_images:
   description: By host, the image that its etcd member needs before the next minor version of etcd.
   returned: when O(decide) is true

@@ -76,7 +76,8 @@ def test_timers_that_fire_together_finish_one_host_after_the_other():
     assert "CertificateTimer" not in findings(succeed(playbook(*ON, book="playbooks/health.yml")))
 
 
-def test_run_without_the_variable_removes_the_timer():
-    succeed(playbook())
+def test_only_the_value_none_removes_the_timer():
+    assert succeed(playbook()).changes == set()
+    succeed(playbook("-e", "cluster_certificate_renewal=none"))
     for name in CONTROL_PLANES:
         assert host(name).check_output(f"find /etc/systemd /usr/local /var/lib -maxdepth 3 -name '{NAME}*'") == ""

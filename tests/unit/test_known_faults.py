@@ -26,7 +26,7 @@ NO_FAULTS = {
         UnreadableManifest WrongProgram KubeadmFailed KernelModule ManifestConflict""",
     "what one operation would destroy": "EndpointOnHost LastControlPlane LastKey StillAlive StillInCluster",
     "what a drain would do": "EvictionRefused GracePeriod Interruption LocalData UnmanagedPods WorkloadUnavailable",
-    "what the next version or the next CA needs": "EtcdVersion FormerCA",
+    "what the next version or the next CA needs": "ChoiceNeeded EtcdVersion FormerCA",
 }
 OTHER_NAMES = {
     "ControlPlaneNodesReady": "NodeNotReady",

@@ -45,6 +45,7 @@ POD_LOGS = "/var/log/pods"
 
 # The files of the security profile, and the beginning of the names of the volumes that this collection adds.
 OWN_FILES, OWN_VOLUME = f"{KUBERNETES}/kubeadm.ha", "kubeadm-ha-"
+AUTHENTICATION_FILE = f"{OWN_FILES}/authentication.yaml"
 ENCRYPTION_FOLDER = f"{OWN_FILES}/encryption"
 ENCRYPTION_FILE = f"{ENCRYPTION_FOLDER}/config.yaml"
 

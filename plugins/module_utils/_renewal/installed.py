@@ -19,14 +19,19 @@ SETTINGS, STATUS = f"{FOLDER}/settings.json", f"{FOLDER}/status.json"
 
 
 def observe(run: systemd.Runner) -> dict[str, Any]:
-    """Return the state of the timer, or nothing without one. ``schedule`` is empty if it would not run."""
+    """Return the state of the timer, or nothing without one. ``schedule`` is empty if it would not run.
+
+    ``configured`` is the schedule in any case.
+    """
     if not os.path.isdir(FOLDER):
         return {}
     timer = systemd.show(run, TIMER)
-    works = timer.active and timer.enabled and os.path.exists(PROGRAM)
+    works = timer.active and timer.enabled and all(map(os.path.exists, (PROGRAM, f"{timers.UNITS}/{NAME}.service")))
+    schedule = timers.read_json(SETTINGS).get("schedule", "")
     last_result = run(["systemctl", "show", "--value", "--property=Result", f"{NAME}.service"])[1].strip()
     return {
-        "schedule": timers.read_json(SETTINGS).get("schedule", "") if works else "",
+        "schedule": schedule if works else "",
+        "configured": schedule,
         "status": timers.read_json(STATUS),
         "result": last_result,
     }

@@ -5,15 +5,19 @@
 
 from __future__ import annotations
 
+import contextlib
+import importlib.util
+import os
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from .._common import constants
+from .._common.files import read_text
 from .._common.https_json import RequestFailed
-from .._host import own_node, static_pods, systemd
+from .._host import own_node, package_check, static_pods, systemd
 from .._kubernetes import client as kube_api
-from . import encryption, files, node, pod_security
+from . import encryption, files, node, pod_security, user_backups
 from .encryption import Keyring
 
 
@@ -31,6 +35,9 @@ class Security:
         kubelets: by node, the names and addresses that its kubelet's certificate may have; None if unknown.
         refused_pods: see ``pod_security.refused``.
         unreadable: see ``encryption.unreadable``.
+        contents: by path, the public files that have the settings of these parts.
+        user_backups: the user's jobs that back up etcd; see ``before_encryption``.
+        missing_library: why the host cannot install the library with which keys are copied; see there.
     """
 
     parts: list[str] = field(default_factory=list)
@@ -42,11 +49,28 @@ class Security:
     kubelets: dict[str, str] | None = None
     refused_pods: dict[str, list[str]] = field(default_factory=dict)
     unreadable: str = ""
+    contents: dict[str, str] = field(default_factory=dict)
+    user_backups: list[str] = field(default_factory=list)
+    missing_library: str = ""
 
     @classmethod
     def from_dict(cls, values: Mapping[str, Any]) -> Security:
         """Build it from the result of ``observe``."""
         return cls(**{**values, "keyring": Keyring(**values["keyring"])})
+
+
+def before_encryption(timeout: float, *, api_answers: bool, has_bundle: bool) -> dict[str, Any]:
+    """Return the attributes of ``Security`` by which an upgrade decides whether it can encrypt Secrets."""
+    manifest = read_text(constants.POD_MANIFESTS[0]) or ""
+    if encryption.FLAG in manifest or not (manifest or os.path.exists(constants.ETCD_MANIFEST)):
+        return {}
+    jobs, missing_library = user_backups.on_host(), ""
+    with contextlib.suppress(RequestFailed):  # before 1.21, CronJobs have another API
+        jobs += user_backups.in_cluster(kube_api.local_admin(timeout)) if api_answers else []
+    if manifest and not has_bundle and not importlib.util.find_spec("cryptography"):
+        for reason in package_check.unavailable({"python3-cryptography": ""}).values():
+            missing_library = reason or "no repository has it"
+    return {"user_backups": jobs, "missing_library": missing_library}
 
 
 def observe(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, api_answers: bool) -> dict[str, Any]:
@@ -67,6 +91,7 @@ def observe(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, 
     except RequestFailed as failure:
         refused = {"(all)": [f"unknown, because of an error ({failure})"]} if level else {}
     keyring = encryption.observe()
+    contents = {path: read_text(path) for path in (pod_security.FILE, constants.AUTHENTICATION_FILE)}
     return asdict(
         Security(
             parts=parts,
@@ -78,5 +103,6 @@ def observe(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, 
             unreadable=encryption.unreadable(timeout) if api_answers and keyring.configuration else "",
             kubelets=kubelets,
             refused_pods=refused,
+            contents={path: text for path, text in contents.items() if text},
         )
     )

@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption im
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import digest, is_below
 
 from .._input.profile_parts import ENCRYPTION, KUBELET_CA, KUBELET_CERTIFICATES, VARIABLES
+from .._state import in_force
 from .._state.observation import Observation
 from .._state.unfinished import KEY_ROTATION
 from .._subjects.control_plane import audit_policy, key_rotation
@@ -45,7 +46,7 @@ def parts(state: State) -> Iterator[Finding]:
             found, expected, action = f"missing settings on {some(differing)}", "all settings of this part", _RUN
         else:
             found, expected = f"settings of this part on {some(differing)}", "none"
-            action = "Add its variable to the inventory, or turn it off with site.yml."
+            action = "Run site.yml, which turns it off. Or change its variable."
         problem = Problem(CLUSTER, name, found, f"{expected}, as in the inventory", action, "SecurityProfile")
         yield Finding(WARN, problem)
     if summaries:
@@ -165,6 +166,10 @@ def _encryption_progress(state: State, keyrings: dict[str, Keyring], write_keys:
     elif any(keyring.in_use for keyring in keyrings.values()) and not key_rotation.is_finished(provider, keyrings):
         found, action = "an unfinished change of keys", "Run encryption.yml with encryption_action=rewrite."
         yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, found, "one key on all", action, "EncryptionIncomplete"))
+    elif not write_keys and ENCRYPTION in state.wanted.profile.unset and in_force.supports_encryption(state.wanted):
+        action = "Run upgrade.yml, which can keep the version. To leave them so, set cluster_encryption to none."
+        found, expected = "Secrets without encryption in etcd", "encrypted ones"
+        yield Finding(WARN, Problem(CLUSTER, ENCRYPTION, found, expected, action, "EncryptionIncomplete"))
     else:
         found = f"on, with the key {min(write_keys)}" if write_keys else "off"
         yield Finding(PASS, Problem(CLUSTER, ENCRYPTION, found, "", "", "EncryptionIncomplete"))

@@ -51,7 +51,7 @@ from .charts import dns_cache, presets
 from .charts.release import Release
 from .manifests.entry import Entry
 from .profile_parts import VARIABLES as PARTS
-from .profile_parts import Profile
+from .profile_parts import WITH_DEFAULTS, Profile
 from .wanted import APPLIED, Details
 
 # Of ansible-core from 2.19 on. Older versions return the text of the variable "omit".
@@ -420,7 +420,7 @@ class Inventory:
         """The security profile, with the files of the same control plane. Only for an inventory without problems."""
         listed = [one for host in self._first_control_plane() for one in self.value(host, _FILES) or ()]
         names = self._by_host("cluster_kubelet_certificate_names", self.with_kubelet)
-        return Profile.of(self.cluster, listed, names)
+        return Profile.of(self.cluster, listed, names, self.set_in_run(WITH_DEFAULTS))
 
     @cached_property
     def charts(self) -> tuple[Release, ...]:

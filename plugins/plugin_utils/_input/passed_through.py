@@ -76,8 +76,8 @@ def _phase_advice(phase: str) -> str:
 
 
 def _check_schedule(variable: str, schedule: str) -> Problems:
-    if advice := schedules.advice(schedule):
-        yield _invalid(variable, show(schedule), "a calendar event of systemd, such as Mon 03:00", advice)
+    if schedule != schedules.NEVER and (advice := schedules.advice(schedule)):
+        yield _invalid(variable, show(schedule), "none, or a calendar event of systemd, such as Mon 03:00", advice)
 
 
 def _check_ignored_names(variable: str, names: list[str]) -> Problems:

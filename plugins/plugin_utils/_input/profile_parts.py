@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+import contextlib
+import re
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import yaml
@@ -30,9 +32,12 @@ VARIABLES: dict[str, tuple[str, Any, Any, int]] = {
     BENCHMARK: ("cluster_cis_benchmark", False, True, 20),
     OIDC: ("cluster_oidc", {}, {}, 30),
 }
+WITH_DEFAULTS = ("cluster_security_profile", "cluster_oidc")
+"""The value of these variables does not show whether the inventory sets them."""
+RELOAD_FLAG = f"{encryption.FLAG}-automatic-reload"
 
 _AUDIT_LOGS, _AUDIT_POLICY = "/var/log/kubernetes/audit", f"{constants.OWN_FILES}/audit-policy.yaml"
-_AUTHENTICATION = f"{constants.OWN_FILES}/authentication.yaml"
+_AUTHENTICATION = constants.AUTHENTICATION_FILE
 _PROBES = ("/healthz", "/livez", "/readyz")
 _CIPHERS = [
     f"TLS_ECDHE_{key}_WITH_{cipher}"
@@ -103,23 +108,41 @@ class Profile:
         named: the parts whose own variable is set.
         files: ``cluster_control_plane_files``.
         names: ``cluster_kubelet_certificate_names`` by host.
+        unset: the parts that the inventory turns neither on nor off. See ``in_force.settled``.
     """
 
     on: Mapping[str, Any] = field(default_factory=dict)
     named: frozenset[str] = frozenset()
     files: tuple[File, ...] = ()
     names: Mapping[str, list[str]] = field(default_factory=dict)
+    unset: frozenset[str] = frozenset()
 
     @classmethod
-    def of(cls, cluster: Mapping[str, Any], files: list[Any], names: Mapping[str, list[str]]) -> Profile:
-        """Read the profile from variables that ``_input.security`` accepts."""
+    def of(
+        cls, cluster: Mapping[str, Any], files: list[Any], names: Mapping[str, list[str]], given: Collection[str] = ()
+    ) -> Profile:
+        """Read the profile from variables that ``_input.security`` accepts.
+
+        ``given`` are those of ``WITH_DEFAULTS`` that the inventory sets.
+        """
         on = {}
         for part, (_variable, off, _hardened, _since) in VARIABLES.items():
             value = _effective_value(part, cluster)
             if value != off:
                 on[part] = value
         named = frozenset(part for part in on if cluster[VARIABLES[part][0]] is not None)
-        return cls(on, named, tuple(map(_file_from_entry, files)), names)
+        unset = frozenset(part for part in VARIABLES.keys() - on.keys() if not _is_turned_off(part, cluster, given))
+        return cls(on, named, tuple(map(_file_from_entry, files)), names, unset)
+
+    def keeping(self, present: Mapping[str, Any]) -> Profile:
+        """Return the profile with those of these parts and values that the inventory does not turn on or off."""
+        on = {**self.on, **{part: value for part, value in present.items() if part in self.unset}}
+        return replace(self, on={part: on[part] for part in VARIABLES if part in on})
+
+    @property
+    def kept(self) -> dict[str, Any]:
+        """Return the parts that are on without a variable, with their values."""
+        return {part: value for part, value in self.on.items() if part in self.unset}
 
     def part(self, name: str) -> Part:
         """Return what a part adds. If it is off, the names of its flags and fields are still right."""
@@ -144,6 +167,37 @@ def _effective_value(part: str, cluster: Mapping[str, Any]) -> Any:
     if part == KUBELET_CERTIFICATES and cluster["cluster_metrics_server"]:  # it verifies kubelets
         return hardened
     return off
+
+
+def _is_turned_off(part: str, cluster: Mapping[str, Any], given: Collection[str]) -> bool:
+    """Return whether a part that is not on has an explicit value. The default profile turns off what hardened adds."""
+    variable = VARIABLES[part][0]
+    if part == OIDC:
+        return variable in given
+    return cluster[variable] is not None or (part != ENCRYPTION and "cluster_security_profile" in given)
+
+
+def values_of(parts: Collection[str], contents: Mapping[str, str]) -> dict[str, Any]:
+    """Return the value of each of these parts, from the contents of the files that a run has written for them.
+
+    Without its file, Pod Security gets the level of the hardened profile, and OpenID Connect is left out.
+    """
+    values = {part: hardened for part, (_variable, _off, hardened, _since) in VARIABLES.items()}
+    if level := re.search(r"enforce: (baseline|restricted)", contents.get(pod_security.FILE, "")):
+        values[POD_SECURITY] = level[1]
+    with contextlib.suppress(yaml.YAMLError, LookupError, TypeError, AttributeError):  # the file is damaged
+        values[OIDC] = _oidc_of(yaml.safe_load(contents.get(_AUTHENTICATION, ""))["jwt"][-1])
+    return {part: value for part, value in values.items() if part in parts and value}
+
+
+def _oidc_of(jwt: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the value of ``cluster_oidc`` from which ``_jwt_authenticator`` has made this authenticator."""
+    oidc = {"issuer": jwt["issuer"]["url"], "client_id": jwt["issuer"]["audiences"][0]}
+    if "certificateAuthority" in jwt["issuer"]:
+        oidc["ca"] = jwt["issuer"]["certificateAuthority"]
+    for kind, claim in jwt["claimMappings"].items():
+        oidc |= {f"{kind}_{key}": value for key, value in claim.items()}
+    return oidc
 
 
 def _file_from_entry(entry: Mapping[str, Any]) -> File:
@@ -174,7 +228,7 @@ def dump(document: Any) -> str:
 
 
 def _encryption() -> Part:
-    flags = {encryption.FLAG: constants.ENCRYPTION_FILE, f"{encryption.FLAG}-automatic-reload": "true"}
+    flags = {encryption.FLAG: constants.ENCRYPTION_FILE, RELOAD_FLAG: "true"}
     return Part({API_SERVER: flags}, folders={constants.ENCRYPTION_FOLDER: True})
 
 

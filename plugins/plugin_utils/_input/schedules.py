@@ -14,6 +14,9 @@ from collections.abc import Iterator
 from decimal import Decimal
 from typing import NamedTuple
 
+NEVER = "none"
+"""The value of ``cluster_certificate_renewal`` that turns its timer off."""
+
 _WEEKDAYS = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 _DAY = r"(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*"
 _EVENT = re.compile(
@@ -54,6 +57,11 @@ def zone(schedule: str) -> str:
 def with_zone(schedule: str) -> str:
     """Add UTC to a schedule without a zone. Hosts in different zones would have different periods."""
     return schedule if not schedule or zone(schedule) else f"{schedule} UTC"
+
+
+def of_renewal(value: str | None) -> str | None:
+    """Return the schedule for a value of ``cluster_certificate_renewal``: empty for no timer, None if it is not set."""
+    return "" if value == NEVER else value and with_zone(value)
 
 
 def advice(value: object) -> str:

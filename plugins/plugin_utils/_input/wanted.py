@@ -127,7 +127,8 @@ class Wanted:
         charts: the releases of Helm. See ``enforcement.settled`` for that of kube-router.
         default_enforcer: the release of kube-router, if no variable turns it on or off and the cluster can run it.
         ignores_policies: ``cluster_network_policy`` is false.
-        certificate_renewal: the schedule of its timer, with a time zone.
+        certificate_renewal: the schedule of its timer, with a time zone. Empty for no timer, and None if the
+            inventory leaves it open; see ``in_force.settled``.
         coredns: ``cluster_coredns``.
         manifests: the names of the entries of ``cluster_manifests`` that the cluster should have.
         details: see ``Inventory.details``. ``site.make`` needs them.
@@ -165,7 +166,7 @@ class Wanted:
     local_proxy: bool = False
     external_endpoint: str = ""
     manifests: tuple[str, ...] = ()
-    certificate_renewal: str = ""
+    certificate_renewal: str | None = ""
     coredns: Mapping[str, Any] = field(default_factory=dict)
 
     @property

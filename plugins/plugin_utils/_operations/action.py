@@ -198,7 +198,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         ignores_policies=cluster["cluster_network_policy"] is False,
         manifests=tuple(entry.name for entry in inventory.manifests if entry.state != ABSENT),
         coredns=cluster[coredns.VARIABLE],
-        certificate_renewal=schedules.with_zone(cluster["cluster_certificate_renewal"] or ""),
+        certificate_renewal=schedules.of_renewal(cluster["cluster_certificate_renewal"]),
         details=Details(dead=inventory.dead, nodes=inventory.nodes),
     )
 

@@ -41,6 +41,7 @@ from .._subjects.bundle import downloads, software
 from .._subjects.control_plane import etcd_hosts, etcd_versions, removed_settings, settings
 from .._subjects.hosts import machine_checks
 from . import drain_order, new_version, rolling
+from .protections.plan import Protections
 
 MOST_ROUNDS = 3
 """How many minor versions one run can cross: as many as a kubelet may be older than its API server."""
@@ -87,6 +88,7 @@ class Upgrade(rolling.Rolling):
             in ``etcd``.
         network_hosts: hosts whose pod of the pod network is replaced.
         kube_vip: by host, the options of the module ``kube_vip_upgrade``.
+        protections: those of a new cluster that this one lacks.
     """
 
     current: Version | None = None
@@ -99,6 +101,7 @@ class Upgrade(rolling.Rolling):
     runtimes: dict[str, str] = field(default_factory=dict)
     network_hosts: list[str] = field(default_factory=list)
     kube_vip: dict[str, dict[str, Any]] = field(default_factory=dict)
+    protections: Protections = field(default_factory=Protections)
 
     def affects_etcd(self, wanted: Wanted) -> bool:
         """Whether etcd members or API servers can restart. A new CRI-O creates all pods of its host again."""
@@ -518,6 +521,8 @@ def text(wanted: Wanted, made: Upgrade) -> str:
     rows = grouped(dict(rows))
     width = max((len(host) for host, _steps in rows), default=0)
     lines += [f"  {host:<{width}}  {steps}" for host, steps in rows]
-    if not (rows or made.refusals or made.order.resumed or made.network_hosts or made.kube_vip):
+    has_other_steps = made.order.resumed or made.network_hosts or made.kube_vip or made.protections.brought
+    if not (rows or made.refusals or has_other_steps):
         lines.append("  Nothing to do: every host of this run has this version.")
+    lines += [] if made.refusals else made.protections.lines()
     return "\n".join([*lines, *rolling.closing_lines(made)])

@@ -8,6 +8,8 @@
 - name: Plan the stages of the change of encryption
   kubeadm.ha.encryption_plan:
     action: "{{ __encryption_action | default(encryption_action) | default('show', true) }}" # the first is from site.yml
+    provider: "{{ __encryption_provider | default(omit) }}"
+    recorded: "{{ __encryption_recorded | default(omit) }}"
     scope: "{{ ansible_play_hosts_all }}"
     observation: __encryption_observation
   run_once: true

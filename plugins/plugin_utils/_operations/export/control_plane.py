@@ -12,7 +12,6 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane as compared
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import pod_security
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import is_below
 
 from ..._input import profile_parts
@@ -39,39 +38,17 @@ _PUBLIC_ENVIRONMENT = re.compile(r"GO(GC|MEMLIMIT|MAXPROCS|DEBUG)|TZ|(HTTPS?|NO)
 
 def profile(export: Export, control_planes: Mapping[str, HostState]) -> list[profile_parts.Part]:
     """Set the variables of the parts that a run has turned on, and return these parts."""
-    on: dict[str, Any] = {}
-    for state in control_planes.values():
-        contents = {path: file["content"] or "" for path, file in state["files"].items()}
-        on |= {name: True for name in state["security"] if name in profile_parts.VARIABLES}
-        if state["encryption"]:
-            on[profile_parts.ENCRYPTION] = state["encryption"]
-        level = re.search(r"enforce: (\w+)", contents.get(pod_security.FILE, ""))
-        if level and profile_parts.POD_SECURITY in on:
-            on[profile_parts.POD_SECURITY] = level[1]
-        if profile_parts.OIDC in on:
-            (file,) = profile_parts.Profile().part(profile_parts.OIDC).files
-            on[profile_parts.OIDC] = _oidc(settings.load(contents.get(file.path, ""))) or on[profile_parts.OIDC]
-    without_value = [
-        name for name, value in on.items() if value is True and profile_parts.VARIABLES[name][2] is not True
-    ]
-    for name in without_value:
+    states = control_planes.values()
+    names = {name for state in states for name in state["security"]} & profile_parts.VARIABLES.keys()
+    contents = {path: file["content"] for state in states for path, file in state["files"].items() if file["content"]}
+    on = profile_parts.values_of(names, contents)
+    if provider := next(filter(None, (state["encryption"] for state in states)), ""):
+        on[profile_parts.ENCRYPTION] = provider
+    for name in names - on.keys():
         variable = profile_parts.VARIABLES[name][0]
         export.note(SUPPLY, f"Set {variable}, whose file is missing. Otherwise site.yml turns it off")
-        del on[name]
     export.variables |= {profile_parts.VARIABLES[name][0]: value for name, value in on.items()}
     return [profile_parts.Profile(on).part(name) for name in on]
-
-
-def _oidc(authentication: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the value of the inventory's variable for the last issuer in an AuthenticationConfiguration."""
-    oidc: dict[str, Any] = {}
-    for jwt in authentication.get("jwt", ()):
-        oidc = {"issuer": jwt["issuer"]["url"], "client_id": jwt["issuer"]["audiences"][0]}
-        if "certificateAuthority" in jwt["issuer"]:
-            oidc["ca"] = jwt["issuer"]["certificateAuthority"]
-        for kind, claim in jwt["claimMappings"].items():
-            oidc |= {f"{kind}_{key}": value for key, value in claim.items()}
-    return oidc
 
 
 def configuration(

@@ -137,6 +137,8 @@ def _upgrade(plan: PlanResult) -> Iterator[Step]:
         yield Step(host, f"upgrade the container runtime to {new_release}")
     for host, old_version in plan["kubelets"].items():
         yield Step(host, f"drain the node, and upgrade the kubelet from {old_version}")
+    for protection in plan.get("protections", {}).values():
+        yield from (Step(host, protection["action"]) for host in protection["hosts"])
     yield from _uncordons(plan)
 
 

@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryp
 
 from ..._input import pod_network, profile_parts, subnets
 from ..._input.wanted import Wanted
+from ..._state import in_force
 from ..._state.observation import Observation
 from ..._state.split_brain import Observations
 from ..._subjects.control_plane import settings
@@ -88,6 +89,8 @@ class Configuration:
         """Return the inventory with the settings that stay."""
         details, profile = self.inventory.details, self.inventory.profile
         cluster = control_plane.extended(details.applied["cluster_configuration"], self._kept_api_server)
+        if provider := in_force.provider_of([*self.source.labels[:1], *self._used_collection_keys]):
+            profile = profile.keeping({profile_parts.ENCRYPTION: provider} | profile.kept)
         if self.first.security.keyring.labels or self.source.labels or self._used_collection_keys:
             # Only encryption.yml decrypts a cluster, so the keys stay in use.
             profile = replace(profile, on={profile_parts.ENCRYPTION: "none", **profile.on})

@@ -30,6 +30,7 @@ from ..._health import checks as health
 from ..._health import drift, restarts
 from ..._health.finding import State
 from ..._input import calico, installation, pod_network, runtimes, subnets, variables
+from ..._input.profile_parts import ENCRYPTION
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, split_brain
 from ..._state.findings import FAIL, WARN, Finding
@@ -667,7 +668,8 @@ def _proxy_mode(run: Run) -> ErrorsAndWarnings:
 
 def _profile(run: Run) -> ErrorsAndWarnings:
     errors, warnings = profile_steps.check(run.effective, run.plan)
-    if run.plan.move.runs and run.plan.move.uncertified and run.plan.settings.kubelets and run.wanted.profile.on:
+    has_parts = run.wanted.profile.on.keys() - {ENCRYPTION}
+    if run.plan.move.runs and run.plan.move.uncertified and run.plan.settings.kubelets and has_parts:
         # The profile restarts kubelets before the certificates change, and checks them through the endpoint.
         found, action = "changed settings of kubelets in the same run", "Change the endpoint in a run of its own."
         errors.append(Problem(CLUSTER, endpoint_move.SUBJECT, found, "none", action, "ConflictingVariables"))

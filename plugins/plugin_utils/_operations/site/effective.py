@@ -24,12 +24,14 @@ from ..._input.profile_parts import (
     ENCRYPTION,
     KUBELET_CA,
     KUBELET_CERTIFICATES,
+    RELOAD_FLAG,
     VARIABLES,
     File,
     Part,
     Profile,
 )
 from ..._input.wanted import Wanted
+from ..._state import in_force
 from ..._state.observation import Observation
 from ..._subjects.control_plane import metrics, settings
 from . import build
@@ -51,6 +53,20 @@ def _volume(path: str, kind: str, content: str = "", *, read_only: bool = True) 
     label = re.sub(r"[^a-z0-9]+", "-", posixpath.basename(path).lower())[:30].strip("-")
     name = f"{constants.OWN_VOLUME}{label}-{files.digest(path, content.encode())}"
     return {"name": name, "hostPath": path, "mountPath": path, "readOnly": read_only, "pathType": kind}
+
+
+def _folder_volumes(part: Part) -> list[dict[str, Any]]:
+    return [
+        _volume(path, "Directory" if read_only else "DirectoryOrCreate", read_only=read_only)
+        for path, read_only in part.folders.items()
+    ]
+
+
+def with_encryption(recorded: str) -> dict[str, Any]:
+    """Return the cluster's ClusterConfiguration with the flags and the volume for the keys, and no other change."""
+    part = Profile().part(ENCRYPTION)
+    additions = {"apiServer": {"extraArgs": part.flags[API_SERVER], "extraVolumes": _folder_volumes(part)}}
+    return settings.with_sections(settings.load(recorded), extended({}, additions))
 
 
 @dataclass(frozen=True)
@@ -116,7 +132,7 @@ class Effective:
 
     @cached_property
     def former(self) -> set[str]:
-        """Return the parts that an earlier run has turned on, and that the inventory no longer has."""
+        """Return the parts that an earlier run has turned on, and that the inventory turns off."""
         on_hosts = {part for observation in self.seen.values() if observation for part in observation.security.parts}
         return on_hosts & VARIABLES.keys() - self.wanted.profile.on.keys()
 
@@ -138,6 +154,10 @@ class Effective:
         profile = self.wanted.profile
         names = [name for name in profile.on if name != ENCRYPTION] + ([ENCRYPTION] if self.encrypts else [])
         parts = {name: profile.part(name) for name in names}
+        if ENCRYPTION in parts and not in_force.supports_encryption(self.wanted):
+            # After a rollback to such a version, the keys stay in use. Its API server does not know this flag.
+            flags = {name: value for name, value in parts[ENCRYPTION].flags[API_SERVER].items() if name != RELOAD_FLAG}
+            parts[ENCRYPTION] = replace(parts[ENCRYPTION], flags={API_SERVER: flags})
         if KUBELET_CERTIFICATES in parts and self.absent() and KUBELET_CA not in dict(self.present()):
             # The other kubelets have no such certificate yet.
             parts[KUBELET_CERTIFICATES] = Part({}, kubelet=parts[KUBELET_CERTIFICATES].kubelet)
@@ -168,10 +188,7 @@ class Effective:
             (file.pods, _volume(file.path, "File", file.former or file.content))
             for file in self.wanted.profile.all_files()
         ]
-        for part in parts:
-            for path, read_only in part.folders.items():
-                kind = "Directory" if read_only else "DirectoryOrCreate"
-                mounted.append(((API_SERVER,), _volume(path, kind, read_only=read_only)))
+        mounted += [((API_SERVER,), volume) for part in parts for volume in _folder_volumes(part)]
         sections = {}
         for pod, section in SECTIONS.items():
             taken = {volume["mountPath"] for volume in find(self.configured, f"{section}.extraVolumes") or ()}

@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
 
+from ..._input import profile_input
 from ..._input.profile_parts import (
     BENCHMARK,
     ENCRYPTION,
@@ -29,6 +30,7 @@ from ..._input.profile_parts import (
     VARIABLES,
     Profile,
 )
+from ..._state import in_force
 from ..._state.findings import FAIL, each
 from ..._subjects.control_plane import audit_policy, key_rotation, settings
 from ..._subjects.hosts import machine_checks
@@ -65,6 +67,11 @@ def question(profile: Profile, cluster: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
+def provider(profile: Profile) -> str:
+    """Return the value of ``cluster_encryption`` that is in force."""
+    return str(profile.on.get(ENCRYPTION, key_rotation.NONE))
+
+
 def _named_files(cluster: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     """Yield the section, name and value of each flag that names a file to read."""
     for section in SECTIONS.values():
@@ -95,6 +102,7 @@ def decide(effective: Effective, plan: build.Plan) -> Steps:
     steps.groups["plan_copy_files"] = joining if has_files or effective.source.security.files else set()
     _plan_hosts(steps, effective, plan)
     _plan_encryption(steps, effective, control_planes.keys() - joining, is_new=bool(first))
+    steps.lines += _missing_encryption(effective)
     if any(KUBELET_CERTIFICATES in parts["during"] for parts in steps.parts.values()):
         _plan_kubelet_names(steps, effective, plan)
         steps.groups["plan_kubelet_names"] = {*steps.parts} - wanted.etcd if steps.objects else set()
@@ -146,20 +154,31 @@ def _plan_hosts(steps: Steps, effective: Effective, plan: build.Plan) -> None:
 
 def _plan_encryption(steps: Steps, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
     keyrings = {host: effective.nodes[host].security.keyring for host in hosts}
-    provider = effective.wanted.profile.on.get(ENCRYPTION, key_rotation.NONE)
-    if not effective.encrypts or not keyrings or key_rotation.is_finished(provider, keyrings):
+    wanted_provider = provider(effective.wanted.profile)
+    if not effective.encrypts or not keyrings or key_rotation.is_finished(wanted_provider, keyrings):
         return
     steps.groups["plan_encryption_keys"] = hosts
     has_no_keys_yet = is_new and all(
         keyring.configuration is None and not keyring.labels for keyring in keyrings.values()
     )
     if has_no_keys_yet:
-        steps.lines.append(f"  encrypt Secrets with {provider}")
+        steps.lines.append(f"  encrypt Secrets with {wanted_provider}")
     elif not effective.absent(only_control_planes=True):
         steps.groups["plan_encryption"] = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
         steps.lines.append(f"  {ENCRYPTION}: give all API servers one key, and write the Secrets again with it")
     else:
         steps.lines.append(f"  {ENCRYPTION}: copy missing keys. A run with all control planes does the rest.")
+
+
+def _missing_encryption(effective: Effective) -> list[str]:
+    """Name the gap if Secrets stay unencrypted, although the inventory does not ask for that."""
+    wanted = effective.wanted
+    is_left_open = ENCRYPTION in wanted.profile.unset - wanted.profile.on.keys()
+    if not is_left_open or effective.has_own_encryption or in_force.names_own_encryption(wanted):
+        return []
+    if not in_force.supports_encryption(wanted):
+        return [f"  Secrets are not encrypted in etcd. That needs Kubernetes 1.{VARIABLES[ENCRYPTION][3]} or later."]
+    return ["  Secrets are not encrypted in etcd. upgrade.yml encrypts them, because that restarts the API servers."]
 
 
 def _plan_kubelet_names(steps: Steps, effective: Effective, plan: build.Plan) -> None:
@@ -241,12 +260,21 @@ def _mounted_paths(effective: Effective, host: str, pod: str) -> set[str]:
 
 def _contradictions(effective: Effective, plan: build.Plan) -> Iterator[Problem]:
     yield from _excluded_flags(effective)
+    yield from _conflicts_of_kept_parts(effective)
     yield from _encryption_conflicts(effective, plan)
     for host, observation in effective.nodes.items():
         for file in effective.wanted.profile.files:
             if observation.security.kinds.get(file.path) == "folder":
                 action = "Add the name of the file."
                 yield Problem(host, file.path, "a folder", "a file, or nothing", action, "FileExists")
+
+
+def _conflicts_of_kept_parts(effective: Effective) -> Iterator[Problem]:
+    """Check the parts that stay on without a variable. The check of the inventory has not seen them."""
+    wanted = effective.wanted
+    kept = {part: value for part, value in wanted.profile.kept.items() if part != ENCRYPTION}
+    if kept and not wanted.details.only_repairs:
+        yield from profile_input.check(replace(wanted.profile, on=kept), wanted.version, wanted.details.applied)
 
 
 def _excluded_flags(effective: Effective) -> Iterator[Problem]:
@@ -297,10 +325,6 @@ def _warnings(effective: Effective) -> Iterator[Problem]:
     for name in sorted(waiting):
         found, action = f"a run without {some(absent)}", "It changes in a run with all nodes."
         yield Problem(CLUSTER, name, found, "all nodes, to turn it on or off", action, "NodesLeftOut")
-    if effective.former and not absent:
-        action = "This run turns them off. If you have not meant this, stop it, and add the missing variables."
-        found = f"{', '.join(sorted(effective.former))} in the cluster"
-        yield Problem(CLUSTER, "security profile", found, "these parts in the inventory", action, "SecurityProfile")
     writers = {observation.security.keyring.writer for observation in effective.control_planes.values()} - {
         None,
         "identity",

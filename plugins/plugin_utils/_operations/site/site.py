@@ -122,7 +122,13 @@ def _plan_profile_and_groups(run: checks.Run) -> None:
     """Complete a plan without errors by the security profile, the groups of each host, and its timers."""
     wanted, plan = run.wanted, run.plan
     profile = profile_steps.decide(run.effective, plan)
-    plan.security = {"additions": run.effective.additions, "objects": profile.objects, "parts": profile.parts}
+    plan.security = {
+        "additions": run.effective.additions,
+        "objects": profile.objects,
+        "parts": profile.parts,
+        "kept": wanted.profile.kept,
+        "provider": profile_steps.provider(wanted.profile),
+    }
     plan.security_lines = profile.lines
     for host in plan.steps:
         observation = run.seen[host]
@@ -235,6 +241,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation
     nodes = (name for name, other_step in plan.steps.items() if other_step.role in _NODES)
     has_backup = wanted.details.backup or (observation and observation.backup.get("installed"))
     has_renewal = wanted.certificate_renewal or (observation and observation.certificate_timer)
+    # A new release of the collection prepares the host again, and brings the timer its new program.
+    sets_renewal = has_renewal and (not step.prepared or _renewal_change(wanted, observation))
     membership = {
         "plan_etcd_client": host in plan.etcd.clients,
         "plan_firewall": host in plan.firewalls,
@@ -245,7 +253,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
         "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
-        "plan_renewal": step.role == build.CONTROL_PLANE and has_renewal,
+        "plan_renewal": step.role == build.CONTROL_PLANE and sets_renewal,
         "plan_settings_record": plan.records,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,

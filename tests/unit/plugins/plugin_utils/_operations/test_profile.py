@@ -43,7 +43,7 @@ def wanted(scope=NODES, files=(), configuration=None, **given):
         frozenset(PLANES),
         workers=frozenset({"w1"}),
         scope=frozenset(scope),
-        profile=Profile.of(variables.DEFAULTS | given, [*files], {}),
+        profile=Profile.of(variables.DEFAULTS | given, [*files], {}, given),
         details=Details(applied=applied),
     )
 
@@ -128,11 +128,11 @@ def test_profile_is_applied_once_and_turned_off_again_except_for_the_encryption(
         ("warn", "FileDiffers"),
         ("warn", "EncryptionIncomplete"),
     }
-    off = Planned(wanted(), first.applied())
+    off = Planned(wanted(cluster_security_profile="default", cluster_encryption="none"), first.applied())
     left = [one.partition("=")[0] for some in settings.flags(off.settings.cluster).values() for one in some]
     assert left == ["event-ttl", "encryption-provider-config", "encryption-provider-config-automatic-reload"]
     assert settings.load(off.settings.kubelets["w1"]) == {"kind": "KubeletConfiguration"}
-    assert (off.warnings, "plan_encryption" in off.groups) == (["SecurityProfile", "EncryptionIncomplete"], False)
+    assert (off.warnings, "plan_encryption" in off.groups) == (["EncryptionIncomplete"], False)
 
 
 def test_run_without_all_nodes_verifies_no_kubelet_starts_no_encryption_and_turns_nothing_off():
@@ -154,7 +154,11 @@ def test_changed_file_changes_the_manifest_and_no_line_shows_it():
 
 
 def test_released_audit_policy_stays_until_the_control_plane_changes():
-    asked, path, released = wanted(cluster_audit_log=True), audit_policy.FILE.path, "735c9cea15cb"
+    asked, path, released = (
+        wanted(cluster_encryption="none", cluster_audit_log=True),
+        audit_policy.FILE.path,
+        "735c9cea15cb",
+    )
     new = Planned(asked, cluster())
     assert new.digests[path] != released
     assert f"kubeadm-ha-audit-policy-yaml-{released}" in new.applied()["cp1"].security.volumes["kube-apiserver"]
