@@ -24,20 +24,6 @@
   vars:
     __resume_plan: "{{ reboot_made }}"
 
-# The pods of the next drained node may need these nodes.
-- name: Uncordon nodes that an interrupted run left cordoned
-  hosts: reboot_end
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Uncordon the node
-      kubeadm.ha.node_drain:
-        name: "{{ item }}"
-        state: schedulable
-        owner: reboot
-      loop: "{{ reboot_made.cordoned }}"
-      delegate_to: "{{ reboot_made.api_host }}"
-
 - name: Let the next run find the hosts that this one leaves
   hosts: reboot_postponed
   gather_facts: false
@@ -97,6 +83,7 @@
         <<: *health
         leaders: "{{ reboot_made.turns.servers is truthy }}" # the last host may have had them
       delegate_to: "{{ reboot_made.api_host }}"
+      when: reboot_made.hosts is truthy or reboot_made.turns.resumed is truthy
 
     - name: Spread cluster DNS over several nodes
       kubeadm.ha.cluster_dns:

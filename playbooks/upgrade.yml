@@ -308,14 +308,6 @@
   tasks:
     - name: Verify the cluster, or say how to roll back
       block:
-        - name: Uncordon nodes that an interrupted run left cordoned
-          kubeadm.ha.node_drain:
-            name: "{{ item }}"
-            state: schedulable
-            owner: upgrade
-          loop: "{{ upgrade_made.cordoned }}"
-          delegate_to: "{{ upgrade_made.api_host }}"
-
         - name: Spread cluster DNS over several nodes
           kubeadm.ha.cluster_dns:
             nodes: "{{ upgrade_made.nodes }}"

@@ -141,7 +141,21 @@
 - name: Uncordon nodes that an interrupted run left cordoned
   hosts: plan_uncordon
   gather_facts: false
+  any_errors_fatal: true
   tasks:
+    - name: Wait until the node is Ready, because the probe leaves out other nodes
+      kubeadm.ha.node_ready:
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+      when: not ansible_check_mode # it has not joined then
+
+    - name: Test the node with a probe pod
+      ansible.builtin.include_tasks: ../tasks/probe.yml
+      vars:
+        __probe_node: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+        __probe:
+          api_host: "{{ cluster_plan_made.api_host }}"
+          nodes: "{{ ansible_play_batch | map('extract', cluster_plan_made.hosts, 'node_name') | list }}"
+
     - name: Uncordon the node
       kubeadm.ha.node_drain:
         name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"

@@ -8,6 +8,10 @@
     hook_node: "{{ __resume_plan.names[inventory_hostname] }}"
     hook_control_plane: "{{ __resume_plan.api_host }}"
   tasks:
+    - name: Wait until the node is Ready, because the probe leaves out other nodes
+      kubeadm.ha.node_ready:
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+
     - name: Test the node with a probe pod
       ansible.builtin.include_tasks: ../tasks/probe.yml
       vars:
@@ -20,7 +24,7 @@
       kubeadm.ha.node_drain:
         name: "{{ hook_node }}"
         state: schedulable
-        owner: reboot # each playbook may remove the cordon of the others, also that of an upgrade
+        owner: reboot # it may also remove the cordon of an upgrade or a removal
       delegate_to: "{{ __resume_plan.api_host }}"
 
     - name: Repeat the hooks that have not succeeded

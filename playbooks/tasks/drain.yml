@@ -6,12 +6,14 @@
 #   names      the node name of each host; an etcd host has none
 #   healthy    the nodes that have to be Ready before the drain
 #   seconds    the timeout for the drain, and for the return of the workloads
-# An upgrade and a reboot also pass the other values of their plan, such as nodes, members, hooks and turns.
+# An upgrade and a reboot also pass the other values of their plan, such as nodes, cordoned, members, hooks and turns.
 - name: Drain the node
   kubeadm.ha.node_drain:
     name: "{{ __drain.names[inventory_hostname] }}"
     owner: "{{ __drain.owner }}"
     timeout_seconds: "{{ __drain.seconds }}"
+    delete_pods: "{{ lookup('kubeadm.ha.operation', note='unmanaged_pods') or [] }}"
+    force: "{{ lookup('kubeadm.ha.operation', note='forces_drains') is truthy }}"
   delegate_to: "{{ __drain.api_host }}"
   register: __drain_done
   when: inventory_hostname in __drain.names

@@ -12,10 +12,14 @@
 - name: Keep cluster DNS available
   ansible.builtin.import_tasks: protect_dns.yml
 
-- name: Drain, upgrade and test the node, and uncordon it also after an error
+- name: Drain, upgrade and test the node
   block:
     - name: Cordon and drain the node
       ansible.builtin.import_tasks: drain.yml
+
+    - name: Keep the node cordoned from here on, until it has passed its probe
+      ansible.builtin.set_fact:
+        __probe_is_due: true
 
     - name: Upgrade the container runtime and the kubelet
       ansible.builtin.include_tasks: upgrade_node.yml
@@ -23,7 +27,7 @@
     - name: Test the node with a probe pod
       ansible.builtin.import_tasks: probe_drained_node.yml
   always:
-    - name: Uncordon the node, unless the probe has run and reported errors
+    - name: Uncordon the node, unless it still has to pass its probe
       ansible.builtin.import_tasks: uncordon.yml
 
 - name: Wait until the evicted workloads are available again

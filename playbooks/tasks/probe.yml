@@ -24,6 +24,10 @@
   delegate_to: "{{ __probe.api_host }}"
   run_once: true
 
+- name: Note which nodes have passed
+  ansible.builtin.set_fact:
+    __probe_is_due: "{{ __probe_tried.errors is truthy }}"
+
 - name: Stop at a node on which pods do not work
   ansible.builtin.fail:
     msg: "{{ __probe_tried.errors }}"

@@ -1,4 +1,10 @@
 ---
+# The probe leaves out a node that is not Ready.
+- name: Wait until a node that an earlier run has left cordoned is Ready
+  kubeadm.ha.node_ready:
+    endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+  when: __drain.names[inventory_hostname] | default('') in __drain.cordoned
+
 - name: Test the node with a probe pod before it gets workloads again
   ansible.builtin.include_tasks: probe.yml
   vars:

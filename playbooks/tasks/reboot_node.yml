@@ -1,4 +1,8 @@
 ---
+- name: Hand over the virtual IP
+  ansible.builtin.include_tasks: hand_over_virtual_ip.yml
+  when: inventory_hostname in reboot_made.hands_over
+
 - name: Update and reboot the host
   ansible.builtin.import_role:
     name: kubeadm.ha.reboot
@@ -13,4 +17,4 @@
   ansible.builtin.include_role:
     name: kubeadm.ha.load_balancer
     tasks_from: _serving
-  when: reboot_include_load_balancers | default(false) | bool and 'load_balancers' in group_names
+  when: "'load_balancers' in group_names"

@@ -13,7 +13,9 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import unmanaged_pods
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 
@@ -27,4 +29,5 @@ class ActionModule(HostAction, Normal):
         if warnings:
             Display().display("\n".join(["What the drains mean for applications:", *report(warnings)]))
         refuse(errors)
+        run_notes.add(unmanaged_pods=result.get("unmanaged", []), forces_drains=unmanaged_pods.are_given_up(ignored))
         return result

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, virtual_ip
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order, reboot, rolling, run_notes
@@ -35,7 +35,7 @@ class ActionModule(PlanAction):
         "force": {"type": "bool", "default": False},
         "batch": {"type": "str", "default": "1"},
         "max_nodes": {"type": "str", "default": ""},
-        "include_load_balancers": {"type": "bool", "default": False},
+        "include_load_balancers": {"type": "bool", "default": True},
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
@@ -45,6 +45,7 @@ class ActionModule(PlanAction):
         wanted, seen = cluster_state(
             inventory, options, task_vars, problems + module_errors(info, "reboot_info", "reasons")
         )
+        seen |= {host: None for host, one in info.items() if one.get("unreachable")}  # it may need a reboot
         reasons, updates = ({host: one.get(key, []) for host, one in info.items()} for key in ("reasons", "updates"))
         given = (options[name] for name in ("force", "batch", "max_nodes", "include_load_balancers"))
         made = reboot.decide(wanted, seen, reboot.Ask(reasons, updates, *given))
@@ -59,6 +60,8 @@ class ActionModule(PlanAction):
             "began_at": time.time(),
             "hosts": made.hosts,
             "updates": {host: updates[host] for host in made.hosts},
+            "hands_over": made.hands_over,
+            "virtual_ip": virtual_ip.describe(wanted),
             "batch": options["batch"],
             "groups": groups(wanted, made, apply=not self._task.check_mode),
         }
@@ -72,5 +75,5 @@ def groups(wanted: Wanted, made: reboot.Reboot, *, apply: bool) -> dict[str, lis
             found[host].append("reboot_workers" if host in wanted.workers else "reboot_one_by_one")
         for host in (*made.hosts, *made.order.later) if made.postpones else ():
             found[host].append("reboot_postponed")
-        found[min(found)].append("reboot_end")
+        found[min(found.keys() - wanted.load_balancers or found)].append("reboot_end")
     return found

@@ -17,6 +17,12 @@ options:
       - Instead, return these hosts of the run in the order of its plan, or the V(sizes) of its batches of workers.
     type: str
     choices: [resumed, servers, workers, load_balancers, sizes]
+  note:
+    description:
+      - Instead, return the V(unmanaged_pods) that the plan lets drains delete, or whether it V(forces_drains).
+    type: str
+    choices: [unmanaged_pods, forces_drains]
+    version_added: 2.0.0
   _terms:
     description: The name of the playbook.
 """
@@ -43,6 +49,8 @@ class LookupModule(LookupBase):
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[Any]:
         if part := kwargs.get("turns"):
             return [_from_drain_order(part)]
+        if note := kwargs.get("note"):
+            return [run_notes.current().get(note)]
         is_widened = run_notes.current().get("widened", False)
         return [OPERATIONS[name].widened(is_widened).hosts for name in terms]
 

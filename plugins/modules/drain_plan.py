@@ -52,6 +52,13 @@ findings:
   returned: success
   type: list
   elements: dict
+unmanaged:
+  description: The pods without a controller, which M(kubeadm.ha.node_drain) deletes only if it is told to.
+  returned: success
+  type: list
+  elements: str
+  sample: [default/debug]
+  version_added: 2.0.0
 """
 
 from ansible.module_utils.basic import AnsibleModule
@@ -80,7 +87,7 @@ def main() -> None:
             )
         workloads = census.take(kube_api.local_admin(30), {name for batch in batches for name in batch})
         findings = [*forecast.Forecast(workloads, batches, seconds, module.params["operation"]).findings()]
-    module.exit_json(changed=False, findings=findings)
+    module.exit_json(changed=False, findings=findings, unmanaged=sorted(forecast.unmanaged(workloads.pods)))
 
 
 if __name__ == "__main__":

@@ -13,8 +13,9 @@ description:
   - Runs C(kubectl drain) on a control plane. PodDisruptionBudgets are respected.
   - If the drain fails, the module uncordons the node, unless it was cordoned before. The message names the
     remaining pods, with their events and last log lines.
-  - Draining deletes the data in C(emptyDir) volumes, and pods that no controller recreates. The module warns of these
-    pods.
+  - Draining deletes the data in C(emptyDir) volumes.
+  - Like kubectl, the module refuses a node with pods that have not ended and that no controller recreates.
+    O(delete_pods) and O(force) allow their deletion.
   - It does not wait for a pod that is 10 seconds past the end of its grace period, for example because of a finalizer.
   - Then it waits until the volumes of the evicted pods are detached. After O(timeout_seconds), it warns and ends.
   - If the node is not Ready, the module only cordons it. Nothing could confirm that its pods have ended.
@@ -49,10 +50,23 @@ options:
       - Who drains the node. The module writes it to the annotation C(kubeadm.ha/drain), and does not uncordon a node
         of another owner.
       - The playbooks of this collection use V(upgrade), V(reboot), V(remove_node) and V(site). Every owner can take
-        over or remove their marks, and V(cordoned), the mark of version 1.0.
+        over or remove the marks of the last two.
+      - A node with the mark V(upgrade), V(reboot) or V(cordoned), the mark of version 1.0, has to pass a probe pod
+        first. Only V(upgrade), V(reboot) and V(site), which run one, can take over or remove these marks.
       - Without this option, a drain has the owner V(user), and O(state=schedulable) removes the mark of any owner.
     type: str
     version_added: 1.1.0
+  delete_pods:
+    description: The pods without a controller that the drain may delete, each as C(NAMESPACE/NAME).
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
+  force:
+    description: Whether the drain may delete all pods without a controller.
+    type: bool
+    default: false
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait until the pods have left the node. At least 1.
     type: int
@@ -66,6 +80,11 @@ EXAMPLES = r"""
   kubeadm.ha.node_drain:
     name: w3
     timeout_seconds: 120
+
+- name: Drain a worker, and give up one pod that has no controller
+  kubeadm.ha.node_drain:
+    name: w3
+    delete_pods: [default/debug]
 
 - name: Make it schedulable again
   kubeadm.ha.node_drain:
@@ -94,6 +113,7 @@ left:
 
 import json
 import os
+from collections.abc import Collection
 from functools import partial
 from typing import Any
 
@@ -109,17 +129,20 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, listed, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.proxy import without_proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import seconds_since
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods as pod_state
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready, local_admin
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import attachments
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.verdict import UNMANAGED
 
 Object = dict[str, Any]
 USER = "user"
 OVERDUE_SECONDS = 10
+# The marks of runs that change the host. Such a node stays cordoned until one of the testers has run a probe pod on it.
+UNTESTED, TESTERS = ("upgrade", "reboot", "cordoned"), ("upgrade", "reboot", "site")
 
 
 class Cluster:
@@ -145,6 +168,14 @@ class Cluster:
                 found[pod_state.title(pod)] = bool(pod_state.controller(pod))
         return found
 
+    def without_controller(self, node: str) -> dict[str, bool]:
+        """The pods that kubectl evicts only with --force, and whether their deletion is a loss."""
+        return {
+            pod_state.title(pod): pod_state.is_active(pod) and not pod_state.is_temporary(pod)
+            for pod in self._get("pods", f"spec.nodeName={node}")
+            if not pod_state.controller(pod)
+        }
+
     def cordon(self, node: str, cordoned: bool, owner: str = USER) -> None:
         """Cordon a node and mark it, or undo both."""
         annotations = {DRAINED: owner if cordoned else None}
@@ -155,10 +186,10 @@ class Cluster:
         patch = json.dumps({"metadata": {"annotations": {OPEN_HOOK: hook or None}}})
         self._kubectl("patch", "node", node, "--type=merge", f"--patch={patch}")
 
-    def evict(self, node: str, seconds: int) -> None:
-        """Evict a node's pods, and wait until they are gone."""
-        # Without these options, kubectl refuses pods without a controller, pods with emptyDir volumes and DaemonSets.
-        options = ("--force", "--delete-emptydir-data", "--ignore-daemonsets")
+    def evict(self, node: str, seconds: int, *, force: bool) -> None:
+        """Evict a node's pods, and wait until they are gone. ``force`` includes those without a controller."""
+        # Without these options, kubectl refuses pods with emptyDir volumes and DaemonSets.
+        options = (f"--force={force}".lower(), "--delete-emptydir-data", "--ignore-daemonsets")
         overdue = f"--skip-wait-for-delete-timeout={OVERDUE_SECONDS}"
         self._kubectl("drain", node, *options, overdue, f"--timeout={seconds}s", patience=seconds)
 
@@ -187,14 +218,42 @@ def owner_of(node: Object) -> str | None:
 
 def is_marked(node: Object, owner: str | None = None) -> bool:
     """Whether this module has cordoned the node, and this owner may undo it."""
-    return owner_of(node) in (owner, *PLAYBOOK_OWNERS) if owner else owner_of(node) is not None
+    if not owner:
+        return owner_of(node) is not None
+    return owner in TESTERS if owner_of(node) in UNTESTED else owner_of(node) in (owner, *PLAYBOOK_OWNERS)
 
 
-def drain(cluster: Cluster, name: str, seconds: int, owner: str = USER, *, check_mode: bool) -> Object:
+def needs_force(cluster: Cluster, name: str, delete_pods: Collection[str], *, force: bool) -> bool:
+    """Whether kubectl needs --force for this node.
+
+    Raises:
+        Refusal: it would delete a pod without a controller that the user has not given up.
+    """
+    pods = cluster.without_controller(name)
+    lost = sorted(title for title, is_loss in pods.items() if is_loss and title not in delete_pods)
+    if lost and not force:
+        action = (
+            "Nothing would create them again. Delete them yourself, or give them a controller. To let a playbook "
+            "delete them, run it again, and approve its plan. The module node_drain has the option delete_pods."
+        )
+        raise Refusal([Problem(f"node {name}", "pods without a controller", listed(lost), "none", action, UNMANAGED)])
+    return force or bool(pods)
+
+
+def drain(
+    cluster: Cluster,
+    name: str,
+    seconds: int,
+    owner: str = USER,
+    *,
+    check_mode: bool,
+    delete_pods: Collection[str] = (),
+    force: bool = False,
+) -> Object:
     """Drain a node, and return the module's result.
 
     Raises:
-        Refusal: the drain failed. The node is cordoned only if it was cordoned before.
+        Refusal: the drain failed or was refused. The node is cordoned only if it was cordoned before.
     """
     if seconds < 1:  # kubectl would wait without a limit
         problem = Problem(CLUSTER, "drain timeout", f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")
@@ -207,13 +266,16 @@ def drain(cluster: Cluster, name: str, seconds: int, owner: str = USER, *, check
     marks = cordons or (is_marked(node, owner) and owner_of(node) != owner)
     if marks and not check_mode:
         cluster.cordon(name, True, owner)
-    if ready and not check_mode:
+    if ready and check_mode:
+        needs_force(cluster, name, delete_pods, force=force)
+    elif ready:
         try:
-            cluster.evict(name, seconds)
+            # After the cordon, so that the scheduler adds no pod between the check and the eviction.
+            cluster.evict(name, seconds, force=needs_force(cluster, name, delete_pods, force=force))
         except Refusal:
             now = cluster.node(name)
             if now and is_ready(now):
-                if cordons or is_marked(node, owner):
+                if cordons or (is_marked(node, owner) and owner_of(node) not in UNTESTED):
                     cluster.cordon(name, False)
                 raise
             left = pods.keys() & cluster.pods(name).keys()
@@ -231,7 +293,7 @@ def drain(cluster: Cluster, name: str, seconds: int, owner: str = USER, *, check
 def deleted(node: str, pods: list[str]) -> Problem:
     """The warning that nothing creates these pods again."""
     action = "The drain deletes them, and nothing creates them again."
-    return Problem(f"node {node}", "pods without a controller", some(pods), "none", action, "UnmanagedPods")
+    return Problem(f"node {node}", "pods without a controller", some(pods), "none", action, UNMANAGED)
 
 
 def still_attached(node: str, seconds: int) -> list[Problem]:
@@ -274,6 +336,8 @@ def main() -> None:
             "state": {"type": "str", "choices": ["drained", "schedulable", "noted"], "default": "drained"},
             "hook": {"type": "str", "default": ""},
             "owner": {"type": "str"},
+            "delete_pods": {"type": "list", "elements": "str", "default": []},
+            "force": {"type": "bool", "default": False},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
@@ -289,7 +353,8 @@ def main() -> None:
             owner = options["owner"] or USER
             name, seconds = options["name"], options["timeout_seconds"]
             with awaited_pods.explaining(partial(awaited_pods.of_drain, node=name, seconds=seconds)):
-                result = drain(cluster, name, seconds, owner, check_mode=module.check_mode)
+                consent = {"delete_pods": options["delete_pods"], "force": options["force"]}
+                result = drain(cluster, name, seconds, owner, check_mode=module.check_mode, **consent)
             if result["unmanaged"]:
                 module.warn(str(deleted(options["name"], result["unmanaged"])))
             if not module.check_mode and not result["left"]:

@@ -12,8 +12,8 @@ version_added: 1.0.0
 description:
   - Looks for C(/run/reboot-required), asks C(needs-restarting -r) on Red Hat, and compares the running kernel and
     systemd with the installed ones. A kernel counts if it was installed since the boot.
-  - Can also list the packages that have updates. Packages on hold, of Kubernetes and of container runtimes are not in
-    this list.
+  - Can also list the packages that have updates. Packages on hold, of Kubernetes, of CRI-O and of Docker are not in
+    this list. Nor is another major version of containerd, of which the module warns.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -60,8 +60,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, facts, reboot
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, facts, reboot, runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages import errors, sources
 
 
@@ -90,7 +91,15 @@ def updates(module: AnsibleModule) -> list[str]:
     if code not in expected:
         problem = errors.explain(" ".join(command), error or f"exit code {code}", sources.read())
         raise Refusal([replace(problem, code="CommandFailed")])  # the released code of this error
-    return parse(output)
+    found = parse(output)
+    # The service of a host with upstream's archive does not run the package's program.
+    running = "" if runtime_releases.selected() else runtime_releases.running().get(CONTAINERD, "")
+    for name, release in reboot.major_upgrades(found, running).items():
+        del found[name]
+        action = "This run leaves it out. Set cluster_container_runtime_version, and run upgrade.yml."
+        offered, expected = f"an update to {release}", f"the same major version as {running}"
+        module.warn(str(Problem("this host", name, offered, expected, action, "ContainerRuntimeVersion")))
+    return [*found]
 
 
 def main() -> None:

@@ -49,7 +49,7 @@ options:
   include_load_balancers:
     description: Whether to also reboot the hosts in O(scope) that are only load balancers.
     type: bool
-    default: false
+    default: true
     version_added: 1.1.0
 seealso:
   - module: kubeadm.ha.reboot_info
@@ -114,8 +114,19 @@ control_planes:
   returned: success
   type: list
   elements: str
+hands_over:
+  description: The hosts that give the virtual IP of keepalived to another one before their reboot.
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.0.0
+virtual_ip:
+  description: The virtual IP, as M(kubeadm.ha.cluster_plan) returns it.
+  returned: success
+  type: dict
+  version_added: 2.0.0
 cordoned:
-  description: Names of nodes that an interrupted run left cordoned.
+  description: Names of nodes that an interrupted run left cordoned, and that this one tests and uncordons.
   returned: success
   type: list
   elements: str

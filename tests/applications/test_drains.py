@@ -85,6 +85,7 @@ def test_hooks_gate_each_node_and_the_next_run_continues(undo, hooks, tmp_path):
     held["metadata"]["finalizers"] = ["example.com/uninstalled"]
     create(undo, held)
     undo(kubectl, """patch pod stuck -p '{"metadata": {"finalizers": null}}'""")
+    kubectl("delete pod stuck --wait=false")
 
     def reboot(most, limit="workers"):
         return play("reboot", "--limit", limit, reboot_force=True, reboot_batch=2, reboot_max_nodes=most, **hooks)

@@ -152,7 +152,7 @@ def test_applications_and_changes_by_hand_survive_an_upgrade_and_all_reboots(und
     assert not succeed(play("upgrade", upgrade_max_nodes=4, **given)).result["next"]
     assert kubectl("get nodes").count(upgrade_target()) == 5
     holder, other = sorted(("lb1", "lb2"), key=lambda name: "10.210.0.10/" not in host(name).check_output("ip address"))
-    reboot = succeed(play("reboot", reboot_force=True, reboot_include_load_balancers=True, **given))
+    reboot = succeed(play("reboot", reboot_force=True, **given))
     visitor.ends.set()
 
     order = [line["on"] for line in reboot.tasks if line["task"].endswith("| Reboot")]

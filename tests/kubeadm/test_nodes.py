@@ -191,23 +191,35 @@ def test_drain_respects_disruption_budgets_and_a_failed_one_uncordons_the_node(
     run_pod(api, "kept", node)
     forbid_eviction(api, "kept", "kept")
     with pytest.raises(Refusal, match=r"pods/\"kept\".* disruption budget"):
-        drain(cluster, node, PATIENCE, check_mode=False)
+        drain(cluster, node, PATIENCE, check_mode=False, force=True)
     assert pods(api) == {"kept"}
     found = api.get(f"{NODES}/{node}")
     assert "unschedulable" not in found["spec"]
     assert not node_drain.is_marked(found)
 
     api.delete(f"{BUDGETS}/kept")
-    checked = drain(cluster, node, 60, check_mode=True)
+    checked = drain(cluster, node, 60, check_mode=True, force=True)
     assert pods(api) == {"kept"}
-    assert drain(cluster, node, 60, check_mode=False) == checked
+    assert drain(cluster, node, 60, check_mode=False, force=True) == checked
     assert checked["evicted"] == checked["unmanaged"] == ["default/kept"]
     assert pods(api) == set()
     assert api.get(f"{NODES}/{node}")["spec"]["unschedulable"]
-    assert not drain(cluster, node, 60, check_mode=False)["changed"]
+    assert not drain(cluster, node, 60, check_mode=False, force=True)["changed"]
 
     assert node_drain.uncordon(cluster, node, check_mode=False)["changed"]
     assert "unschedulable" not in api.get(f"{NODES}/{node}")["spec"]
+
+
+def test_drain_deletes_a_running_pod_without_a_controller_only_if_it_is_named(api, node, cluster):
+    for name in ("bare", "ended"):
+        run_pod(api, name, node)
+    api.request("PATCH", f"{PODS}/ended/status", {"status": {"phase": "Failed"}}, MERGE)
+    with pytest.raises(Refusal, match=r"found default/bare, expected none \[UnmanagedPods]"):
+        drain(cluster, node, 60, check_mode=False, delete_pods=["default/other"])
+    assert pods(api) == {"bare", "ended"}
+    assert "unschedulable" not in api.get(f"{NODES}/{node}")["spec"]
+    drain(cluster, node, 60, check_mode=False, delete_pods=["default/bare"])
+    assert pods(api) == set()
 
 
 def test_budgets_that_allow_no_eviction_are_found_before_a_drain(api: KubeApi, node: str) -> None:
@@ -238,15 +250,15 @@ def test_pod_that_does_not_end_fails_the_drain_unless_the_node_is_dead(
     monkeypatch.setattr(node_drain, "OVERDUE_SECONDS", 3600)  # on a busy machine, two drains outlast the real limit
     run_pod(api, "stuck", node, finalizers=["example.com/never"])
     with pytest.raises(Refusal, match="stuck"):
-        drain(cluster, node, PATIENCE, check_mode=False)
+        drain(cluster, node, PATIENCE, check_mode=False, force=True)
     dies = threading.Timer(1, set_ready, (api, node, "Unknown"))
     dies.start()
-    assert drain(cluster, node, PATIENCE, check_mode=False)["left"] == ["default/stuck"]
+    assert drain(cluster, node, PATIENCE, check_mode=False, force=True)["left"] == ["default/stuck"]
     dies.join()
 
     set_ready(api, node, "True")
     monkeypatch.setattr(node_drain, "OVERDUE_SECONDS", 1)
-    assert drain(cluster, node, 60, check_mode=False)["left"] == []
+    assert drain(cluster, node, 60, check_mode=False, force=True)["left"] == []
     assert pods(api) == {"stuck"}
 
 

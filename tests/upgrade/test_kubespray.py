@@ -268,6 +268,7 @@ def upgrade_and_keep_coredns(cluster):
     objects = f"{KUBECTL} -n kube-system get deployments,services -l k8s-app=kube-dns -o jsonpath='{fields}'"
     before = host(FIRST).check_output(objects)
     assert "300Mi" in before
+    api().delete(f"{PODS}/resolver")  # it has no controller
     succeed(cluster.play("upgrade"))
     assert host(FIRST).check_output(objects) == before
 

@@ -60,6 +60,9 @@ def test_check_mode_only_prints_the_plan(upgrade: Upgrade, target: str) -> None:
     assert re.search(r"default/alone[^\[]*\[UnmanagedPods\]", run.output)
     assert f"kubelet and etcd restart, {older_release().version} -> {target}" in run.output
     assert set(run.changed.values()) == {0}
+    refused = upgrade()
+    assert ([one["code"] for one in refused.result["errors"]], refused.changes) == (["UnmanagedPods"], set())
+    api().delete(f"{PODS}/alone")
 
 
 def test_upgrades_etcd_hosts_first_and_the_leader_last(

@@ -10,11 +10,12 @@ import os
 import re
 import shutil
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from .._common.files import read_text
 from .._common.problems import some
-from .container_runtimes import RUNTIMES
+from .container_runtimes import CONTAINERD, RUNTIMES
+from .runtime_releases import number
 from .systemd import Runner
 
 # Debian's packages create these files. The second one has their names.
@@ -22,11 +23,9 @@ REQUIRED, REQUIRED_BY = "/run/reboot-required", "/run/reboot-required.pkgs"
 POSTPONED, POSTPONED_REASON = "/run/kubeadm.ha-reboot", "forced by an earlier run"
 KERNELS = "/boot/vmlinuz-*"
 
-# Packages of Kubernetes and of container runtimes. Other operations upgrade them, with their own checks.
-_NOT_OURS = re.compile(
-    r"kube(adm|let|ctl)|kubernetes-cni|cri-tools|containerd(\.io)?|runc|crun|conmon|cri-o.*|docker.*|moby-.*|podman.*"
-)
-_UPDATE = re.compile(r"^Inst (\S+) \[", re.MULTILINE)
+# Packages of Kubernetes, and of runtimes whose version has to fit it. Other operations upgrade them, with their checks.
+_NOT_OURS = re.compile(r"kube(adm|let|ctl)|kubernetes-cni|cri-tools|cri-o.*|docker.*|moby-.*|podman.*")
+_UPDATE = re.compile(r"^Inst (\S+) \[[^]]*] \((\S+)", re.MULTILINE)
 
 
 def reasons(run: Runner) -> list[str]:
@@ -54,22 +53,31 @@ def newer_kernel(running: str, installed: Iterable[str]) -> str:
     return newest if _numbers(newest) > _numbers(running) else ""
 
 
-def updates_of_apt(simulation: str) -> list[str]:
-    """The packages in the output of ``apt-get --simulate upgrade``, without those of other operations."""
-    return [name for name in _UPDATE.findall(simulation) if is_ours(name)]
+def updates_of_apt(simulation: str) -> dict[str, str]:
+    """The new version of each package in the output of ``apt-get --simulate upgrade``, without Kubernetes."""
+    return {name: version for name, version in _UPDATE.findall(simulation) if is_ours(name)}
 
 
-def updates_of_dnf(listed: str) -> list[str]:
-    """The packages in the output of ``dnf check-update``, without those of other operations."""
+def updates_of_dnf(listed: str) -> dict[str, str]:
+    """The new version of each package in the output of ``dnf check-update``, without Kubernetes."""
     rows = [line.split() for line in listed.partition("Obsoleting Packages")[0].splitlines()]
-    names = [row[0].rpartition(".")[0] for row in rows if len(row) == 3]
-    return [name for name in names if is_ours(name)]
+    versions = {row[0].rpartition(".")[0]: row[1] for row in rows if len(row) == 3}
+    return {name: version for name, version in versions.items() if is_ours(name)}
 
 
 def is_ours(package: str) -> bool:
     """Whether a reboot may update this package."""
-    of_runtime = any(package in runtime.packages.values() for runtime in RUNTIMES.values())
-    return not of_runtime and _NOT_OURS.fullmatch(package) is None
+    return _NOT_OURS.fullmatch(package) is None
+
+
+def major_upgrades(updates: Mapping[str, str], containerd: str) -> dict[str, str]:
+    """The updates that would replace this release of containerd by another major version.
+
+    Such a release may not read the configuration, or not work with the kubelet. upgrade.yml checks both.
+    """
+    releases = {name: number(updates[name]) for name in RUNTIMES[CONTAINERD].packages.values() if name in updates}
+    major = containerd.partition(".")[0]
+    return {name: release for name, release in releases.items() if major and release.partition(".")[0] != major}
 
 
 def _installed_kernels() -> list[str]:
@@ -79,7 +87,7 @@ def _installed_kernels() -> list[str]:
 
 
 def _numbers(version: str) -> list[int]:
-    return [int(number) for number in re.findall(r"\d+", version)]
+    return [int(digits) for digits in re.findall(r"\d+", version)]
 
 
 def _systemd(run: Runner) -> str:

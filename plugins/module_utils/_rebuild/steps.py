@@ -168,7 +168,9 @@ def _end_former_runs(api: kube_api.KubeApi) -> None:
     A snapshot can be from the middle of a drain. And the rollout of another kube-proxy would stop at a dead node.
     """
     for node in api.get("/api/v1/nodes?fieldSelector=spec.unschedulable%3Dtrue")["items"]:
-        if node["metadata"].get("annotations", {}).get(constants.DRAINED) in constants.PLAYBOOK_OWNERS:
+        annotations = node["metadata"].get("annotations", {})
+        has_failed = annotations.get(constants.OPEN_HOOK, "").endswith(":probe")  # it has to pass its probe first
+        if annotations.get(constants.DRAINED) in constants.PLAYBOOK_OWNERS and not has_failed:
             change = {"metadata": {"annotations": {constants.DRAINED: None}}, "spec": {"unschedulable": None}}
             api.request("PATCH", f"/api/v1/nodes/{node['metadata']['name']}", change, "application/merge-patch+json")
     if daemon_set := api.find("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"):

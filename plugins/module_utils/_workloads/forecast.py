@@ -21,7 +21,7 @@ from .._kubernetes.pods import is_cilium_operator
 from . import placement
 from .census import Answer, Census, Pod, Workload
 from .scheduler import Scheduler
-from .verdict import FAIL, WARN, Record, record
+from .verdict import FAIL, UNMANAGED, WARN, Record, record
 
 _UNAVAILABLE = "WorkloadUnavailable"
 # Webhooks of operators also deny evictions, while they move the pod themselves.
@@ -61,9 +61,9 @@ class Forecast:
 
     def _node_warnings(self, node: str, pods: list[Pod]) -> Iterator[Problem]:
         """Yield a warning for each kind of pod or data that the drain of this node loses or interrupts."""
-        if names := [pod.name for pod in pods if not pod.workload and not pod.held]:
-            action = "The drain deletes them, and nothing creates them again."
-            yield Problem(node, "pods without a controller", listed(names), "none", action, "UnmanagedPods")
+        if names := unmanaged(pods):
+            action = "Nothing creates them again, so the run drains this node only with your consent."
+            yield Problem(node, "pods without a controller", listed(names), "none", action, UNMANAGED)
         if names := [f"{pod.name} ({', '.join(pod.empty_dirs)})" for pod in pods if pod.empty_dirs]:
             action = "The drain deletes their data. Copy what you need first."
             yield Problem(node, "emptyDir volumes", ", ".join(names), "none", action, "LocalData")
@@ -187,6 +187,11 @@ class Forecast:
                 action = "Let them run on other nodes, change the budget, or use smaller batches."
                 subject, expected = f"PodDisruptionBudget {name}", f"at most {max_unavailable}"
                 yield record(FAIL, Problem(place, subject, found, expected, action, "PodDisruptionBudget"))
+
+
+def unmanaged(pods: Iterable[Pod]) -> list[str]:
+    """Return the names of the pods that a drain would delete for good, because they have no controller."""
+    return [pod.name for pod in pods if not pod.workload and not pod.held]
 
 
 def _grouped(pods: Iterable[Pod], key: Callable[[Pod], str]) -> dict[str, list[Pod]]:

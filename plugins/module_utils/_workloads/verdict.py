@@ -11,6 +11,8 @@ from dataclasses import asdict, replace
 from .._common.problems import Problem, without_secrets
 
 FAIL, UNKNOWN, WARN = "fail", "unknown", "warn"
+UNMANAGED = "UnmanagedPods"
+"""The code for pods without a controller."""
 Record = dict[str, str]
 
 

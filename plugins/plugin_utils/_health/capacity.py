@@ -204,10 +204,8 @@ def disks_clocks_and_reboots(state: State) -> Iterator[Finding]:
     yield from machine_checks.check_clocks(machine_by_host, state.seconds)
     for host, health in state.hosts.items():
         if health.reboot:
-            option = " -e reboot_include_load_balancers=true" if host in state.wanted.load_balancers else ""
-            yield Finding(
-                WARN, Problem(host, "reboot", some(health.reboot), "none due", f"Run reboot.yml{option}.", "RebootDue")
-            )
+            problem = Problem(host, "reboot", some(health.reboot), "none due", "Run reboot.yml.", "RebootDue")
+            yield Finding(WARN, problem)
 
 
 @check("VersionSkew", "versions", "kubelets that the control planes support")

@@ -212,7 +212,7 @@ def _handle_leftovers(
 
     Such a hook stops a run that has ``hosts`` to take down, unless the inventory no longer has its node.
     """
-    for host in sorted(leftovers.open_hooks.keys() | (leftovers.down - hosts)):
+    for host in sorted(leftovers.open_hooks.keys() | leftovers.down):
         open_hook = leftovers.open_hooks.get(host, _OpenHook())
         if _can_resume(host, open_hook, state):
             if host not in continued:
@@ -268,7 +268,7 @@ def _can_resume(host: str, open_hook: _OpenHook, state: State) -> bool:
     """Return whether this run may finish what an earlier one has left on this host."""
     if open_hook.operation == "remove_node":
         return False  # the hooks of a removal can destroy what a node that stays still needs
-    return host in state.wanted.scope and host in state.answered
+    return host in state.wanted.scope and host in state.answered and not state.is_empty(host)
 
 
 def _hooks_to_repeat(open_hook: _OpenHook) -> list[str]:

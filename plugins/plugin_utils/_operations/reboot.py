@@ -41,7 +41,7 @@ class Ask:
     force: bool = False
     batch: str = "1"
     max_nodes: str = ""
-    balancers: bool = False
+    balancers: bool = True
 
 
 @dataclass
@@ -50,10 +50,12 @@ class Reboot(rolling.Rolling):
 
     Attributes:
         hosts: the hosts to reboot, and why.
+        hands_over: those of the hosts that give the virtual IP of keepalived to another one first.
         postpones: the run marks all its hosts first, so that the next run finds those that are left.
     """
 
     hosts: dict[str, str] = field(default_factory=dict)
+    hands_over: list[str] = field(default_factory=list)
     postpones: bool = False
 
 
@@ -81,7 +83,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
             made.hosts[host] = "; ".join(why) or "forced"
     made.postpones = force and bool(ask.max_nodes)
     rolling.take_turns(made, state, made.hosts, ask.batch, ask.max_nodes)
-    if ask.balancers and (made.hosts.keys() & wanted.load_balancers or scope - looks.keys()):
+    if ask.balancers:
         _check_balancers(made, state)
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
     rebooted = (host for host in made.names if not ask.reasons.get(host) and not state.is_empty(host))
@@ -104,6 +106,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     surprises += each(WARN, health.problems(state, [drift.cgroup_drivers], made.hosts))
     rolling.look_first(made, state, without_harm([*found, *surprises]), drained & cluster.nodes.keys())
     made.add(standby.before_reboots(state, made.hosts), wanted.needs)
+    if wanted.virtual_ip and not wanted.virtual_ip.in_pods and len(wanted.virtual_ip_hosts) > 1:
+        made.hands_over = sorted(made.hosts.keys() & wanted.virtual_ip_hosts)
     if made.hosts.keys() & (wanted.control_plane | wanted.etcd) - wanted.workers:
         made.refusals += rolling.unhealthy_members(state, starting)
         made.refusals += rolling.missing_control_planes(made, state)
@@ -111,15 +115,21 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
 
 
 def _check_balancers(made: Reboot, state: State) -> None:
-    """Another load balancer has to take over."""
-    wanted, rebooted = state.wanted, made.hosts.keys() & state.wanted.load_balancers
-    made.refusals += map(conflicts.silent, wanted.load_balancers & wanted.scope - state.answered.keys())
-    for host in rebooted:
-        others = wanted.load_balancers - {host}
-        made.add(each(FAIL, health.problems(state, [liveness.programs, capacity.load_balancers], others)), wanted.needs)
+    """Each load balancer has to say whether it needs a reboot, and another one has to take over meanwhile."""
+    wanted, balancers = state.wanted, state.wanted.load_balancers
+    only_balancers = balancers - wanted.control_plane - wanted.workers - wanted.etcd
+    for host in sorted(only_balancers & wanted.scope - state.answered.keys()):
+        made.refusals.append(conflicts.silent(host, " If it stays down, put it into the group cluster_dead."))
+    for host in sorted(made.hosts.keys() & balancers):
+        others = balancers - {host}
+        if host in only_balancers:  # ``standby.before_reboots`` is enough for the others
+            problems = health.problems(state, [liveness.programs, capacity.load_balancers], others)
+            made.add(each(FAIL, problems), wanted.needs)
         if not others or not wanted.virtual_ip:
-            action = "Its clients do not reach the API during its reboot."
-            made.warnings.append(Problem(host, "load balancer", "none that takes over", "one", action, "NoRedundancy"))
+            action = "Its clients do not reach the API during its reboot. To skip it, use --limit."
+            problem = Problem(host, "load balancer", "none that takes over", "one", action, "NoRedundancy")
+            # Nothing could keep the API available while the only control plane reboots.
+            made.add(each(WARN if wanted.control_plane == {host} else FAIL, [problem]), wanted.needs)
         elif not others & state.answered.keys() and state.answered[host].virtual_ip.get("has_address"):
             expected, action = "one that takes over the virtual IP", "Start it, and include it in --limit."
             made.refusals.append(

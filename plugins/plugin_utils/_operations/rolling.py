@@ -21,7 +21,7 @@ from .._input.wanted import Wanted
 from .._state import conflicts, split_brain
 from .._state.findings import FAIL, Finding, each
 from .._state.observation import Observation
-from .._state.unfinished import cordoned
+from .._state.unfinished import cordoned, left_cordoned
 from .._subjects.hosts.machine_checks import sort_out
 from . import drain_order
 
@@ -39,7 +39,8 @@ class Rolling:
         names: node names of all hosts that take part.
         control_planes: names of the control plane nodes, without the dead ones.
         dead: names of the nodes without a host in the inventory's groups, for which the run does not wait.
-        cordoned: names of the nodes that an interrupted run left cordoned.
+        cordoned: names of the nodes that an earlier run left cordoned. After ``take_turns``, only those that this run
+            tests and uncordons.
         nodes: names of the nodes that are Ready, and must be so afterwards.
         members: likewise the healthy voters of etcd, unless it is outside of the inventory.
         order: of the hosts that the run takes down.
@@ -87,6 +88,7 @@ def begin(made: Rolling, state: State) -> Observation | None:
         return None
     made.api_host = min(able)
     cluster = state.answered[made.api_host]
+    made.refusals += _dead_endpoint(state, made.api_host)
     made.ca = cluster.ca
     made.names = {host: look.node_name for host, look in state.answered.items() if host in hosts}
     down = {one.host for one in verdicts.of_nodes(cluster.nodes, cluster.nodes)}
@@ -101,6 +103,15 @@ def begin(made: Rolling, state: State) -> Observation | None:
     made.members = verdicts.healthy_voters(state.members)
     made.warnings += [_not_back(name) for name in made.cordoned if name in down and name in made.names.values()]
     return cluster
+
+
+def _dead_endpoint(state: State, api_host: str) -> list[Problem]:
+    """An endpoint without an API server, for which each step of the run would wait in vain."""
+    in_use = {server for host in state.control_planes.values() for server in host.servers.values()}
+    if in_use and f"https://{state.wanted.endpoint}" not in in_use:
+        return []  # the frame refuses an endpoint that waits for site.yml, with better advice
+    problems = health.problems(state, [connectivity.endpoint], [api_host])
+    return [replace(problem, action=f"{problem.action} recover.yml shows the cause.") for problem in problems]
 
 
 def _not_back(name: str) -> Problem:
@@ -119,13 +130,14 @@ def missing_control_planes(made: Rolling, state: State, awaited: Collection[str]
 
 
 def closing_lines(made: Rolling) -> list[str]:
-    """The end of the printed plan: nodes that the run uncordons, also outside of --limit, and the warnings."""
+    """The end of the printed plan: nodes that the run uncordons, and the warnings."""
     return [*([] if made.refusals else made.order.lines() + uncordon_lines(made.cordoned)), *report(made.warnings)]
 
 
 def uncordon_lines(names: Collection[str]) -> list[str]:
     """The line of a printed plan with the nodes that the run uncordons; none without such nodes."""
-    return [f"This run uncordons nodes that an interrupted run left cordoned: {listed(names)}"] if names else []
+    text = "After a probe pod, this run uncordons nodes that an interrupted run left cordoned"
+    return [f"{text}: {listed(names)}"] if names else []
 
 
 def answer(wanted: Wanted, seen: Mapping[str, Observation | None], made: Rolling) -> dict[str, Any]:
@@ -157,6 +169,9 @@ def take_turns(
     made.warnings += made.order.warnings
     for host in made.order.later:
         del hosts[host]
+    tested = {made.names.get(host) for host in (*hosts, *made.order.resumed)}
+    made.warnings += [left_cordoned(name) for name in made.cordoned if name not in tested]
+    made.cordoned = [name for name in made.cordoned if name in tested]
 
 
 def unhealthy_members(state: State, awaited: Collection[str] = ()) -> list[Problem]:

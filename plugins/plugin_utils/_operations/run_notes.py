@@ -60,6 +60,8 @@ class RunNotes(TypedDict, total=False):
         charts: the digests of the charts that the plan installs, from the action that makes the plan.
         steps: the fields of each ``approval.Step``. The plans of site.yml and recover.yml write theirs, and the step
             ``approve`` adds those of other operations.
+        unmanaged_pods: the pods without a controller that the drains delete, from the action ``drain_plan``.
+        forces_drains: whether the inventory lets drains delete each such pod, from the same action.
         digest: the digest of the plan, from the step ``approve``.
         cluster_id: the ID of the cluster, from the step ``approve`` or ``report``.
         unfinished: the names of the work that earlier runs have not finished, from the same steps.
@@ -79,6 +81,8 @@ class RunNotes(TypedDict, total=False):
     goal: str
     charts: list[Any]
     steps: list[dict[str, Any]]
+    unmanaged_pods: list[str]
+    forces_drains: bool
     digest: str
     cluster_id: str
     unfinished: list[str]

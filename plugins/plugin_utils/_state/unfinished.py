@@ -220,7 +220,9 @@ def open_hook(name: str, operation: str, hook: str) -> Problem:
             f"Repair the node, and run {operation}.yml for it. To leave it cordoned and go on without it, run "
             f"`kubectl annotate node {name} {constants.OPEN_HOOK}- {constants.DRAINED}-`."
         )
-        return Problem(f"node {name}", "probe pod", "a failure in the last run", "a working pod", action, "OpenHook")
+        return Problem(
+            f"node {name}", "probe pod", "none that has worked since the last run", "one", action, "OpenHook"
+        )
     action = (
         f"Run {operation}.yml for this node, which repeats it. "
         f"To give the hook up, run `kubectl annotate node {name} {constants.OPEN_HOOK}-`."
@@ -244,8 +246,8 @@ def cordoned(cluster: Observation) -> list[str]:
 
 def left_cordoned(name: str) -> Problem:
     action = (
-        "If no other run is working on this node, uncordon it and remove the run's mark: "
-        f"`kubectl uncordon {name}; kubectl annotate node {name} {constants.DRAINED}-`."
+        "If no other run is working on this node, repeat the command that has stopped, and include this node. "
+        "After an upgrade or a reboot, it gets pods again when it has passed a probe pod."
     )
     return Problem(
         f"node {name}", "scheduling", "a node cordoned by a run", "a schedulable one", action, "CordonedNode"

@@ -5,5 +5,5 @@ reboot_force: false
 reboot_update: false
 reboot_batch: "1"
 reboot_max_nodes: ""
-reboot_include_load_balancers: false
+reboot_include_load_balancers: true
 reboot_timeout_seconds: 600

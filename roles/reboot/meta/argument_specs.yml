@@ -46,8 +46,8 @@ argument_specs:
         default: false
       reboot_update:
         description:
-          - Whether to install the updates of the system's packages before the reboot. Packages on hold, of Kubernetes and
-            of container runtimes stay as they are.
+          - Whether to install the updates of the system's packages before the reboot. This includes containerd, within its major
+            version, and runc. Packages on hold, of Kubernetes, of CRI-O and of Docker stay as they are.
         type: bool
         default: false
       reboot_batch:
@@ -62,7 +62,7 @@ argument_specs:
       reboot_include_load_balancers:
         description: Whether to also reboot the hosts that are only load balancers, the holder of the virtual IP last.
         type: bool
-        default: false
+        default: true
         version_added: 1.1.0
       reboot_timeout_seconds:
         description: How long to wait until a host is up again.

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from .. import run_notes
 from ..action import refuse, registered
-from . import advice, approval, lease, rules, steps
+from . import advice, approval, lease, rules, steps, unmanaged_pods
 from .approval import Step
 from .current_run import OFF_VALUES, Run
 
@@ -34,6 +34,8 @@ def approve(run: Run) -> None:
     _print_plan(run, planned_steps, digest)
     if run.applies_plan:
         _warn_without_lease(run)
+        if not run.approved_digest and not run.notes.get("forces_drains"):
+            refuse(unmanaged_pods.without_consent(run.notes.get("unmanaged_pods", ()), digest))
         if run.groups.get("plan_kubespray"):
             refuse(rules.before_takeover(str(run.value("take_over_confirm") or ""), cluster_id))
     if run.approved_digest and run.changes_cluster:
@@ -54,6 +56,8 @@ def _planned_steps(run: Run) -> list[Step]:
         results = registered({"scope": run.play_hosts, "observation": run.record.result}, run.variables)
         for host, result in results.items():
             planned_steps += [Step(host, action) for action in steps.FROM_RESULT_OF_HOST[run.name](result)]
+    if not run.notes.get("forces_drains"):  # otherwise, pods that come and go would void each approval
+        planned_steps += unmanaged_pods.steps(run.notes.get("unmanaged_pods", ()))
     return list(dict.fromkeys(planned_steps))
 
 

@@ -35,7 +35,7 @@ def begin_notes(run: Run, *, is_open_step: bool) -> None:
         run_notes.clear()
     run_notes.add(operation=run.name, lease=new_lease, began=time.time(), status="refused")
     widened_by = run.record.widened_by
-    run_notes.add(widened=bool(widened_by) and run.is_on(widened_by))
+    run_notes.add(widened=bool(widened_by) and (widened_by not in run.variables or run.is_on(widened_by)))
     if is_open_step:
         run_notes.write(run_notes.DRAIN_ORDER)
     run.notes = run_notes.current()

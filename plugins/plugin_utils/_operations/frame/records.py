@@ -44,7 +44,7 @@ class Operation:
         repairs: it works on a cluster without a quorum, where it waits for no other run.
         names_misspelt: the opening warns of misspelt variables. The plan of site.yml does that itself.
         options: the variables that the approval of its plan covers, without the name of the playbook.
-        widened_by: the variable with which it also runs on the load balancers.
+        widened_by: it also runs on the load balancers, unless this variable is off.
     """
 
     groups: tuple[str, ...] = GROUPS
@@ -64,7 +64,7 @@ class Operation:
 
     def widened(self, is_on: bool) -> Operation:
         """Return the rules for a run in which the variable ``widened_by`` is on or off."""
-        return replace(self, groups=GROUPS) if is_on else self
+        return replace(self, groups=(*self.groups, "load_balancers")) if is_on else self
 
     @property
     def hosts(self) -> str:
@@ -184,7 +184,8 @@ def _check_limit(operation: Operation, limit: set[str], alive: set[str], *, has_
         action = "Set the host to remove with -e remove_node_name=NAME only."
         yield Problem(CLUSTER, "--limit", listed(sorted(limit)), "no limit", action, "HostLeftOut")
     elif not alive & limit:
-        found = "no host of the cluster" if operation.groups == GROUPS else f"no host of {', '.join(operation.groups)}"
+        has_all_groups = set(operation.groups) == set(GROUPS)
+        found = "no host of the cluster" if has_all_groups else f"no host of {', '.join(operation.groups)}"
         action = f"Correct it, or the group {DEAD}." if has_dead_hosts else "Correct it."
         yield Problem(CLUSTER, "--limit", found, "at least one", action, "MissingHosts")
     elif operation.limit == ALL_HOSTS and alive - limit:

@@ -132,6 +132,8 @@ def _unread_limits(operation: str, inventory: Inventory) -> Iterator[Problem]:
         return
     yield from options.ignored(limit, reading_host, inventory)
     yield from inventory.hidden([limit])
+    if widened_by := records.OPERATIONS[operation].widened_by:
+        yield from options.ignored(widened_by, reading_host, inventory)
     if str(inventory.value(reading_host, batch) or 1) != "1":  # no ignored batch can be smaller than 1
         yield from options.ignored(batch, reading_host, inventory)
     if limit in inventory.given_names:

@@ -91,7 +91,7 @@ def real(cluster: Cluster) -> node_drain.Cluster:
 
 
 def drain(cluster: Cluster, *, check_mode: bool = False) -> dict[str, Any]:
-    return node_drain.drain(real(cluster), "w1", 10, check_mode=check_mode)
+    return node_drain.drain(real(cluster), "w1", 10, check_mode=check_mode, delete_pods=["shop/job"])
 
 
 def test_drain_evicts_all_but_static_pods_and_daemon_sets() -> None:
@@ -179,16 +179,36 @@ def test_host_without_a_kubeconfig_is_an_error(monkeypatch: pytest.MonkeyPatch) 
 @pytest.mark.parametrize("drains", [True, False])
 def test_playbook_uncordons_only_the_nodes_of_playbooks(first, stays, drains):
     cluster = Cluster()
-    node_drain.drain(real(cluster), "w1", 10, first, check_mode=False)
+    node_drain.drain(real(cluster), "w1", 10, first, check_mode=False, force=True)
     assert describe_node(cluster.node)["drained"] != stays
     cluster.drains = drains
     if drains:
-        node_drain.drain(real(cluster), "w1", 10, "reboot", check_mode=False)
+        node_drain.drain(real(cluster), "w1", 10, "reboot", check_mode=False, force=True)
         assert node_drain.owner_of(cluster.node) == (first if stays else "reboot")
         node_drain.uncordon(real(cluster), "w1", "site", check_mode=False)
     else:
         with pytest.raises(Refusal):
-            node_drain.drain(real(cluster), "w1", 10, "reboot", check_mode=False)
-    assert cluster.cordoned == stays
+            node_drain.drain(real(cluster), "w1", 10, "reboot", check_mode=False, force=True)
+    assert cluster.cordoned == (stays or not drains)  # the node of an upgrade has not passed its probe
     node_drain.uncordon(real(cluster), "w1", check_mode=False)
     assert not cluster.cordoned
+
+
+@pytest.mark.parametrize("check_mode", [True, False])
+def test_drain_refuses_a_pod_without_a_controller_that_was_not_given_up(check_mode):
+    cluster = Cluster()
+    cluster.pods["shop/debug"] = ""
+    with pytest.raises(Refusal, match=r"found shop/debug, expected none \[UnmanagedPods]"):
+        drain(cluster, check_mode=check_mode)
+    assert not cluster.cordoned
+    assert "drain w1" not in cluster.commands
+
+
+@pytest.mark.parametrize("first", ["upgrade", "reboot"])
+def test_failed_removal_leaves_an_untested_node_cordoned(first):
+    cluster = Cluster(drains=False)
+    real(cluster).cordon("w1", True, first)
+    with pytest.raises(Refusal):
+        node_drain.drain(real(cluster), "w1", 10, "remove_node", check_mode=False, force=True)
+    node_drain.uncordon(real(cluster), "w1", "remove_node", check_mode=False)
+    assert (cluster.cordoned, node_drain.owner_of(cluster.node)) == (True, first)

@@ -15,6 +15,8 @@ Inst openssl [3.0.17-1] (3.0.18-1 Debian:12 [amd64])
 Inst linux-image-6.1.0-42-amd64 (6.1.159-1 Debian:12 [amd64])
 Inst linux-image-amd64 [6.1.148-1] (6.1.159-1 Debian:12 [amd64])
 Inst containerd [1.6.20] (1.6.24 Debian:12 [amd64])
+Inst runc [1.1.5+ds1-1] (1.1.5+ds1-1+deb12u1 Debian:12 [amd64])
+Inst cri-o [1.36.1-1.1] (1.36.2-1.1 crio [amd64])
 Inst kubelet [1.36.1-1.1] (1.36.2-1.1 k8s [amd64])
 Conf openssl (3.0.18-1 Debian:12 [amd64])
 """
@@ -28,9 +30,22 @@ grub2-tools.x86_64      1:2.06-104.el9     baseos
 """
 
 
-def test_updates_do_not_include_kubernetes_and_the_container_runtime() -> None:
-    assert reboot.updates_of_apt(APT) == ["openssl", "linux-image-amd64"]
-    assert reboot.updates_of_dnf(DNF) == ["openssl", "kernel"]
+def test_updates_include_containerd_and_runc_but_not_kubernetes() -> None:
+    assert [*reboot.updates_of_apt(APT)] == ["openssl", "linux-image-amd64", "containerd", "runc"]
+    assert [*reboot.updates_of_dnf(DNF)] == ["openssl", "containerd.io", "kernel"]
+
+
+@pytest.mark.parametrize(
+    ("offered", "running", "left_out"),
+    [
+        ("1.7.28-1.el9", "1.6.20", {}),
+        ("2.2.1-1.el9", "1.7.28", {"containerd.io": "2.2.1"}),
+        ("3:2.2.1-1.el9", "2.1.0", {}),
+        ("2.2.1-1.el9", "", {}),
+    ],
+)
+def test_another_major_version_of_containerd_waits_for_an_upgrade(offered, running, left_out):
+    assert reboot.major_upgrades({"containerd.io": offered, "runc": "9.0.0"}, running) == left_out
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -12,6 +13,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.action import reboot_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.virtual_ip import VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
@@ -32,6 +34,8 @@ def decide(
     drained: str = "",
     error: str = "",
     external: bool = False,
+    endpoint: bool = True,
+    limit: tuple[str, ...] = (),
 ) -> tuple[Wanted, reboot.Reboot]:
     """Decide for a cluster in which these hosts do not answer, are not Ready, or have an unhealthy member."""
     hosts = {*CONTROL_PLANES, *WORKERS, *(ETCD if external else ())}
@@ -47,13 +51,13 @@ def decide(
         frozenset(CONTROL_PLANES),
         workers=frozenset(WORKERS),
         etcd=frozenset(ETCD if external else ()),
-        scope=frozenset(hosts),
+        scope=frozenset(limit or hosts),
         external_etcd=external,
     )
 
     def look(name: str) -> Observation:
         more: dict[str, Any] = {"api_answers": True, "nodes": nodes} if name in CONTROL_PLANES else {}
-        return Observation(name, "", members=members if name in with_etcd else (), **more)
+        return Observation(name, "", members=members if name in with_etcd else (), endpoint_answers=endpoint, **more)
 
     return wanted, reboot.decide(wanted, {name: None if name == silent else look(name) for name in hosts}, ask)
 
@@ -109,7 +113,10 @@ def test_reboot_warns_if_etcd_cannot_keep_its_quorum(control_planes: tuple[str, 
     nodes = {name: {"ready": True, "control_plane": True} for name in control_planes}
     hosts = frozenset(control_planes)
     wanted = Wanted(versions.parse("1.36.2"), "192.0.2.10:6443", hosts, scope=hosts)
-    seen = {name: Observation(name, "", members=members, api_answers=True, nodes=nodes) for name in hosts}
+    seen = {
+        name: Observation(name, "", members=members, api_answers=True, endpoint_answers=True, nodes=nodes)
+        for name in hosts
+    }
     made = reboot.decide(wanted, seen, reboot.Ask(force=True))
     assert ([problem.code for problem in made.warnings], made.refusals) == (codes, [])
 
@@ -131,3 +138,54 @@ def test_waits_for_the_host_that_an_interrupted_run_has_rebooted(name: str, forc
 def test_alarm_of_etcd_stops_each_reboot_because_a_drain_writes(name: str) -> None:
     _wanted, made = decide(reboot.Ask({name: ["kernel"]}), error="memberID:1 alarm:NOSPACE")
     assert [problem.code for problem in made.refusals] == ["EtcdAlarm"]
+
+
+def test_dead_endpoint_is_refused_also_if_no_host_needs_a_reboot():
+    _wanted, made = decide(reboot.Ask(), endpoint=False)
+    assert [problem.code for problem in made.refusals] == ["EndpointUnreachable"]
+    assert "Nothing to do" not in reboot.text(made)
+
+
+@pytest.mark.parametrize("due", ["cp1", "w1", "w2"])
+@pytest.mark.parametrize("limit", [(), ("cp1", "w2")])
+def test_run_uncordons_only_a_node_that_it_tests(due, limit):
+    _wanted, made = decide(reboot.Ask({due: ["kernel"]}), drained="w1", limit=limit)
+    is_tested = "w1" in made.hosts or "w1" in made.order.resumed
+    assert (is_tested, made.cordoned) == ((False, []) if limit else (True, ["w1"]))
+    assert ("CordonedNode" in {problem.code for problem in made.warnings}) == bool(limit)
+
+
+def with_balancers(names, ask, *, silent=(), address=True):
+    nodes = {name: {"ready": True, "control_plane": True} for name in CONTROL_PLANES}
+    server = Observation("", "", api_answers=True, endpoint_answers=True, nodes=nodes)
+    seen = {name: replace(server, node_name=name) for name in CONTROL_PLANES}
+    seen |= {name: Observation(name, "", virtual_ip={"has_address": name == "lb1"}) for name in names}
+    wanted = Wanted(
+        versions.parse("1.36.2"),
+        "192.0.2.10:6443",
+        frozenset(CONTROL_PLANES),
+        load_balancers=frozenset(names),
+        scope=frozenset(seen),
+        virtual_ip=VirtualIp("192.0.2.10", 32, 10) if address else None,
+    )
+    return reboot.decide(wanted, seen | dict.fromkeys(silent), ask)
+
+
+def test_load_balancers_reboot_by_default_and_the_holder_is_last():
+    made = with_balancers(("lb1", "lb2"), reboot.Ask({"lb1": ["kernel"], "lb2": ["kernel"]}))
+    assert (made.refusals, made.order.batches["load_balancers"]) == ([], [["lb2"], ["lb1"]])
+    assert made.hands_over == ["lb1", "lb2"]
+
+
+@pytest.mark.parametrize(("names", "address"), [(("lb1",), True), (("lb1", "lb2"), False)])
+def test_load_balancer_without_a_successor_needs_consent(names, address):
+    ask = reboot.Ask({"lb1": ["kernel"]})
+    refused = with_balancers(names, ask, address=address)
+    assert [(problem.host, problem.code) for problem in refused.refusals] == [("lb1", "NoRedundancy")]
+    left_out = with_balancers(names, replace(ask, balancers=False), address=address)
+    assert (left_out.refusals, left_out.hosts) == ([], {})
+
+
+def test_load_balancer_that_does_not_answer_may_need_a_reboot():
+    made = with_balancers(("lb1", "lb2"), reboot.Ask(), silent=["lb2"])
+    assert [(problem.host, problem.code) for problem in made.refusals] == [("lb2", "Unreachable")]

@@ -99,6 +99,7 @@ class Cluster:
                 name,
                 "",
                 ca="sha256:" + "0" * 64,
+                endpoint_answers=True,
                 kubelet_unit=self.kubelet_unit,
                 **(speaks if name in self.control_planes else {}),
             )

@@ -1,0 +1,16 @@
+---
+breaking_changes:
+  - >-
+    reboot - includes the load balancers. It refuses one that does not answer, or from which no other one takes over. To accept
+    that interruption, add ``NoRedundancy`` to ``cluster_kubeadm_ignore_preflight_errors``. To leave load balancers out, set
+    ``reboot_include_load_balancers`` to ``false``.
+  - >-
+    reboot - ``reboot_update`` also updates containerd, within its major version, and runc. To keep them, hold their packages.
+  - >-
+    upgrade, reboot, remove_node - refuse a node with running pods that have no controller. Approve the plan with
+    ``cluster_approved_plan``, or add ``UnmanagedPods`` to ``cluster_kubeadm_ignore_preflight_errors``.
+  - node_drain - refuses such pods, too. Name them in ``delete_pods``, or set ``force``.
+bugfixes:
+  - upgrade, reboot - a node stays cordoned after a failure, until it has passed its probe pod.
+  - upgrade, reboot - the plan refuses an endpoint at which no API server answers.
+  - reboot - the holder of the virtual IP of keepalived hands it over before its updates and its reboot.
