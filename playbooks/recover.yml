@@ -58,6 +58,9 @@
 - name: Restart pods with stale addresses
   ansible.builtin.import_playbook: phases/recover_pod_addresses.yml
 
+- name: Check what the repair has left
+  ansible.builtin.import_playbook: phases/recover_check.yml
+
 - name: Report the repair
   # The other hosts only show whether they have failed. An inventory can have a node with the name localhost.
   hosts: >-
@@ -70,7 +73,9 @@
     finished: "{{ ansible_play_hosts | length == ansible_play_hosts_all | length }}"
     # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
     nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
-    made: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
+    planned: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
+    checked: "{{ nodes | map('extract', hostvars, '__recover_checked') | select('defined') | first | default({}) }}"
+    made: "{{ planned | combine({'cases': checked.cases | default(planned.cases)}) }}"
     restore: "{{ made.restore | default({}) | dict2items | selectattr('key', 'in', ['source', 'age_seconds', 'differences', 'steps']) | items2dict }}"
     started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"
   tasks:

@@ -8,3 +8,11 @@
         step: close
       delegate_to: localhost
       run_once: true
+      register: __operation_closed
+
+    - name: Fail unless the run has done what was asked, or has found nothing wrong
+      ansible.builtin.fail:
+        msg: "{{ __operation_closed.error }}"
+      delegate_to: localhost
+      run_once: true
+      when: __operation_closed.error is truthy

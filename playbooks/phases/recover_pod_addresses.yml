@@ -5,7 +5,7 @@
   serial: 1
   max_fail_percentage: 0
   vars:
-    # Otherwise the run is a restore, which has reached its aim even if this play fails.
+    # Otherwise the run is a restore, which prints its summary before it fails.
     __recover_is_planned: "{{ 'restart pods' in recover_made.actions | map(attribute='kind') }}"
   tasks:
     - name: End a run that has lost a host
@@ -16,7 +16,8 @@
       kubeadm.ha.pod_addresses:
         cri_socket: "{{ __cluster_plan_observation.cri_socket | default(omit, true) }}"
       register: __recover_restarted
-      ignore_errors: "{{ not __recover_is_planned | bool }}" # a restore has reached its aim # noqa: ignore-errors
+      failed_when: __recover_restarted is failed or not (__recover_is_planned | bool or __recover_restarted.complete)
+      ignore_errors: "{{ not __recover_is_planned | bool }}" # the run fails at its end # noqa: ignore-errors
 
     - name: Fail if a planned repair is not complete
       ansible.builtin.fail:

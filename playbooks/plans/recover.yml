@@ -60,7 +60,9 @@
     recover_observation: __cluster_plan_observation
     recover_looked_since: "{{ cluster_plan_check.checked_at }}"
     recover_network_objects: "{{ cluster_plan_check.network_objects }}"
+    __recover_waivers: "{{ health_waivers | default({}, true) }}"
     __recover_sources:
       observation: __recover_data_observation
       snapshot: "{{ __snapshot_latest | default(recover_snapshot | default('', true)) }}"
+      is_latest: "{{ recover_snapshot | default('') == 'latest' }}"
       private_key: "{{ recover_private_key | default('', true) }}"

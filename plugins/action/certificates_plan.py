@@ -22,6 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     PlanAction,
     gather,
     input_problems,
+    leave,
     refuse,
     refuse_self_hosted,
     wanted_of,
@@ -70,6 +71,7 @@ class ActionModule(PlanAction):
         refuse(plan.refusals)
         if left:
             raise AnsibleActionFail(describe(left))
+        leave(plan.errors)
         # A renewal needs no variables. An inventory that does not describe the cluster must not prevent it.
         checked = plan.untouched if plan.untouched and not input_problems(inventory, first=False) else []
         return {

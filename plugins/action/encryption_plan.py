@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import ENCRYPTION, Profile
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import with_encryption
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts, in_force
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation, settings
 
 
@@ -68,6 +68,7 @@ class ActionModule(action.PlanAction):
         if requested == key_rotation.SHOW and answers:
             for line in [*report(plan.refusals), *key_rotation.advice(provider, keyrings)]:
                 Display().display(line)
+            action.leave([*plan.refusals, *map(conflicts.silent, results.keys() - answers.keys())])
         else:
             action.refuse(plan.refusals)
         stage_options = {"target": plan.target, "needed": plan.needed, "known": plan.known, "nodes": nodes}

@@ -20,7 +20,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import PlanAction, module_errors, refuse
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
+    PlanAction,
+    leave,
+    module_errors,
+    refuse,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import export, hosts, writing
 
 _CONNECTION_VARIABLES = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAPPING.values())
@@ -49,7 +54,8 @@ class ActionModule(PlanAction):
                 refuse([_exists(folder, "other files")])
             if options["observation"] is None:  # the playbook checks its options before it asks the hosts
                 return {}
-            exported = export.make(self._sources(options, task_vars))
+            sources = self._sources(options, task_vars)
+            exported = export.make(sources)
             files = {folder / name: text.encode() for name, text in writing.files(exported).items()}
             new_files = self._write_new_files(folder, files)
         except Refusal as refusal:
@@ -58,6 +64,7 @@ class ActionModule(PlanAction):
             found, advice = f"{folder} ({error.strerror})", "Choose another folder."
             problem = Problem(CLUSTER, "export_path", found, "a folder to write to", advice, "InvalidVariable")
             raise AnsibleActionFail(str(problem)) from None
+        leave([_not_read(host, source.error) for host, source in sources.items() if source.found is None])
         if self._task.check_mode:
             last_line = f"A run without --check writes {folder}."
         else:
@@ -103,6 +110,11 @@ class ActionModule(PlanAction):
                 error=errors[0].found if errors else "no answer",
             )
         return sources
+
+
+def _not_read(host: str, error: str) -> Problem:
+    action = "The export lacks its settings. Repair the host or leave it out with --limit, and export to a new folder."
+    return Problem(host, "export", error, "the state of the host", action, "Unreachable")
 
 
 def _exists(folder: Path, found: str) -> Problem:

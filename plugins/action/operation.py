@@ -12,7 +12,8 @@ A playbook calls this action once or more for each step, in this order:
 5. ``report`` publishes ``operation_result``, also after a refusal. Then the playbook makes its changes.
 6. ``gate`` ends a run that has lost a host or its lease. A repair goes on without the lease. Playbooks that take hosts
    down call it before each one. The others, such as site.yml, notice a lost lease only in ``close``.
-7. ``close`` releases the lease, and publishes the final result.
+7. ``close`` releases the lease, and publishes the final result. It returns an error unless the run has done what was
+   asked, or has found nothing wrong. Another task fails with it, because a task that fails publishes nothing.
 
 Each step is a process of its own. ``run_notes.RunNotes`` describes what the steps share, and
 ``plugin_utils/_operations/frame`` has the longer steps and the decisions.
@@ -33,6 +34,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     PlanAction,
     module_errors,
+    note_errors,
     refuse,
     registered,
 )
@@ -45,6 +47,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame impor
     result,
     rules,
     strategy,
+    success,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.current_run import OBSERVATION, Run
 
@@ -141,10 +144,16 @@ def _close(run: Run) -> dict[str, Any]:
     # A finished plan has used up its approval. After a reset, no plan of the former cluster can be continued.
     lease.release(run.notes["lease"], deletes_approval=run.notes.get("approved", False) or run.name == "reset")
     has_only_planned = run.notes["status"] == "planned" or run.check_mode
-    run_notes.add(status="planned" if has_only_planned else "done")
+    problems = [Problem(**fields) for fields in run.notes.get("left", ())]
+    problems += success.work_not_done(run.name, run.record, run.results)
+    note_errors(problems)
+    if has_only_planned:
+        run_notes.add(status="planned")
+    else:
+        run_notes.add(status="incomplete" if problems else "done")
     if postponed_hosts := run_notes.read(run_notes.DRAIN_ORDER).get("later"):
         Display().display(f"Left for the next run: {some(postponed_hosts)}. To continue, run the same command again.")
         run_notes.add(next=asdict(advice.Command(run.name, repeat=True)))
     statistic = result.from_notes()
     run_notes.clear()
-    return statistic
+    return statistic | {"error": success.message(run.name, problems)}

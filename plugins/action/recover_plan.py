@@ -17,13 +17,20 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import causes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import charts_and_images, recover, run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
+    charts_and_images,
+    recover,
+    recover_outcome,
+    run_notes,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     CLUSTER_OPTIONS,
     PlanAction,
     cluster_state,
+    leave,
     refuse,
     registered,
 )
@@ -70,6 +77,8 @@ class ActionModule(PlanAction):
         "survivor": {"type": "str", "default": ""},
         "forget": {"type": "list", "elements": "str", "default": []},
         "sources": {"type": "dict"},
+        "waivers": {"type": "dict", "default": {}},
+        "repaired": {"type": "dict"},
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
@@ -93,13 +102,18 @@ class ActionModule(PlanAction):
             expired, expiring = certificates.check_looks(state)
             return recover.diagnose(wanted, state, asked, seconds, expired=expired, expiring=expiring)
 
+        waived = causes.with_inherited(options["waivers"])
+        if options["repaired"]:
+            return _check_repair(options["repaired"], recover_outcome.found_by(repair(seen, ask), waived))
         if options["sources"]:
             read = reading.read(options, task_vars, seen, encrypted.passphrase_in(task_vars, self._templar))
-            read = dataclasses.replace(read, looked_for_seconds=seconds)
+            read = dataclasses.replace(read, looked_for_seconds=seconds, is_latest=options["sources"]["is_latest"])
             found = diagnosis.diagnose(wanted, seen, ask, read, repair)
         else:
             found = diagnosis.Diagnosis(repair(seen, ask))
         made, restore, lines = found.recovery, found.restore, []
+        if found.not_restored and (options["apply"] or options["confirm"]):
+            made.refusals.append(found.not_restored)
         if restore and not restore.refusals:
             charts_and_images.add_to_site(restore.built, inventory, restore.wanted, restore.seen, repairs=True)
             restore.refusals += restore.built.refusals
@@ -128,7 +142,22 @@ class ActionModule(PlanAction):
             run_notes.add(next=command and vars(command))
         refuse(made.refusals if options["apply"] else ())
         result = answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)
-        return result | _of_restore(found, inventory, wanted, seen, result)
+        result |= _of_restore(found, inventory, wanted, seen, result)
+        faults = recover_outcome.found_by(made, waived)
+        if not options["apply"]:
+            leave(made.refusals or faults.problems)
+        elif not made.subjects(recover.RESTORE):  # a restore has done what was asked if the cluster works at its end
+            leave(recover_outcome.beyond_repair(faults, made.skipped_hosts).problems)
+            result["faults"] = dataclasses.asdict(faults) if faults and result["applied"] else {}
+        return result
+
+
+def _check_repair(first_result: Mapping[str, Any], after: recover_outcome.Faults) -> dict[str, Any]:
+    """Compare a second diagnosis with the one from before the repair."""
+    before = recover_outcome.Faults.from_dict(first_result["faults"])
+    left = recover_outcome.left_by_repair(before, after, first_result["skipped_hosts"])
+    leave(left.problems)
+    return {"cases": [dataclasses.asdict(case) for case in recover_outcome.summary(before, left)]}
 
 
 def _of_restore(

@@ -47,4 +47,9 @@ enough:
   description: Whether the run needs the lease on no further control plane.
   returned: with O(step=lease)
   type: bool
+error:
+  description: Why the run has to fail. It is empty if the run has done what was asked, or has found nothing wrong.
+  returned: with O(step=close)
+  type: str
+  version_added: 2.0.0
 """

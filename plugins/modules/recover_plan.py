@@ -66,6 +66,17 @@ options:
         data under the present manifests, with the role C(etcd_restore).
     type: dict
     version_added: 1.1.0
+  waivers:
+    description: By code, why the user accepts such findings of the health report. They do not fail the run.
+    type: dict
+    default: {}
+    version_added: 2.0.0
+  repaired:
+    description:
+      - For C(recover.yml). It has C(faults) and C(skipped_hosts) of the result from before the repair.
+      - With it, the module only returns RV(cases), each with whether it is repaired now.
+    type: dict
+    version_added: 2.0.0
 seealso:
   - module: kubeadm.ha.cluster_plan
 """
@@ -194,6 +205,11 @@ returned:
   returned: with O(sources), for a repair
   type: dict
   version_added: 1.1.0
+faults:
+  description: For the plays of C(recover.yml). What a second diagnosis must not find after the repair.
+  returned: for a repair
+  type: dict
+  version_added: 2.0.0
 refusals:
   description: The errors of the plan.
   returned: success

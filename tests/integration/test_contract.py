@@ -8,7 +8,7 @@ import pytest
 from support import ROOT, playbook
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import ALWAYS, NEVER, OPERATIONS
 
 BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
 OFFLINE = ("artifacts", "bundle")
@@ -45,7 +45,7 @@ class Outcome:
         return {error["code"] for error in self.result["errors"]}
 
 
-def run(folder, book, groups, *argv):
+def run(folder, book, groups, *argv, options=OPTIONS):
     ssh, attempts = folder / "ssh", folder / "attempts"
     attempts.touch()
     ssh.write_text(f'#!/bin/sh\necho "$@" >>{attempts}\nexit 255\n')
@@ -56,7 +56,7 @@ def run(folder, book, groups, *argv):
         # Downloads must not leave this machine.
         "cluster_release_url=http://127.0.0.1:1\ncluster_helm_url=http://127.0.0.1:1\n"
     )
-    given = ("-e", json.dumps(OPTIONS.get(book, {})), *argv)
+    given = ("-e", json.dumps(options.get(book, {})), *argv)
     done = playbook(
         *given, inventory=folder / "hosts.ini", book=f"playbooks/{book}.yml", log=folder / "log", searched=False
     )
@@ -93,6 +93,26 @@ def test_dead_host_is_not_contacted_and_unreachable_ones_end_the_run(tmp_path, b
     if OPERATIONS[book].changes:
         assert done.result["status"] == "refused"
         assert book == "recover" or done.result["next"]["playbook"] == "recover"
+
+
+@pytest.mark.parametrize("book", [book for book in BOOKS if OPERATIONS[book].changes not in (NEVER, ALWAYS)])
+def test_report_fails_if_no_host_answers(tmp_path, book):
+    """The test above has the other playbooks, and these with the variables with which they change the cluster."""
+    done = run(tmp_path, book, CLUSTER, options={})
+    assert done.code != 0 and done.codes, done.output
+
+
+@pytest.mark.parametrize(
+    ("book", "argv"),
+    [
+        ("rehearse_restore", ("-e", "rehearse_restore_host=misspelt")),
+        ("rehearse_restore", ("--limit", "cp3")),
+        ("open_snapshot", ("--limit", "cp3")),
+    ],
+)
+def test_run_without_a_host_for_its_work_fails(tmp_path, book, argv):
+    done = run(tmp_path, book, CLUSTER, *argv)
+    assert (done.code != 0, done.result["status"], done.codes) == (True, "incomplete", {"MissingHosts"})
 
 
 @by_sample

@@ -7,7 +7,7 @@ import json
 from pathlib import Path
 
 import pytest
-from support import JOBS, ROOT, playbook, succeed
+from support import JOBS, ROOT, playbook
 
 PATTERN = json.loads((ROOT / JOBS / "../meta/pattern.json").read_text())
 OPTIONAL_TEXTS = {
@@ -32,8 +32,7 @@ def inventory(tmp_path: Path) -> Path:
 
 
 @pytest.mark.parametrize(("book", "code"), [("recover.yml", "[NoAPIServer]"), ("certificates.yml", "[Unreachable]")])
-def test_playbook_reports_the_problem_and_its_job_fails(inventory: Path, book: str, code: str) -> None:
-    assert code in succeed(playbook(inventory=inventory, book=f"playbooks/{book}", searched=False)).output
+def test_job_reports_the_problem_and_fails(inventory: Path, book: str, code: str) -> None:
     job = playbook(inventory=inventory, book=f"{JOBS}/{book}", searched=False)
     assert job.code != 0
     assert code in job.output

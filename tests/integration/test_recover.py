@@ -66,6 +66,10 @@ def copy(tmp_path: Path) -> Copy:
     shutil.copy(actions / "recover_plan.py", actions / "real_recover_plan.py")
     for name in FAKED:
         shutil.copy(Path(__file__).with_name("fake_recovery.py"), actions / f"{name}.py")
+    runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())
+    for name in FAKED:  # a routed action plugin would win against the fake one
+        runtime["plugin_routing"]["modules"].pop(name, None)
+    (made.collection / "meta/runtime.yml").write_text(yaml.safe_dump(runtime))
     (made.collection / "roles/cluster_plan/tasks/look.yml").write_text(LOOK)
     (made.collection / "roles/open_snapshot/tasks/library.yml").write_text("[]")
     of_site = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())[1:-1]

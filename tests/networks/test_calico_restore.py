@@ -6,7 +6,7 @@ import ipaddress
 import pytest
 from kubelab import stack
 from restores import Cluster
-from support import eventually, findings, host, lab, succeed
+from support import eventually, findings, host, lab, needs_attention, succeed
 from traffic import PODS
 
 pytestmark = [
@@ -71,7 +71,7 @@ def test_health_names_a_stale_pod_and_recover_restarts_it(cluster):
     annotate = f"annotate --overwrite pod {name} cni.projectcalico.org/podIPs=10.244.255.1/32"
     host("cp1").check_output(f"kubectl --kubeconfig /etc/kubernetes/admin.conf {annotate}")
     assert "StalePodAddress" in findings(cluster.run("health"))
-    assert "w2: stale pod address" in succeed(cluster.run("recover")).output
+    assert "w2: stale pod address" in needs_attention(cluster.run("recover")).output
     assert containers() == before
     succeed(cluster.run("recover", recover_apply=True))
     assert containers() != before

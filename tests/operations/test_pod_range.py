@@ -5,7 +5,7 @@ import ipaddress
 
 import pytest
 from restores import DEFAULT, Cluster
-from support import api, eventually, findings, host, node_is_ready, succeed
+from support import api, eventually, findings, host, needs_attention, node_is_ready, succeed
 from traffic import PODS
 
 pytestmark = pytest.mark.state("stacked")
@@ -33,7 +33,7 @@ def test_health_names_the_stale_bridge_and_recover_repairs_only_that_node(tmp_pa
     report = cluster.run("health")
     assert report.code != 0
     assert "StalePodRange" in findings(report), report.output
-    diagnosis = succeed(cluster.run("recover"))
+    diagnosis = needs_attention(cluster.run("recover"))
     assert "w2: stale pod range" in diagnosis.output
     assert diagnosis.changes == set()
 

@@ -18,6 +18,7 @@ from support import (
     eventually,
     host,
     lab,
+    needs_attention,
     node_is_ready,
     playbook,
     succeed,
@@ -37,8 +38,8 @@ PKI = "/etc/kubernetes/pki/etcd"
 
 
 def diagnose() -> str:
-    """The output of a run without recover_apply, which succeeds and changes nothing."""
-    run = succeed(playbook(book=BOOK))
+    """The output of a run without recover_apply, which finds problems and changes nothing."""
+    run = needs_attention(playbook(book=BOOK))
     assert set(run.changed.values()) == {0}
     return run.output
 

@@ -32,8 +32,9 @@ def test_goes_back_once_and_saves_the_present_state_first(tmp_path):
         assert not killed_at or run.code == -signal.SIGKILL, run.output[-6000:]
         return run
 
-    # This confirmation is for a lost quorum, and users repeat it.
-    unconfirmed = succeed(recover(cluster_id()))
+    # This confirmation is for a lost quorum.
+    unconfirmed = recover(cluster_id())
+    assert unconfirmed.code != 0 and "[Confirmation]" in unconfirmed.output
     assert unconfirmed.changes == set()
     confirm = re.search(r"To go back to it.*recover_confirm=([\w-]+)", unconfirmed.output)[1]
 

@@ -8,7 +8,7 @@ import re
 import pytest
 from hardened import KEYS, SECRETS, expect_one_key, expect_readable, own_server, plant
 from owner import create_owner
-from support import api, cluster_id, eventually, findings, host, succeed
+from support import api, eventually, findings, host, succeed
 from traffic import Writer
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
@@ -78,7 +78,7 @@ def test_snapshot_from_before_the_rotation_restores(hardened, rotated):
     for name in ("cp1", "cp2", "cp3"):  # so the old key comes from the snapshot
         host(name).check_output(f"rm {FOLDER}/retired.yaml")
     given = {"recover_snapshot": str(owner.snapshots[0]), "recover_private_key": str(owner.private)}
-    asked = succeed(hardened.run("recover", recover_apply=True, recover_confirm=cluster_id(), **given))
+    asked = succeed(hardened.run("recover", **given))
     confirm = re.search(r"To go back to it.*recover_confirm=([\w-]+)", asked.output)[1]
     succeed(hardened.run("recover", recover_apply=True, recover_confirm=confirm, **given))
     assert not api().find(f"{SECRETS}/{min(later)}")

@@ -10,7 +10,7 @@ from kubelab.settings import HOSTS
 from owner import create_owner
 from release import has_coredns
 from sites import Site
-from support import KUBECONFIG, STATE, eventually, findings, host, lab, playbook, succeed
+from support import KUBECONFIG, STATE, eventually, findings, host, lab, needs_attention, playbook, succeed
 from traffic import PODS, SERVICES, pod, service
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -88,7 +88,9 @@ class Cluster(Site):
 
     def confirmed(self, **given):
         """These variables, and those that the diagnosis advises."""
-        diagnosis = succeed(self.run("recover", **given))
+        diagnosis = self.run("recover", **given)
+        if "no restore needed" not in diagnosis.output:
+            needs_attention(diagnosis)
         assert diagnosis.changes == set()
         assert "Steps" in diagnosis.output, diagnosis.output
         return {

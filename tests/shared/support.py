@@ -236,6 +236,13 @@ def succeed(run: Run) -> Run:
     return run
 
 
+def needs_attention(run: Run) -> Run:
+    """Assert that the run has reached its end, and has failed there because of the errors that it leaves."""
+    assert run.code != 0 and "[NeedsAttention]" in run.failures[-1], run.output[-6000:]
+    assert run.result["errors"]
+    return run
+
+
 def findings(run: Run) -> set[str]:
     """The codes in the output of health.yml, without the warnings that are about this machine."""
     assert "Health of cluster" in run.output, run.output

@@ -156,7 +156,7 @@ def restore(cluster, pick):
     path = choose([*memory.snapshots], pick)
     cluster.api.create(SECRETS, {"metadata": {"name": marker}})
     given = {"recover_snapshot": path, "recover_private_key": str(cluster.owner.private)}
-    diagnosis = must(cluster, Command("recover", given))
+    diagnosis = Attempt(cluster, Command("recover", given)).complete()  # it fails if the cluster has a fault
     confirmation = re.search(r"recover_confirm=([\w-]+)", diagnosis.run.output)
     assert confirmation, f"no confirmation for the restore: {diagnosis}"
     earlier = {*memory.written}

@@ -10,6 +10,7 @@ its data. The record is a JSON object. Each field is optional:
 - ``clusters``: the IDs of the cluster. It has several if its CA was replaced.
 - ``etcd``: the ID of the etcd cluster that the restore has created, and ``replaces``: those of the former ones.
 - ``source``, ``first``, ``data_host``, ``missed``: the snapshot, the hosts that began, and those that did not answer.
+- ``digest``, ``confirmation``: the snapshot's checksum and ``recover_confirm``, which identify the command.
 - ``encryption``: the path of the EncryptionConfiguration, which only a manifest may have named.
 - ``unfinished``: on control planes and etcd hosts, whether the first control plane still has to be built.
 - ``reused``: the host may have pods and routes, although it is no node.

@@ -103,6 +103,11 @@ def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
         raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
 
 
+def leave(problems: Collection[Problem]) -> None:
+    """Let the run go on, and fail at its end if there are errors. A later call replaces these errors."""
+    run_notes.add(left=[vars(problem) for problem in problems])
+
+
 def note_errors(problems: Collection[Problem]) -> None:
     """For ``operation_result``."""
     found = map(vars, sorted({*problems}))

@@ -55,7 +55,8 @@ class RunNotes(TypedDict, total=False):
         began: when the operation began, in seconds since the epoch.
         widened: whether the operation also runs on the load balancers.
         status: ``refused`` until the step ``approve`` passes. Then it is ``started``, or ``planned`` for a run that
-            only shows its plan. The step ``close`` sets ``done``, except after ``planned`` and in check mode.
+            only shows its plan. The step ``close`` sets ``done``, except after ``planned`` and in check mode. If
+            problems are left, it sets ``incomplete`` instead.
         goal: the digest of the inventory. The action ``cluster_plan`` writes it.
         charts: the digests of the charts that the plan installs, from the action that makes the plan.
         steps: the fields of each ``approval.Step``. The plans of site.yml and recover.yml write theirs, and the step
@@ -70,6 +71,7 @@ class RunNotes(TypedDict, total=False):
         approved: whether the step ``close`` deletes the approval on the control planes. This is so if the run was given
             a digest, or has found a stored approval of the same operation.
         errors: the fields of each ``Problem`` of the last refusal, from ``action.refuse``.
+        left: the fields of each ``Problem`` that the run has found and does not solve, from ``action.leave``.
         next: the fields of the ``advice.Command`` to run next. None means that no command helps.
     """
 
@@ -77,7 +79,7 @@ class RunNotes(TypedDict, total=False):
     lease: Lease
     began: float
     widened: bool
-    status: Literal["refused", "planned", "started", "done"]
+    status: Literal["refused", "planned", "started", "done", "incomplete"]
     goal: str
     charts: list[Any]
     steps: list[dict[str, Any]]
@@ -89,6 +91,7 @@ class RunNotes(TypedDict, total=False):
     stored: dict[str, Any]
     approved: bool
     errors: list[dict[str, str]]
+    left: list[dict[str, str]]
     next: dict[str, Any] | None
 
 

@@ -15,6 +15,7 @@
     private_key: "{{ recover_private_key is truthy }}"
     survivor: "{{ recover_survivor | default('', true) }}"
     forget: "{{ recover_forget | default([], true) }}"
+    waivers: "{{ __recover_waivers | default({}) }}" # from recover.yml
     sources: "{{ __recover_sources | default(omit) }}" # from recover.yml
   run_once: true
   register: recover_made

@@ -104,6 +104,12 @@ class Run:
     def applies_plan(self) -> bool:
         return self.changes_cluster and not self.check_mode
 
+    def results(self, variable: str) -> dict[str, Mapping[str, Any]]:
+        """Return the results of a task by host, for the hosts that have registered one in this variable."""
+        hosts = {*self.groups["all"], "localhost"}
+        results = action.registered({"scope": hosts, "observation": variable}, self.variables)
+        return {host: result for host, result in results.items() if result}
+
     # The state of the cluster, as far as the earlier tasks of the operation have observed it
 
     @cached_property

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed
 
@@ -45,6 +45,8 @@ class Operation:
         names_misspelt: the opening warns of misspelt variables. The plan of site.yml does that itself.
         options: the variables that the approval of its plan covers, without the name of the playbook.
         widened_by: it also runs on the load balancers, unless this variable is off.
+        work: the variable in which a host registers its work, if the user's input can leave that play without a host.
+        goes_on_after: by registered variable, the steps whose failure ends the run only at its end.
     """
 
     groups: tuple[str, ...] = GROUPS
@@ -61,6 +63,8 @@ class Operation:
     names_misspelt: bool = True
     options: tuple[str, ...] = ()
     widened_by: str = ""
+    work: str = ""
+    goes_on_after: Mapping[str, str] = field(default_factory=dict)
 
     def widened(self, is_on: bool) -> Operation:
         """Return the rules for a run in which the variable ``widened_by`` is on or off."""
@@ -98,6 +102,7 @@ OPERATIONS = {
         limit=REFUSED,
         uses_endpoint=True,
         options=("name", "least_voters"),
+        goes_on_after={"reset_made": "reset of the host"},
     ),
     "recover": Operation(
         changes=("recover_apply",),
@@ -106,6 +111,7 @@ OPERATIONS = {
         blocked_by=(),
         repairs=True,
         options=("snapshot", "survivor", "forget"),
+        goes_on_after={"__site_coredns": "settings of CoreDNS", "__recover_restarted": "restart of pods"},
     ),
     "certificates": Operation(
         WITH_KUBELET,
@@ -144,8 +150,8 @@ OPERATIONS = {
     ),
     "health": Operation(),
     "snapshot": Operation(CONTROL_PLANES),
-    "rehearse_restore": Operation(groups=(), planned_on=ANYWHERE),
-    "open_snapshot": Operation(groups=(), planned_on=ANYWHERE),
+    "rehearse_restore": Operation(groups=(), planned_on=ANYWHERE, work="rehearse_restore_made"),
+    "open_snapshot": Operation(groups=(), planned_on=ANYWHERE, work="open_snapshot_done"),
     "export": Operation(groups=(), planned_on="all:!bastion", names_misspelt=False),  # kubespray's jump host
     # They contact no host. A dead one needs its files when it is back.
     "artifacts": Operation(planned_on=":".join(GROUPS)),

@@ -58,6 +58,7 @@ class AvailableSources:
         sources: the snapshots or the data of members, by host. The empty name is the controller.
         problems: why a source cannot be read.
         key_names, absent, looked_for_seconds: see ``Request``.
+        is_latest: the user has asked for the latest snapshot, and not for a certain one.
     """
 
     sources: Mapping[str, Source] = field(default_factory=dict)
@@ -65,6 +66,7 @@ class AvailableSources:
     key_names: Mapping[str, Collection[str]] = field(default_factory=dict)
     absent: Mapping[str, str] = field(default_factory=dict)
     looked_for_seconds: float = 0.0
+    is_latest: bool = False
 
 
 @dataclass
@@ -76,12 +78,14 @@ class Diagnosis:
         restore: the plan of a restore. It is also there without a confirmation, so that the user can read it first.
         is_confirmed: the user has confirmed that plan. A refusal in ``recovery`` still stops the run.
         returned_hosts: the hosts that were off during an earlier restore, and have returned.
+        not_restored: the error for a run that is to apply this, although the user's options ask for a restore.
     """
 
     recovery: Recovery
     restore: Restore | None = None
     is_confirmed: bool = False
     returned_hosts: returned.Returned = field(default_factory=returned.Returned)
+    not_restored: Problem | None = None
 
 
 @dataclass(frozen=True)
@@ -115,7 +119,9 @@ def diagnose(
         recovery = plan_repair(all_hosts, options)
         if options.snapshot:
             recovery.refusals += available.problems
-        return Diagnosis(recovery)
+        restores = recovery.restores or any(case.kind == recover.INTERRUPTED_RESTORE for case in recovery.cases)
+        asks_in_vain = (options.snapshot or options.confirm) and not restores and not recovery.refusals
+        return Diagnosis(recovery, not_restored=_nothing_to_restore(options) if asks_in_vain else None)
 
     interrupted = split_brain.unfinished(observations)
     returned_hosts = returned.Returned() if interrupted else returned.decide(wanted, observations, options)
@@ -192,7 +198,19 @@ def _decide_without_snapshot(situation: _Situation) -> Diagnosis:
         action = "Restore a snapshot: add -e recover_snapshot=FILE -e recover_private_key=FILE. The file can be latest."
         subject = "control planes or etcd hosts"
         return _refuse(situation, [Problem(CLUSTER, subject, "only empty ones", "the cluster", action, "EtcdDataLost")])
-    return Diagnosis(repair, returned_hosts=situation.returned_hosts)
+    not_restored = _nothing_to_restore(situation.options) if _confirms_nothing(situation) else None
+    return Diagnosis(repair, returned_hosts=situation.returned_hosts, not_restored=not_restored)
+
+
+def _confirms_nothing(situation: _Situation) -> bool:
+    """Return whether a repair has a value of ``recover_confirm`` that it does not use."""
+    options = situation.options
+    if not options.confirm or situation.repair.refusals:
+        return False
+    live_etcd_id = hexadecimal(situation.returned_hosts.record.get("etcd", ""))
+    if options.survivor and options.confirm.partition("-")[2] == live_etcd_id:
+        return False  # it chooses between two etcd clusters, see ``returned.decide``
+    return not _repeated_restore(situation, None)
 
 
 def _has_lost_quorum(repair: Recovery) -> bool:
@@ -264,7 +282,9 @@ def _restore_from_member(situation: _Situation, host: str) -> Diagnosis:
 def _plan_restore(situation: _Situation, source: Source) -> Restore:
     options, available = situation.options, situation.available
     absent = {host: node_name for host, node_name in available.absent.items() if node_name not in options.forget}
-    request = Request(source, options.survivor, absent, available.key_names, available.looked_for_seconds)
+    request = Request(
+        source, options.survivor, absent, available.key_names, available.looked_for_seconds, options.confirm
+    )
     return plan.make(situation.wanted, situation.observations, request)
 
 
@@ -280,31 +300,53 @@ def _overwrite_working_cluster(situation: _Situation, restore: Restore, live_mem
 
 
 def _leave_snapshot_unused(situation: _Situation, restore: Restore, live_member: Observation) -> Diagnosis:
-    """Only repair the working cluster, and tell the user how to go back to the snapshot."""
-    confirm, last_restore = situation.options.confirm, live_member.etcd.restore
-    if _repeats_finished_restore(confirm, restore.source, last_restore):
+    """Tell the user how to go back to the snapshot. Only the command of a finished restore may go on as a repair."""
+    confirm = situation.options.confirm
+    confirmation = split_brain.confirmation(restore.cluster_id, live_member)
+    way_back = f"To go back to it, and to lose all later changes, add {_options_to_confirm(confirmation)}."
+    finished_restore = _repeated_restore(situation, restore.source)
+    if finished_restore:
         remedy = (
-            f"The data is already restored from {last_restore['source']}. The run does not restore a snapshot again."
+            f"The data is already restored from {finished_restore['source']}. "
+            "The run does not restore a snapshot again."
         )
     else:
         remedy = "The run does not restore the snapshot."
-    confirmation = split_brain.confirmation(restore.cluster_id, live_member)
-    remedy += f" To go back to it, and to lose all later changes, add {_options_to_confirm(confirmation)}."
-    case = Case(recover.UNUSED_SNAPSHOT, "etcd", "etcd has a quorum and its data", remedy, repaired=False)
-    situation.repair.cases.append(case)
-    # With a confirmation that does not fit, this is usually the command of a finished restore. It needs no preview.
+    evidence = "etcd has a quorum and its data"
+    situation.repair.cases.append(
+        Case(recover.UNUSED_SNAPSHOT, "etcd", evidence, f"{remedy} {way_back}", repaired=False)
+    )
+    # A user who has given a confirmation has read the plan already.
     preview = None if confirm else restore
-    return Diagnosis(situation.repair, preview, returned_hosts=situation.returned_hosts)
+    not_restored = None if finished_restore else _nothing_to_restore(situation.options)
+    return Diagnosis(situation.repair, preview, returned_hosts=situation.returned_hosts, not_restored=not_restored)
 
 
-def _repeats_finished_restore(confirm: str, source: Source, last_restore: split_brain.Record) -> bool:
-    """Return whether the command names the snapshot of the last restore, or an etcd that this restore has replaced."""
-    if not confirm or not last_restore.get("source"):
-        return False
-    if last_restore["source"] == source.path:
-        return True
-    confirmed_etcd_id = confirm.partition("-")[2]
-    return confirmed_etcd_id in map(hexadecimal, last_restore.get("replaces", ()))
+def _repeated_restore(situation: _Situation, source: Source | None) -> split_brain.Record:
+    """Return the record of the restore that has made the present etcd, if this run repeats its command."""
+    confirm = situation.options.confirm
+    for record in split_brain.records(situation.observations).values():
+        if record["etcd"] != situation.returned_hosts.record.get("etcd"):
+            continue
+        names_replaced_etcd = confirm.partition("-")[2] in map(hexadecimal, record["replaces"])
+        if names_replaced_etcd and situation.available.is_latest:
+            return record  # a later backup can be the latest one by now
+        has_same_confirmation = names_replaced_etcd or confirm == record.get("confirmation")
+        has_same_source = source is None or source.digest == record.get("digest")
+        if has_same_confirmation and has_same_source:
+            return record
+    return {}
+
+
+def _nothing_to_restore(options: recover.Ask) -> Problem:
+    """Return the error for a run that asks for a restore, but would only repair the cluster."""
+    if options.snapshot:
+        expected = "the confirmation in the diagnosis, because etcd has a quorum and its data"
+        action = "To restore the snapshot, set that value. To only repair, remove recover_confirm and recover_snapshot."
+    else:
+        expected = "none, because etcd has a quorum and its data"
+        action = "To repair the cluster, remove it. To go back to an earlier state, also set recover_snapshot."
+    return Problem(CLUSTER, "recover_confirm", options.confirm or "nothing", expected, action, "Confirmation")
 
 
 def _overwrite_broken_cluster(situation: _Situation, restore: Restore, *, is_total_loss: bool) -> Diagnosis:

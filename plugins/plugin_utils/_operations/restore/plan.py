@@ -53,6 +53,7 @@ class Request:
         absent: by host that is dead or does not answer, its node name.
         key_names: by control plane, the keys in its EncryptionConfiguration.
         looked_for_seconds: see ``site.make``.
+        confirmation: the value of ``recover_confirm``.
     """
 
     source: Source
@@ -60,6 +61,7 @@ class Request:
     absent: Mapping[str, str] = field(default_factory=dict)
     key_names: Mapping[str, Collection[str]] = field(default_factory=dict)
     looked_for_seconds: float = 0.0
+    confirmation: str = ""
 
 
 @dataclass
@@ -258,6 +260,8 @@ def _new_record(restore: Restore, request: Request, interrupted: split_brain.Rec
         "clusters": sorted(restore.keys.clusters),
         "replaces": sorted(former_etcd_ids - {""}),
         "source": restore.source.path,
+        "digest": restore.source.digest,
+        "confirmation": request.confirmation,
         "first": restore.first,
         "data_host": restore.data_host,
         "missed": sorted(request.absent),

@@ -164,6 +164,16 @@ class Plan:
         found += [(CONTROLLER, one) for one in self.kubeconfigs]
         return sorted(found, key=lambda entry: (entry[1].ends, entry[0], entry[1].path))
 
+    @property
+    def errors(self) -> list[Problem]:
+        """What is wrong after this run: hosts that it could not ask, and expired certificates that stay."""
+        errors = [one for one in self.warnings if one.code in (conflicts.UNREACHABLE, EXPIRED)]
+        if not self.renews:
+            for host, look in self.looks.items():
+                ended = [one for one in look.certificates if one.is_due(look.now, 0)]
+                errors += check({host: ended}, look.now)[0]
+        return errors
+
     def summary(self) -> str:
         """What the run has done, if it succeeds."""
         if self.rotates:

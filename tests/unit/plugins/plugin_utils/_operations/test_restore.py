@@ -87,9 +87,10 @@ class World:
         self.etcd(*self.seen, answers=False, leader=False)
         self.seen |= {host: Observation(host, self.seen[host].address) for host in empty} | dict.fromkeys(dead)
 
-    def diagnose(self, confirm=ID, *, snapshot=True, **asked):
+    def diagnose(self, confirm=ID, *, snapshot=True, latest=False, **asked):
         sources = {"": self.source} if snapshot else {one: replace(self.source, path="", host=one) for one in PLANES}
-        found = diagnosis.AvailableSources(sources, absent={host: host for host, look in self.seen.items() if not look})
+        absent = {host: host for host, look in self.seen.items() if not look}
+        found = diagnosis.AvailableSources(sources, absent=absent, is_latest=latest)
         ask = recover.Ask(confirm=confirm, snapshot=snapshot, private_key=snapshot, **asked)
         return diagnosis.diagnose(
             self.wanted, self.seen, ask, found, lambda *given: recover.diagnose(self.wanted, *given)
@@ -274,11 +275,39 @@ def test_repeated_command_does_not_restore_again_while_the_first_host_reboots(wo
 
 def test_repeated_command_says_that_the_restore_is_done(world):
     world.etcd(*PLANES, cluster_id="2", restore=world.restore(f"{ID}-1").record | {"etcd": "2", "unfinished": False})
-    for path in ("/s.age", "/the-latest-one-now.age"):
-        world.saved(path=path)
-        found = world.diagnose(f"{ID}-1")
-        assert not found.is_confirmed
+    for path, digest, latest in (("/s.age", "1", False), ("/the-latest-one-now.age", "2", True)):
+        world.saved(path=path, digest=digest)
+        found = world.diagnose(f"{ID}-1", latest=latest)
+        assert (found.is_confirmed, found.not_restored) == (False, None)
         assert found.recovery.cases[0].remedy.startswith("The data is already restored from /s.age.")
+
+
+@pytest.mark.parametrize("snapshot", [True, False])
+@pytest.mark.parametrize("confirm", ["typo", ID, f"{ID}-9", f"{LATER_ID}-1"])
+def test_confirmation_that_restores_nothing_is_an_error(world, confirm, snapshot):
+    found = world.diagnose(confirm, snapshot=snapshot)
+    assert (found.is_confirmed, found.not_restored.code, found.not_restored.found) == (False, "Confirmation", confirm)
+
+
+def test_snapshot_without_a_confirmation_is_an_error_and_a_plain_repair_is_none(world):
+    assert world.diagnose("").not_restored.found == "nothing"
+    assert world.diagnose("", snapshot=False).not_restored is None
+
+
+@pytest.mark.parametrize(("confirm", "digest"), [(ID, "1"), ("typo", "1"), (f"{ID}-1", "of another snapshot")])
+def test_only_the_same_command_counts_as_done_after_going_back(world, confirm, digest):
+    world.etcd(*PLANES, cluster_id="2", restore=world.restore(f"{ID}-1").record | {"etcd": "2", "unfinished": False})
+    world.saved(digest=digest)
+    assert world.diagnose(confirm).not_restored.code == "Confirmation"
+
+
+def test_command_of_a_restore_after_a_loss_can_be_repeated_but_not_with_a_later_backup(world):
+    lost = World()
+    lost.lose(*PLANES)
+    world.etcd(*PLANES, cluster_id="2", restore=lost.restore(ID).record | {"etcd": "2", "unfinished": False})
+    assert world.diagnose(ID, latest=True).not_restored is None
+    world.saved(digest="of a later backup")
+    assert world.diagnose(ID, latest=True).not_restored.code == "Confirmation"
 
 
 def split(world, etcd="2", **record):
