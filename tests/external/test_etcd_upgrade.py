@@ -53,16 +53,18 @@ def running_releases():
     return {etcd(name, "maintenance/status")["version"] for name in ETCD}
 
 
-def expect_warning(release, expected):
+def expect_refusal(release, expected):
     before = running_releases()
     pin(release)
-    output = " ".join(succeed(playbook("--check")).output.split())
+    run = playbook()
+    assert run.result["status"] == "refused"
+    output = " ".join(run.output.split())
     assert re.search(rf"expected {expected}[^\[]*\[EtcdVersion]", output), output
     assert running_releases() == before
 
 
-def test_plan_warns_of_a_skipped_minor_version(releases):
-    expect_warning(releases["3.7"], "one minor version at a time")
+def test_run_refuses_a_skipped_minor_version(releases):
+    expect_refusal(releases["3.7"], "one minor version at a time")
 
 
 @pytest.mark.parametrize(("minor", "flags"), [("3.6", {"snapshot-count": "20"}), ("3.7", {})], ids=["3.6", "3.7"])
@@ -88,4 +90,4 @@ def test_members_get_the_next_minor_version_while_a_client_writes(minor, flags, 
 
 
 def test_plan_warns_of_the_way_back(releases):
-    expect_warning(releases["3.6"], "3.7 or later")
+    expect_refusal(releases["3.6"], "3.7 or later")

@@ -102,13 +102,13 @@ def _containerd(export: Export, host: str, state: HostState) -> None:
     for path in state["other_mirrors"]:
         export.note(SUPPLY, f"Add the mirrors in {path} to cluster_registry_mirrors, or new hosts lack them", [host])
     for name in state["withheld"]:
-        variable = "cluster_registry_credentials" if name in ("configs", "auths") else "it in containerd's settings"
-        text = f"The setting `{name}` in containerd's file can have a secret. Set {variable}, or site.yml removes it"
-        export.note(SUPPLY, text, [host])
+        export.note(SUPPLY, f"The setting `{name}` in containerd's file can have a secret, and is left out", [host])
+        if name in ("configs", "auths"):
+            export.require_secret("cluster_registry_credentials", host)
+        else:
+            export.note(SUPPLY, f"Add `{name}` to containerd's settings, or site.yml removes it", [host])
     if state["has_proxy"]:
-        export.note(
-            SUPPLY, "Set cluster_proxy, which can have a password. Otherwise site.yml removes the proxy", [host]
-        )
+        export.require_secret("cluster_proxy", host)
 
 
 def without_files(cri: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
@@ -138,7 +138,7 @@ def load_balancer(export: Export, host: str, state: HostState) -> None:
         export.set(host, cluster_virtual_ip_interface=keepalived[1])
         export.variables |= {"cluster_virtual_ip": keepalived[3], "cluster_virtual_router_id": int(keepalived[2])}
         if "vrrp_version 2" in state["keepalived"]:
-            export.note(SUPPLY, "Set cluster_virtual_ip_password. Otherwise site.yml removes the password")
+            export.require_secret("cluster_virtual_ip_password", host)
     if address := re.search(r"name: address\s+value: \"?([^\s\"]+)", state["kube_vip"]):
         export.variables |= {"cluster_virtual_ip": address[1], "cluster_virtual_ip_provider": "kube-vip"}
 

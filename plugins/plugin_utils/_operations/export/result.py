@@ -50,6 +50,12 @@ class Export:
         """Set those variables of a host that have a value."""
         self.hosts.setdefault(host, {}).update({name: value for name, value in variables.items() if value})
 
+    def require_secret(self, variable: str, host: str) -> None:
+        """Let a variable refer to one that the user has to define. Without it, site.yml would remove the secret."""
+        name = f"vault_{variable}"
+        self.set(host, **{variable: Template(f"{{{{ {name} }}}}")})
+        self.note(SUPPLY, f"Define {name} with the value of {variable}. The plan fails without it", [host])
+
     def lines(self) -> dict[str, list[str]]:
         return {
             kind: [f"{text} ({some(sorted({*hosts}))})" if hosts else text for text, hosts in notes.items()]

@@ -337,11 +337,12 @@ def _etcd_hosts(run: Run) -> ErrorsAndWarnings:
 
 
 def _etcd_image_tags(run: Run) -> ErrorsAndWarnings:
-    """Warn if a changed tag takes etcd hosts on a way that etcd does not support."""
+    """Refuse a changed tag that takes etcd hosts on a way that etcd does not support, and that has no way back."""
     observations = {host: run.with_kubelet[host] for host in run.wanted.etcd & run.with_kubelet.keys()}
     members = [member for observation in observations.values() for member in observation.members]
     tags = {host: run.wanted.etcd_of(host).image_tag for host in run.wanted.scope & observations.keys()}
-    return [], etcd_versions.check_image_tags(tags, members)
+    findings = [Finding(FAIL, problem) for problem in etcd_versions.check_image_tags(tags, members)]
+    return machine_checks.sort_out(findings, tags.keys(), run.wanted.needs)
 
 
 def _external_etcd(run: Run) -> ErrorsAndWarnings:

@@ -258,6 +258,12 @@ def test_new_hosts_get_no_paths_of_files_that_only_the_old_ones_have(others):
     assert name not in with_containerd(others).hosts["w1"]
 
 
+def test_secret_that_is_left_out_refers_to_a_variable_that_the_user_has_to_define():
+    variables = writing.files(with_containerd({}, has_proxy=True, withheld=["configs"]))["group_vars/all.yml"]
+    assert 'cluster_proxy: "{{ vault_cluster_proxy }}"' in variables
+    assert 'cluster_registry_credentials: "{{ vault_cluster_registry_credentials }}"' in variables
+
+
 def test_mirrors_in_the_files_of_others_are_named(tmp_path, monkeypatch):
     texts = {
         "docker.io": 'server = "https://docker.io"\n[host."https://registry-1.docker.io"]\n  skip_verify = false\n',

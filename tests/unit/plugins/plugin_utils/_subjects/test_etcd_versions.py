@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_etcd_ho
 )
 
 
-def warnings(versions, tag, **wanted):
+def refusals(versions, tag, **wanted):
     """Plan a run for three etcd hosts whose members report these versions."""
     etcd = SimulatedEtcdHosts()
     etcd.run()
@@ -24,8 +24,8 @@ def warnings(versions, tag, **wanted):
         seen[name] = replace(observation, members=members)
     settings = dict.fromkeys(etcd.hosts, EtcdSettings(image_tag=tag))
     plan = site.make(replace(etcd.wanted(), etcd_settings=settings, **wanted), seen)
-    assert plan.refusals == []
-    return [problem for problem in plan.warnings if problem.code == "EtcdVersion"]
+    assert {problem.code for problem in plan.refusals} <= {"EtcdVersion"}
+    return plan.refusals
 
 
 @pytest.mark.parametrize(
@@ -43,8 +43,8 @@ def warnings(versions, tag, **wanted):
         (["3.6.14", "3.6.14", ""], "3.6.14-0"),
     ],
 )
-def test_supported_steps_get_no_warning(versions, tag):
-    assert warnings(versions, tag) == []
+def test_supported_steps_are_accepted(versions, tag):
+    assert refusals(versions, tag) == []
 
 
 @pytest.mark.parametrize(
@@ -58,11 +58,11 @@ def test_supported_steps_get_no_warning(versions, tag):
         (["3.6.14"] * 3, "3.5.30-0", "3.6 or later"),
     ],
 )
-def test_other_steps_get_a_warning_that_names_the_tag(versions, tag, expected):
-    problems = warnings(versions, tag)
+def test_other_steps_get_an_error_that_names_the_tag(versions, tag, expected):
+    problems = refusals(versions, tag)
     assert problems
     assert all(problem.found.startswith(tag) and problem.expected.startswith(expected) for problem in problems)
 
 
-def test_run_without_etcd_hosts_gets_no_warning():
-    assert warnings(["3.5.30"] * 3, "3.7.1-0", scope=frozenset({CONTROL_PLANE})) == []
+def test_run_without_etcd_hosts_is_accepted():
+    assert refusals(["3.5.30"] * 3, "3.7.1-0", scope=frozenset({CONTROL_PLANE})) == []
