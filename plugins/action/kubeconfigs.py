@@ -307,10 +307,12 @@ class _Found:
 
 
 def _read(path: str) -> _Found | None:
-    """The kubeconfig in this file, or None if it is not a kubeconfig with a client certificate."""
+    """The kubeconfig in this file, or None if it is not a kubeconfig with one cluster and a client certificate."""
     text = read_text(path)
     try:
         config = kubeconfig.parse(text or "")
+        if len(kubeconfig.clusters_in(text or "")) != 1:
+            return None
         subject = x509.load_pem_x509_certificate(config.certificate.encode()).subject
         groups = subject.get_attributes_for_oid(NameOID.ORGANIZATION_NAME)
         certificate = identity.parse(config.certificate)

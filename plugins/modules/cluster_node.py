@@ -53,12 +53,11 @@ node:
   type: dict
 """
 
-import re
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait, yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
@@ -74,14 +73,12 @@ def without_node(status: str, name: str) -> str:
     Source: apis/kubeadm/v1beta2 (types.go) and util/config/cluster.go of kubeadm 1.20.
 
     Args:
-        status: the YAML text of kubeadm, with one key per line.
+        status: its text.
         name: the full name of the node.
     """
-    entry = re.compile(rf"^  [\"']?{re.escape(name)}[\"']?:[ \t]*\n(?:    .*\n?)*", re.MULTILINE)
-    section = re.search(r"^apiEndpoints:[ \t]*\n(?:[ \t]+.*\n?)*", status, re.MULTILINE)
-    if section is None:
-        return status
-    return status[: section.start()] + entry.sub("", section[0]) + status[section.end() :]
+    document = yaml_text.load(status, CLUSTER_STATUS)
+    (document.get("apiEndpoints") or {}).pop(name, None)
+    return yaml_text.rewrite(status, document)
 
 
 class Removal:

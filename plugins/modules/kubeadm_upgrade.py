@@ -68,7 +68,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions, yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
@@ -92,7 +92,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, dns, kept_changes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
-_VERSION = re.compile(r"^kubernetesVersion: .*$", re.MULTILINE)
 _IGNORES_PULL = {"imagepull", "all"}
 
 
@@ -126,6 +125,12 @@ def look(api: kube_api.KubeApi) -> dict[str, Any]:
     return components.describe(configuration, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
 
 
+def with_version(configuration: str, version: versions.Version) -> str:
+    """The text of a ClusterConfiguration for another version."""
+    cluster = yaml_text.load(configuration, "ConfigMap kubeadm-config")
+    return yaml_text.rewrite(configuration, {**cluster, "kubernetesVersion": f"v{version}"})
+
+
 def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configuration: str, patch_folder: str) -> None:
     """Renew the certificates of this host's etcd member, and restart it if this kubeadm has a newer image.
 
@@ -146,7 +151,7 @@ def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configurati
     found = [one for one in certificates.find() if one.path.startswith(f"{constants.KUBERNETES}/pki/etcd/")]
     signing.renew(kubeadm, expiry.renewable_here(found, certificates.authority_keys()))
     before = read_text(constants.ETCD_MANIFEST) or ""
-    wanted = _VERSION.sub(f"kubernetesVersion: v{kubeadm.version}", configuration)
+    wanted = with_version(configuration, kubeadm.version)
     config = init_phase.configuration(kubeadm, host, wanted, patch_folder)
     image = re.findall(r"\S+/etcd:\S+", kubeadm.run(["config", "images", "list"], config=config))[0]
     new, present = (etcd_pod.numbers(etcd_pod.version_of(name)) for name in (image, static_pods.image_of(before)))
@@ -176,7 +181,7 @@ def new_coredns_accepts_zones(
         return False
     spec = coredns.deployment["spec"]["template"]["spec"]
     if not dns.stays_in_upgrade(configuration, kubeadm.version.minor):
-        wanted = _VERSION.sub(f"kubernetesVersion: v{kubeadm.version}", configuration)
+        wanted = with_version(configuration, kubeadm.version)
         listed = kubeadm.run(["config", "images", "list"], config=init_phase.configuration(kubeadm, host, wanted))
         if image := re.search(r"\S+/coredns:\S+", listed):  # there is none with dns.disabled
             settings.container(spec)["image"] = image[0]

@@ -60,7 +60,6 @@ import base64
 import contextlib
 import json
 import os
-import re
 import socket
 from typing import Any
 
@@ -78,6 +77,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     signing,
     stopped_pods,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
@@ -117,8 +117,8 @@ def bootstrap_kubeconfig(token: str) -> str:
 
 def node_name() -> str:
     """The name with which the kubelet registers. It is needed if its certificate is lost."""
-    flag = re.search(r"--hostname-override=([\w.-]+)", read_text(f"{constants.KUBELET}/kubeadm-flags.env") or "")
-    return (flag[1] if flag else socket.gethostname()).lower()
+    flags = dict(kubelet_flags.parse(read_text(f"{constants.KUBELET}/kubeadm-flags.env") or ""))
+    return (flags.get("hostname-override") or socket.gethostname()).lower()
 
 
 def renew(module: AnsibleModule, lock: int | None, paths: list[str]) -> None:

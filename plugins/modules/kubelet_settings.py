@@ -70,12 +70,11 @@ name:
   sample: w1
 """
 
-import re
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import (
@@ -94,8 +93,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
 
 PATH = constants.KUBELET_CONFIGURATION
-_PORT = re.compile(r"^port: (\d+)$", re.MULTILINE)
-_ADDRESS = re.compile(r"^address: [\"']?([0-9a-fA-F.:]+)", re.MULTILINE)
 
 
 def serves(configuration: str) -> bool:
@@ -104,9 +101,9 @@ def serves(configuration: str) -> bool:
     Raises:
         RequestFailed: it does not answer.
     """
-    port, bound = _PORT.search(configuration), _ADDRESS.search(configuration)
-    host = bound[1] if bound and bound[1] not in ("0.0.0.0", "::") else "127.0.0.1"
-    address = url(host, int(port[1]) if port else constants.KUBELET_PORTS[1])
+    fields = yaml_text.load(configuration, PATH)
+    host = "127.0.0.1" if fields.get("address") in (None, "", "0.0.0.0", "::") else fields["address"]
+    address = url(host, fields.get("port") or constants.KUBELET_PORTS[1])
     try:
         JsonClient(address, unverified_context(), 5.0).request("GET", "/healthz")
     except RequestFailed as error:

@@ -59,7 +59,6 @@ before:
 """
 
 import os
-import re
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -72,20 +71,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, own_node, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.retired import KUBELET_FLAGS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node as security
 
-_FLAG = re.compile(r"--([a-z0-9-]+)(=[^\s\"]*)? *")
-
 
 def without_removed(flags: str, version: versions.Version) -> str:
     """The text of ``kubeadm-flags.env`` without flags that this version of the kubelet refuses."""
-    return _FLAG.sub(
-        lambda match: "" if KUBELET_FLAGS.get(match[1], version.minor + 1) <= version.minor else match[0], flags
-    )
+    return kubelet_flags.without(flags, [name for name, minor in KUBELET_FLAGS.items() if minor <= version.minor])
 
 
 class Upgrade:

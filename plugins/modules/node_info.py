@@ -486,7 +486,7 @@ def main() -> None:
     with reported(module):
         version = versions.parse(options["version"])
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
-    with ThreadPoolExecutor(3) as beside:
+    with reported(module), ThreadPoolExecutor(3) as beside:
         inspection = None
         if options["health"]:
             # Python compiles each imported file in every run, and site.yml does not need these.

@@ -25,6 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_maintenance
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 QUOTA = 8 << 20
 VALUE = b64encode(os.urandom(1 << 18)).decode()
@@ -45,7 +46,7 @@ def run(
         "etcd-certfile": folder / "member.crt",
         "etcd-keyfile": folder / "member.key",
     }
-    manifest.write_text("".join(f"    - --{name}={value}\n" for name, value in flags.items()))
+    manifest.write_text(pod_with(*(f"--{name}={value}" for name, value in flags.items())))
     monkeypatch.setattr(constants, "POD_MANIFESTS", (str(manifest),))
     monkeypatch.setattr(command, "LOCK", str(tmp_path / "lock"))
     monkeypatch.setattr(maintenance, "LEAST_FILE_BYTES", QUOTA // 4)

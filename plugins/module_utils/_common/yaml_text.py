@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import difflib
 import functools
 import json
 import re
+import textwrap
 from collections.abc import Iterator
 from typing import Any
 
@@ -26,9 +28,8 @@ _ONE_LINE = 1 << 20
 class Malformed(Refusal):
     """A text is not the YAML that its reader expects. The message quotes nothing, because the text can have keys."""
 
-    def __init__(self, subject: str, found: str) -> None:
+    def __init__(self, subject: str, found: str, action: str = "Correct it, or put back a copy of it.") -> None:
         self.found = found
-        action = "Correct the file, or put back a copy of it."
         super().__init__([Problem("", subject, found, "valid YAML of its kind", action, "MalformedFile")])
 
 
@@ -50,9 +51,26 @@ def load(text: str | None, subject: str) -> Document:
     return document[0]
 
 
+def load_if_valid(text: str | None) -> Document | None:
+    """Like ``load``, with None for a malformed text. Only for texts whose damage the health report names."""
+    try:
+        return load(text, "")
+    except Malformed:
+        return None
+
+
 def load_all(text: str, subject: str) -> list[Any]:
     """Return all documents of a text that have content. Raises like ``load``."""
     return [document for document in json.loads(_as_json(text, subject, only_first=False)) if document is not None]
+
+
+def load_each(text: str, subject: str, key: str) -> list[Any]:
+    """Return each value of a key at the top. It is there several times if a person has joined files with cat."""
+    if not load(text, subject):
+        return []
+    loader = _loader()(text)
+    loader.check_node()
+    return [loader.construct_document(value) for name, value in loader.get_node().value if name.value == key]
 
 
 def read(path: str) -> Document:
@@ -72,6 +90,15 @@ def value_at(document: Any, *path: str | int) -> Any:
     return document
 
 
+def values_in(document: Any, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tuple[str | int, ...], Any]]:
+    """Yield each single value of a document, with its keys and indexes."""
+    if isinstance(document, (dict, list)):
+        for step, value in document.items() if isinstance(document, dict) else enumerate(document):
+            yield from values_in(value, (*path, step))
+    else:
+        yield path, document
+
+
 def dump(document: Any) -> str:
     """Return YAML in the style of kubeadm."""
     library = yaml_library.imported()
@@ -81,14 +108,14 @@ def dump(document: Any) -> str:
 def rewrite(text: str, wanted: Document) -> str:
     """Return the text, changed so that it means ``wanted``.
 
-    If only single values change, all comments and the layout stay. Otherwise the document is written anew.
+    Comments and the layout stay. Only if that is impossible, as with some anchors, the document is written anew.
     """
     present = load(text, "YAML")
     if present == wanted:
         return text
     root = next(yaml_library.imported().compose_all(text, Loader=_loader()), None)
     edited = text
-    for start, end, value in sorted(_replacements(text, root, present, wanted), reverse=True):
+    for start, end, value in sorted(_replacements(text, root, present, wanted), key=lambda edit: edit[:2])[::-1]:
         edited = edited[:start] + value + edited[end:]
     try:
         # An anchor can carry the change to another place, and a new value can need other quotes.
@@ -98,27 +125,65 @@ def rewrite(text: str, wanted: Document) -> str:
 
 
 def _replacements(text: str, node: Any, present: Any, wanted: Any) -> Iterator[tuple[int, int, str]]:
-    """Yield the start, the end and the new text of each single value that differs."""
+    """Yield the start, the end and the new text of each part of a node that has to change."""
     if present == wanted or node is None:
         return
-    if node.id == "scalar":
-        start, end = node.start_mark.index, node.end_mark.index
-        plain = dump([wanted])[2:].rstrip("\n")
-        keeps_style = node.style == ("'" if plain.startswith("'") else None)
-        yield start, start + len(text[start:end].rstrip()), plain if keeps_style else json.dumps(wanted)
-    elif node.id == "sequence" and isinstance(wanted, list):
+    if node.id == "sequence" and isinstance(wanted, list) and len(present) == len(wanted):
         for item, old, new in zip(node.value, present, wanted):
             yield from _replacements(text, item, old, new)
-    elif node.id == "mapping" and isinstance(wanted, dict):
-        for key, item in {key.value: item for key, item in node.value}.items():
-            if key in present and key in wanted:
-                yield from _replacements(text, item, present[key], wanted[key])
+    elif node.id == "sequence" and isinstance(wanted, list) and wanted and not node.flow_style:
+        yield from _changed_items(text, node, present, wanted)
+    elif node.id == "mapping" and isinstance(wanted, dict) and (not node.flow_style or {*present} == {*wanted}):
+        yield from _changed_entries(text, node, present, wanted)
+    else:
+        plain = dump([wanted])[2:].rstrip("\n")
+        keeps_style = node.id == "scalar" and node.style == ("'" if plain.startswith("'") else None)
+        yield node.start_mark.index, _end(text, node), plain if keeps_style else json.dumps(wanted)
+
+
+def _changed_items(text: str, node: Any, present: list[Any], wanted: list[Any]) -> Iterator[tuple[int, int, str]]:
+    """Add and remove the lines of items in a list."""
+    lines = [_lines(text, item, item) for item in node.value]
+    old, new = ([json.dumps(item, sort_keys=True) for item in items] for items in (present, wanted))
+    for kind, first, last, new_first, new_last in difflib.SequenceMatcher(None, old, new, False).get_opcodes():
+        if kind != "equal":
+            position = lines[first - 1][1] if first else lines[0][0]
+            yield position, position, _indented(wanted[new_first:new_last], node)
+            yield from ((start, end, "") for start, end in lines[first:last])
+
+
+def _changed_entries(text: str, node: Any, present: Document, wanted: Document) -> Iterator[tuple[int, int, str]]:
+    """Change the values of a mapping, and add and remove the lines of its keys."""
+    for key, value in {key.value: (key, value) for key, value in node.value}.values():
+        if key.value in present and key.value in wanted:
+            yield from _replacements(text, value, present[key.value], wanted[key.value])
+        elif key.value in present:
+            yield *_lines(text, key, value), ""
+    end = _lines(text, node, node)[1]
+    yield end, end, _indented({key: value for key, value in wanted.items() if key not in present}, node)
+
+
+def _indented(entries: Any, node: Any) -> str:
+    return textwrap.indent(dump(entries), " " * node.start_mark.column) if entries else ""
+
+
+def _end(text: str, node: Any) -> int:
+    """Return where the content of a node ends. PyYAML's mark can lie behind the comments that follow."""
+    if node.id == "scalar" or node.flow_style:
+        start = node.start_mark.index
+        return int(start + len(text[start : node.end_mark.index].rstrip()))
+    return _end(text, node.value[-1] if node.id == "sequence" else node.value[-1][1])
+
+
+def _lines(text: str, first: Any, last: Any) -> tuple[int, int]:
+    """Return the start and the end of the whole lines from one node to another."""
+    return text.rfind("\n", 0, first.start_mark.index) + 1, text.find("\n", _end(text, last)) + 1 or len(text)
 
 
 def _as_json(text: str, subject: str, *, only_first: bool) -> str:
     library = yaml_library.imported()
     try:
-        return _converted(text, only_first)
+        return _converted(str(text), only_first)
     except (library.YAMLError, ValueError, TypeError, LookupError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         raise Malformed(subject, f"an error in line {mark.line + 1}" if mark else "no YAML") from None

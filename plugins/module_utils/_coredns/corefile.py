@@ -66,11 +66,12 @@ def is_body(text: str) -> bool:
 
 
 def zones(text: str) -> dict[str, str]:
-    """Return the bodies of the blocks that serve one zone each."""
+    """Return the body of the block of each zone, except for the root."""
     return {
-        block.zones[0]: textwrap.dedent(text[block.body]).strip()
+        zone: textwrap.dedent(text[block.body]).strip()
         for block in blocks(text)
-        if len(block.zones) == 1 and block.zones != (ROOT,)
+        for zone in block.zones
+        if zone != ROOT
     }
 
 
@@ -80,6 +81,11 @@ def with_zone(text: str, zone: str, body: str | None) -> str:
     for block in blocks(text):
         if block.zones == (zone,):
             return text[: block.whole.start] + new + text[block.whole.stop :].removeprefix("\n")
+        if zone in block.zones:  # the other zones keep the block
+            keys = (key.rstrip(",") for key in words(text[block.whole.start : block.body.start - 1]))
+            others = " ".join(key for key in keys if _zone(key) != zone)
+            rest = f"{text[: block.whole.start]}{others} {text[block.body.start - 1 :]}"
+            return with_zone(rest, zone, body)
     return text.removesuffix("\n") + "\n" + new
 
 

@@ -10,13 +10,12 @@ false. An unstarted member therefore has no name.
 from __future__ import annotations
 
 import base64
-import re
 import ssl
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 
-from .._common import constants, repeated
+from .._common import constants, pod_manifest, repeated
 from .._common.files import read_text
 from .._common.https_json import Document, JsonClient, RequestFailed
 from .._common.problems import CLUSTER, Problem
@@ -119,8 +118,8 @@ def loopback(listen_urls: str) -> str:
 
 def local_address() -> str:
     """The loopback address of this host's member, from its manifest."""
-    found = re.search(r"--listen-client-urls=(\S+)", read_text(constants.ETCD_MANIFEST) or "")
-    return loopback(found[1] if found else "")
+    flags = dict(pod_manifest.flags(read_text(constants.ETCD_MANIFEST) or ""))
+    return loopback(flags.get("listen-client-urls", ""))
 
 
 def on_this_host(endpoints: Iterable[str]) -> list[str]:

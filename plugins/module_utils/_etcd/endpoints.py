@@ -4,25 +4,20 @@
 """The etcd endpoints of API servers, and the rules for a change of them. Pure.
 
 The endpoints are part of two texts: the API server's manifest and the cluster's ClusterConfiguration. Users may have
-changed both, so only the endpoints are replaced. The text must have kubeadm's form, with one item per line.
-Sources: kubeadm's phases/controlplane/manifests.go of 1.20, apis/kubeadm/v1beta2 and v1beta4 (types.go).
+changed both, so only the endpoints are replaced.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
+from typing import Any
 
+from .._common import pod_manifest, yaml_text
 from .._common.problems import Problem
 from .client import hexadecimal
 from .external import Answer
 
-_FLAG = re.compile(r"^(?P<before>[ \t]*- (?P<quote>[\"']?)--etcd-servers=)(?P<value>[^\"'\s#]*)(?P=quote)[ \t]*$", re.M)
-_SECTION = re.compile(r"^etcd:[ \t]*\n(?:[ \t]+\S.*\n?)+", re.MULTILINE)
-_LIST = re.compile(
-    r"^(?P<indent> +)(?P<name>endpoints|httpEndpoints):[ \t]*\n(?P<items>(?:(?P=indent) *- \S.*(?:\n|\Z))+)",
-    re.MULTILINE,
-)
+_FLAG = "etcd-servers"
 
 
 class UnknownForm(ValueError):
@@ -31,58 +26,47 @@ class UnknownForm(ValueError):
 
 def of_manifest(text: str | None) -> list[str]:
     """The endpoints in an API server's manifest, or none if the flag is missing or repeated."""
-    found = list(_FLAG.finditer(text or ""))
-    return found[0]["value"].split(",") if len(found) == 1 else []
+    found = _values(text or "")
+    return found[0].split(",") if len(found) == 1 else []
+
+
+def _values(manifest: str) -> list[str]:
+    return [value for name, value in pod_manifest.flags(manifest) if name == _FLAG]
 
 
 def in_manifest(text: str, endpoints: Sequence[str]) -> str:
     """The manifest with these endpoints.
 
     Raises:
-        UnknownForm: it does not have exactly one line with the flag --etcd-servers.
+        UnknownForm: it does not have the flag --etcd-servers exactly once.
     """
-    found = list(_FLAG.finditer(text))
-    if len(found) != 1:
-        raise UnknownForm(f"{len(found)} lines with --etcd-servers")
-    start, end = found[0].span("value")
-    return text[:start] + ",".join(endpoints) + text[end:]
+    if (count := len(_values(text))) != 1:
+        raise UnknownForm(f"{count} lines with --etcd-servers")
+    return pod_manifest.with_flags(text, lambda name, value: [(name, ",".join(endpoints) if name == _FLAG else value)])
 
 
 def of_configuration(text: str) -> list[str]:
     """The endpoints of external etcd in a ClusterConfiguration, or none."""
-    return _lists(text).get("endpoints", ((0, 0), []))[1]
+    return _endpoints(yaml_text.load_if_valid(text))
 
 
 def in_configuration(text: str, endpoints: Sequence[str]) -> str:
     """The ClusterConfiguration with these endpoints. ``httpEndpoints`` change too if they were the same.
 
     Raises:
-        UnknownForm: it has no list of etcd endpoints with one item per line.
+        UnknownForm: it has no list of etcd endpoints.
     """
-    lists = _lists(text)
-    if "endpoints" not in lists:
+    cluster = yaml_text.load(text, "ConfigMap kubeadm-config")
+    if not (before := _endpoints(cluster)):
         raise UnknownForm("no list below etcd.external.endpoints")
-    before = lists["endpoints"][1]
-    spans = [(span, items) for span, items in lists.values() if items == before]
-    for (start, end), _items in sorted(spans, reverse=True):
-        first = text[start:end].split("\n", 1)[0]
-        prefix = first[: first.index("- ") + 2]
-        text = text[:start] + "".join(f"{prefix}{endpoint}\n" for endpoint in endpoints) + text[end:]
-    return text
+    external = cluster["etcd"]["external"]
+    external |= {name: [*endpoints] for name in ("endpoints", "httpEndpoints") if external.get(name) == before}
+    return yaml_text.rewrite(text, cluster)
 
 
-def _lists(text: str) -> dict[str, tuple[tuple[int, int], list[str]]]:
-    """By name, the position and the items of each list of endpoints."""
-    section = _SECTION.search(text)
-    if section is None or not re.search(r"^ +external:[ \t]*$", section[0], re.MULTILINE):
-        return {}
-    return {
-        match["name"]: (
-            (section.start() + match.start("items"), section.start() + match.end("items")),
-            [line.strip()[2:].strip(" \"'") for line in match["items"].splitlines()],
-        )
-        for match in _LIST.finditer(section[0])
-    }
+def _endpoints(cluster: Mapping[str, Any] | None) -> list[str]:
+    endpoints = yaml_text.value_at(cluster, "etcd", "external", "endpoints")
+    return endpoints if isinstance(endpoints, list) else []
 
 
 def problems(host: str, answers: Mapping[str, Answer], before: Sequence[str], wanted: Sequence[str]) -> list[Problem]:

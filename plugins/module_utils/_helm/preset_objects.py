@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Any
 
+from .._common import yaml_text
 from .._common.https_json import Document
 from .._common.problems import some
 from .._kubeadm.values import find
@@ -78,20 +78,24 @@ def _dns_caches(api: KubeApi) -> list[str]:
 
 
 def paths(manifest: str, namespace: str) -> Iterator[tuple[str, str]]:
-    """Yield the title and the API path of each object. Hosts have no YAML library, and these charts use plain YAML."""
-    for text in re.split(r"(?m)^---$", manifest):
-        metadata = "".join(re.findall(r"(?m)^metadata:\n((?:(?: .*)?\n)*)", f"{text}\n"))
-        fields = dict(re.findall(r"(?m)^(apiVersion|kind): +\"?([\w./-]+)", text))
-        fields.update(re.findall(r"(?m)^  (name|namespace): +[\"']?([\w.:-]+)", metadata))
-        kind, group, name = (fields.get(field, "") for field in ("kind", "apiVersion", "name"))
+    """Yield the title and the API path of each object."""
+    for document in map(_head, manifest.split("\n---\n")):
+        kind, group = (str(yaml_text.value_at(document, field)) for field in ("kind", "apiVersion"))
+        name = yaml_text.value_at(document, "metadata", "name")
         if name and kind in _CLUSTER_KINDS + _NAMESPACED_KINDS:
             root = "apis" if "/" in group else "api"
             plural = kind.lower() + ("es" if kind[-1] == "s" else "s")
             if kind in _NAMESPACED_KINDS:
-                home = fields.get("namespace", namespace)
+                home = document["metadata"].get("namespace") or namespace
                 yield f"{kind} {home}/{name}", f"/{root}/{group}/namespaces/{home}/{plural}/{name}"
             else:
                 yield f"{kind} {name}", f"/{root}/{group}/{plural}/{name}"
+
+
+def _head(text: str) -> Document:
+    """Return at least the kind and the metadata of an object. PyYAML would need seconds for the schemas of a chart."""
+    head = yaml_text.load_if_valid(text.partition("\nspec:")[0]) or {}
+    return head if {"apiVersion", "kind", "metadata"} <= head.keys() else yaml_text.load(text, "manifest of a release")
 
 
 def faults(live_object: Document) -> Iterator[tuple[str, bool]]:

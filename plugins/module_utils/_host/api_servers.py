@@ -36,7 +36,7 @@ def answering_api() -> kube_api.KubeApi:
     try:
         own.get("/version")
     except RequestFailed:
-        return kube_api.KubeApi(kubeconfig.parse(read_text(constants.ADMIN_CONF) or ""))
+        return kube_api.KubeApi(kubeconfig.read(constants.ADMIN_CONF))
     return own
 
 
@@ -88,7 +88,7 @@ def ready(address: str) -> bool:
 def why_not_ready(address: str, timeout: float = 5.0) -> str:
     """The error of the API server at this address; empty if it is ready."""
     try:
-        admin = kubeconfig.parse(read_text(constants.ADMIN_CONF) or "")
+        admin = kubeconfig.read(constants.ADMIN_CONF)
         context = verified_context(admin.ca)
         # Its certificate has the address that it advertises, which can differ from the node's address.
         context.check_hostname = False

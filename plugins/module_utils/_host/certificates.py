@@ -17,7 +17,7 @@ from .._kubernetes import kubeconfig
 from .._pki import expiry, x509
 from .._pki import files as pki
 from .._pki.expiry import Expiry
-from . import static_pods
+from . import own_node, static_pods
 
 _LOOPBACK = "127.0.0.1"
 
@@ -25,7 +25,7 @@ _LOOPBACK = "127.0.0.1"
 def find() -> list[Expiry]:
     """Every certificate in the files of this host, soonest expiry first. Unreadable files are left out."""
     client = constants.KUBELET_CERTIFICATE
-    is_lost = client in (read_text(constants.KUBELET_CONF) or "") and not os.path.lexists(client)
+    is_lost = own_node.has_run() and not os.path.lexists(client)
     return sorted([*(Expiry.of(path, one) for path, one in parsed()), *([expiry.LOST] if is_lost else [])])
 
 

@@ -17,7 +17,7 @@ import shutil
 import socket
 from typing import Any
 
-from .._common import constants
+from .._common import constants, pod_manifest, yaml_text
 from .._common.files import finish_together, read_text, write_atomic, write_together
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
@@ -28,9 +28,8 @@ from .._pki import expiry, x509
 from .._pki import files as pki
 from . import api_servers, certificates, own_node, signing, static_pods
 
-_CLIENT_CA = re.compile(r"^ +clientCAFile: *(\S+)", re.MULTILINE)
 # The flag for all signers, and those for single ones, such as --cluster-signing-kubelet-client-cert-file.
-_SIGNER = re.compile(rf"(--cluster-signing-[a-z-]*cert-file=)(?:{constants.CLUSTER_CA}|{pki.SIGNING_CA})\b")
+_SIGNER = re.compile(r"cluster-signing-[a-z-]*cert-file")
 _MANIFEST = constants.POD_MANIFESTS[1]
 _CA_KEY = str(pki.CLUSTER_CA.private)
 _KUBECONFIGS = (
@@ -95,8 +94,9 @@ def _in_kubeconfigs() -> dict[str, list[str]]:
 def _for_clients() -> set[str]:
     """The files with the CAs of clients, if an administrator keeps them outside of ca.crt. Nothing here writes them."""
     flags = static_pods.flags_of(read_text(constants.POD_MANIFESTS[0]) or "")
-    of_kubelet = _CLIENT_CA.findall(read_text(constants.KUBELET_CONFIGURATION) or "")
-    return {*filter(None, [flags.get("client-ca-file")]), *of_kubelet} - {constants.CLUSTER_CA}
+    kubelet = yaml_text.load(read_text(constants.KUBELET_CONFIGURATION), constants.KUBELET_CONFIGURATION)
+    of_kubelet = yaml_text.value_at(kubelet, "authentication", "x509", "clientCAFile")
+    return {*filter(None, [flags.get("client-ca-file"), of_kubelet])} - {constants.CLUSTER_CA}
 
 
 def _cluster() -> dict[str, Any]:
@@ -134,7 +134,7 @@ def create(kubeadm: Kubeadm) -> None:
     shutil.rmtree(folder, ignore_errors=True)  # exists only after an interrupted run
     os.makedirs(folder, mode=0o700)
     config = signing.configuration(kubeadm.version)
-    api = config.split("\n", 1)[0].partition(": ")[2]
+    api = yaml_text.load(config, "ClusterConfiguration")["apiVersion"]
     kubeadm.run(["init", "phase", "certs", "ca"], config=f"{config}certificatesDir: {folder}\n{_NODE.format(api=api)}")
 
 
@@ -169,7 +169,7 @@ def _signing_files(authorities: list[x509.Certificate]) -> dict[str, str]:
         found[path] = first.pem
     manifest = read_text(_MANIFEST)
     if manifest is not None:
-        found[_MANIFEST] = _SIGNER.sub(rf"\g<1>{path}", manifest)
+        found[_MANIFEST] = _with_signer(manifest, path)
     return {**found, _CA_KEY: keys[first.public_key_hash]}
 
 
@@ -184,7 +184,16 @@ def as_in_rotation(manifest: str) -> str:
     """Return kubeadm's manifest with the signing file of a CA rotation, if this host is in one."""
     if not os.path.exists(pki.SIGNING_CA):
         return manifest
-    return _SIGNER.sub(rf"\g<1>{pki.SIGNING_CA}", manifest)
+    return _with_signer(manifest, pki.SIGNING_CA)
+
+
+def _with_signer(manifest: str, path: str) -> str:
+    """Return the manifest in which the cluster's CA signs with this file. A user's own signer stays."""
+
+    def change(name: str, value: str) -> list[tuple[str, str]]:
+        return [(name, path if _SIGNER.fullmatch(name) and value in (constants.CLUSTER_CA, pki.SIGNING_CA) else value)]
+
+    return pod_manifest.with_flags(manifest, change)
 
 
 def write(files: dict[str, str]) -> None:

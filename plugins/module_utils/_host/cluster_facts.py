@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
-from .._common import constants, https_json, versions
+from .._common import constants, https_json, versions, yaml_text
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._etcd import client as etcd
@@ -118,7 +117,7 @@ def has_lost_data(timeout: float) -> bool:
     The API server does not show it: it lists objects from its cache. After a restart, it denies all requests.
     """
     # kubeadm init writes this path after it has created the objects (phase kubelet-finalize).
-    if constants.KUBELET_CERTIFICATE not in (read_text(constants.KUBELET_CONF) or ""):
+    if not own_node.has_run():
         return False
     flags = static_pods.flags_of(read_text(constants.POD_MANIFESTS[0]) or "")
     try:
@@ -166,22 +165,20 @@ def cluster_etcd(configuration: str) -> dict[str, Any]:
         ``topology`` (``stacked`` or ``external``), ``endpoints``, and ``files`` by kubeadm's names. The last two are
         empty with stacked etcd. Empty if the configuration has no settings of etcd.
     """
-    # kubeadm writes one of these keys below etcd, and indents lists at least as much as their keys.
-    match = re.search(r"^etcd:\n  (local|external):", configuration, re.MULTILINE)
-    if match is None:
-        return {}
-    if match[1] == "local":
-        return {"topology": "stacked", "endpoints": [], "files": {}}
-    files = re.findall(r"^    (caFile|certFile|keyFile): [\"']?([^\"'\n]+)", configuration, re.MULTILINE)
-    return {"topology": "external", "endpoints": etcd_endpoints.of_configuration(configuration), "files": dict(files)}
+    etcd = yaml_text.value_at(yaml_text.load_if_valid(configuration), "etcd")
+    if external := yaml_text.value_at(etcd, "external"):
+        files = {
+            name: path for name in ("caFile", "certFile", "keyFile") if (path := yaml_text.value_at(external, name))
+        }
+        return {"topology": "external", "endpoints": etcd_endpoints.of_configuration(configuration), "files": files}
+    return {} if yaml_text.value_at(etcd, "local") is None else {"topology": "stacked", "endpoints": [], "files": {}}
 
 
 def cluster_subnets(configuration: str) -> dict[str, str]:
     """Return the subnets in a ClusterConfiguration, by ``cluster_*`` variable. Missing ones are left out."""
-    # kubeadm writes each field on its own line. With this indentation, only networking has these names.
-    subnets = dict(re.findall(r"^  (podSubnet|serviceSubnet): [\"']?([^\"'\s]+)", configuration, re.MULTILINE))
+    networking = yaml_text.value_at(yaml_text.load_if_valid(configuration), "networking")
     names = {"podSubnet": constants.POD_SUBNET, "serviceSubnet": constants.SERVICE_SUBNET}
-    return {names[field]: value for field, value in subnets.items()}
+    return {name: str(subnet) for field, name in names.items() if (subnet := yaml_text.value_at(networking, field))}
 
 
 def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
@@ -228,4 +225,7 @@ def finished_phases(api: kube_api.KubeApi, version: versions.Version) -> list[st
 
 def without_headers(configuration: str | None) -> str:
     """Return a kubelet's configuration, or nothing if it has HTTP headers for static pods, which can be secret."""
-    return "" if configuration is None or "staticPodURLHeader:" in configuration else configuration
+    if "staticPodURLHeader" not in (configuration or ""):
+        return configuration or ""
+    fields = yaml_text.load_if_valid(configuration)
+    return "" if fields is None or "staticPodURLHeader" in fields else str(configuration)

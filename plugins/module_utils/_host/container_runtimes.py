@@ -12,8 +12,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from .._common import versions
+from .._common import versions, yaml_text
+from .._common.constants import KUBELET
 from .._common.problems import CLUSTER, Problem, Refusal, refuse
+from .._kubeadm import kubelet_flags
 from . import toml
 
 CONTAINERD, CRIO, DOCKER = "containerd", "crio", "docker"
@@ -148,11 +150,9 @@ def socket_of_kubelet(flags: str | None, instance: str | None, kubernetes: versi
         instance: the content of /var/lib/kubelet/instance-config.yaml, or None. It has the socket from 1.34 on.
         kubernetes: the version of the cluster. Before 1.24, a kubelet without this setting uses Docker.
     """
-    match = re.search(r"--container-runtime-endpoint[= ]\"?([^\s\"]+)", flags or "") or re.search(
-        r"^\"?containerRuntimeEndpoint\"?:\s*\"?([^\s\"]+)", instance or "", re.MULTILINE
-    )
-    if match:
-        return match[1]
+    socket = dict(kubelet_flags.parse(flags or "")).get("container-runtime-endpoint")
+    if socket := socket or yaml_text.load(instance, f"{KUBELET}/instance-config.yaml").get("containerRuntimeEndpoint"):
+        return str(socket).strip('"')
     return DOCKERSHIM_SOCKET if flags is not None and kubernetes.minor <= _LAST_DOCKERSHIM else None
 
 

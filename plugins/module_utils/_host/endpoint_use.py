@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from .._common import constants
+from .._common import constants, pod_manifest
 from .._common.files import read_text
 from .._kubernetes import kubeconfig
 from . import local_proxy
@@ -33,7 +33,7 @@ def observe() -> dict[str, Any]:
     in_keepalived = (
         "".join(re.findall(r"virtual_ipaddress\w* \{([^}]*)", keepalived)) if "kube_apiserver" in keepalived else ""
     )
-    in_kube_vip = re.findall(r'name: address\s+value: "(\S+)"', read_text(KUBE_VIP_MANIFEST) or "")
+    in_kube_vip = [*filter(None, [pod_manifest.environment(read_text(KUBE_VIP_MANIFEST) or "").get("address")])]
     observed = {
         "servers": servers(),
         "ports": [*map(int, re.findall(r"bind \S+:(\d+)", front_end[1] if front_end else ""))],

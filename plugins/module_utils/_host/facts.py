@@ -20,7 +20,7 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from .._common import constants, https_json, repeated, restore_record, upgrade_snapshots, versions
+from .._common import constants, https_json, repeated, restore_record, upgrade_snapshots, versions, yaml_text
 from .._common.files import read_each, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import data_dir as etcd_data
@@ -406,12 +406,13 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
     manifest = read_text(constants.ETCD_MANIFEST) or ""
     flags = static_pods.flags_of(manifest)
     folder = static_pods.etcd_folder_of(manifest, data_dir)
-    kubernetes = re.search(r'"kubernetesVersion": "v([^"]+)"', read_text(constants.ETCD_CONFIGURATION) or "")
+    documents = yaml_text.load_all(read_text(constants.ETCD_CONFIGURATION) or "", constants.ETCD_CONFIGURATION)
+    kubernetes = next(filter(None, (yaml_text.value_at(document, "kubernetesVersion") for document in documents)), "")
     return {
         "flags": flags,
         "folder": folder if flags else "",
         "patched": [*patches.flags("etcd"), *([folder] if patches.have_path("etcd", folder) else [])],
-        "kubernetes": kubernetes[1] if kubernetes else "",
+        "kubernetes": kubernetes.removeprefix("v"),
         "data": etcd_data.look(folder),
         "began_alone": silent and etcd_data.began_alone(folder),
         "without_log": silent and not etcd_data.has_log(folder),

@@ -6,16 +6,13 @@
 from __future__ import annotations
 
 import os
-import re
 
-from .._common import constants
+from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.https_json import Document
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm.command import Kubeadm
 from . import own_node, static_pods
-
-_API = re.compile(r'^ *"?apiVersion"?: "?([\w./]+)', re.MULTILINE | re.ASCII)
 
 
 def configuration(
@@ -60,5 +57,4 @@ def run(kubeadm: Kubeadm, phase: list[str], config: str, patches: str = "") -> N
 
 
 def _api(cluster: str) -> str:
-    found = _API.search(cluster)
-    return found[1] if found else ""
+    return str(yaml_text.load(cluster, "ClusterConfiguration").get("apiVersion", ""))

@@ -5,27 +5,24 @@
 
 from __future__ import annotations
 
-import json
-import re
-
+from .._common import pod_manifest, yaml_text
 from .._common.files import WRITTEN
 
 TIMES = {"vip_leaseduration": 7, "vip_renewdeadline": 5}
 """In seconds, for new hosts. The README of the role virtual_ip explains the choice."""
 
-_IMAGE = re.compile(r'(?m)^( +image: )"?([^"\s]+)"?$')
-_VARIABLE = r'(name: {}\s+value: )"(\d+)"'
-
 
 def image(manifest: str) -> str:
     """Return kube-vip's image, or an empty text for a manifest that the collection has not written."""
-    match = _IMAGE.search(manifest)
-    return match[2] if match and manifest.startswith(WRITTEN) else ""
+    if not manifest.startswith(WRITTEN):
+        return ""
+    return str(pod_manifest.main_container(pod_manifest.load(manifest)).get("image", ""))
 
 
 def times(manifest: str) -> dict[str, int]:
     """Return the times of the leader election, or the default ones if the manifest has no valid pair."""
-    configured = {name: int(match[2]) for name in TIMES if (match := re.search(_VARIABLE.format(name), manifest))}
+    variables = pod_manifest.environment(manifest)
+    configured = {name: int(variables[name]) for name in TIMES if variables.get(name, "").isdigit()}
     is_valid = configured.get("vip_leaseduration", 0) > configured.get("vip_renewdeadline", 0) > 1
     return configured if is_valid and image(manifest) else dict(TIMES)
 
@@ -33,9 +30,10 @@ def times(manifest: str) -> dict[str, int]:
 def upgraded(manifest: str, new_image: str, *, default_times: bool) -> str:
     if not image(manifest):
         return manifest
-    if new_image and new_image != image(manifest):
-        manifest = _IMAGE.sub(lambda match: match[1] + json.dumps(new_image), manifest, count=1)
-    if default_times:
-        for name, seconds in TIMES.items():
-            manifest = re.sub(_VARIABLE.format(name), rf'\1"{seconds}"', manifest)
-    return manifest
+    pod = pod_manifest.load(manifest)
+    container = pod_manifest.main_container(pod)
+    container["image"] = new_image or container["image"]
+    for variable in container.get("env") or ():
+        if default_times and variable.get("name") in TIMES:
+            variable["value"] = str(TIMES[variable["name"]])
+    return yaml_text.rewrite(manifest, pod)

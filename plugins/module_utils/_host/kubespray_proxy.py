@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .._common import constants
+from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.https_json import Document, RequestFailed
 from .._kubernetes import client as kube_api
@@ -21,6 +21,7 @@ _FILES = {
     f"{constants.MANIFESTS}/nginx-proxy.yml": "/etc/nginx/nginx.conf",
     f"{constants.MANIFESTS}/haproxy.yml": "/etc/haproxy/haproxy.cfg",
 }
+_LABELS = ("kube-nginx", "kube-haproxy")
 _LOOPBACK = r"(?:localhost|127\.0\.0\.1|\[?::1]?)"
 _URL = re.compile(rf"https://{_LOOPBACK}:(\d+)")
 # 127.0.0.1, ::1 and ::ffff:127.0.0.1 in /proc/net/tcp and tcp6 of little-endian hosts, and the state "established".
@@ -43,7 +44,7 @@ def observe(timeout: float) -> dict[str, Any]:
 def own() -> dict[str, Any]:
     """Return the ``manifest``, the ``port`` and the ``users`` (programs and files) of this host's proxy, if any."""
     for manifest, configuration in _FILES.items():
-        if re.search(r"k8s-app: kube-(nginx|haproxy)\b", read_text(manifest) or ""):
+        if yaml_text.value_at(yaml_text.read(manifest), "metadata", "labels", "k8s-app") in _LABELS:
             bound = re.search(r"(?m)^\s*(?:listen|bind)\s+127\.0\.0\.1:(\d+)", read_text(configuration) or "")
             port = int(bound[1]) if bound else constants.API_PORT
             return {

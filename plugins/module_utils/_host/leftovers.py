@@ -17,7 +17,9 @@ import re
 from collections.abc import Iterable, Mapping
 from fnmatch import fnmatchcase
 
+from .._common import pod_manifest, yaml_text
 from .._common.constants import BRIDGE_CONFIGURATION, POD_BRIDGES
+from .._kubernetes import kubeconfig
 from .._networks import descriptions
 from .._pki import x509
 from .._pki.files import cluster_id
@@ -35,9 +37,7 @@ _CNI_NAMES = re.compile(r"calico|flannel|cilium|kuberouter|multus", re.IGNORECAS
 # A network without interfaces. Its file comes first, and all installations have its plugin.
 NO_NETWORK_FILE = "00-kubeadm-ha-reset.conflist"
 NO_NETWORK = json.dumps({"cniVersion": "0.4.0", "name": "kubeadm-ha-reset", "plugins": [{"type": "loopback"}]}) + "\n"
-_SERVER = re.compile(r"""^\s*(?:- )?["']?server["']?\s*:""", re.MULTILINE)
 _VIRTUAL_SERVER = re.compile(r"^(TCP|UDP|SCTP)\s+(?:([0-9A-F]{8})|(\[[0-9a-f:]+\])):([0-9A-F]{4})\s", re.MULTILINE)
-_AUTHORITY = re.compile(r"""["']?certificate-authority-data["']?\s*:\s*["']?([A-Za-z0-9+/=]+)""")
 
 
 def links(names: Iterable[str]) -> list[str]:
@@ -79,11 +79,12 @@ def cni_networks(contents: Iterable[str]) -> set[str]:
     return found
 
 
-def ids_in(kubeconfig: str) -> list[str | None]:
-    """The IDs of the clusters in a kubeconfig. A cluster without a readable CA is None."""
-    authorities = _AUTHORITY.findall(kubeconfig)
-    found = [_id_of(text) for text in authorities]
-    return found + [None] * (len(_SERVER.findall(kubeconfig)) - len(found))
+def ids_in(text: str) -> list[str | None]:
+    """The IDs of the clusters in a kubeconfig. A cluster without a readable CA is None, and so is a malformed text."""
+    try:
+        return [_id_of(str(cluster.get("certificate-authority-data"))) for cluster in kubeconfig.clusters_in(text)]
+    except yaml_text.Malformed:
+        return [None]
 
 
 def _id_of(authority: str) -> str | None:
@@ -95,8 +96,8 @@ def _id_of(authority: str) -> str | None:
 
 def kube_vip(manifest: str) -> tuple[str, str] | None:
     """The address (``address/prefix``) and the interface of kube-vip in a manifest of this collection."""
-    found = dict(re.findall(r'- name: (address|vip_subnet|vip_interface)\n\s+value: "?([^"\s]+)', manifest))
-    if len(found) < 3:
+    found = pod_manifest.environment(manifest)
+    if not all(map(found.get, ("address", "vip_subnet", "vip_interface"))):
         return None
     return f"{found['address']}/{found['vip_subnet'].lstrip('/')}", found["vip_interface"]
 
@@ -106,15 +107,21 @@ def pod_subnets(texts: Iterable[str]) -> list[str]:
 
     Args:
         texts: the unit of this collection's bridge network, the controller manager's manifest, and kube-proxy's
-            configuration.
+            configuration. Or lines with ``--cluster-cidr``, as an interrupted reset leaves them.
     """
-    pattern = r"^ExecStart=.* --pod-subnet (\S+)|--cluster-cidr=(\S+)|^clusterCIDR: (\S+)"
-    values = [word for text in texts for match in re.findall(pattern, text, re.MULTILINE) for word in match if word]
+    values = [value for text in texts for value in _subnets_in(text)]
     found = set()
     for value in ",".join(values).split(","):
         with contextlib.suppress(ValueError):
             found.add(str(ipaddress.ip_network(value.strip("\"'"))))
     return sorted(found)
+
+
+def _subnets_in(text: str) -> list[str]:
+    if not (document := yaml_text.load_if_valid(text)) or "apiVersion" not in document:
+        return re.findall(r"(?m)^(?:ExecStart=.* --pod-subnet |--cluster-cidr=)(\S+)", text)
+    flags = pod_manifest.flags_in(pod_manifest.words_of(pod_manifest.main_container(document)))
+    return [str(document.get("clusterCIDR")), *(flag.value for flag in flags if flag.name == "cluster-cidr")]
 
 
 def route_protocols(shown: str) -> list[str]:

@@ -9,11 +9,12 @@ import contextlib
 import os
 from typing import Any
 
-from .._common import constants, https_json, versions
+from .._common import constants, https_json, versions, yaml_text
 from .._common.files import read_text
-from .._common.https_json import RequestFailed
+from .._common.https_json import Document, RequestFailed
 from .._etcd import client as etcd
 from .._kubernetes import client as kube_api
+from .._kubernetes import kubeconfig
 from .._pki import files as pki
 from .._pki import x509
 from . import container_runtimes
@@ -52,7 +53,16 @@ def cri_socket(version: versions.Version) -> str | None:
 
 def has_run() -> bool:
     """Return whether the kubelet has a certificate from a running cluster, whose path kubeadm sets in kubelet.conf."""
-    return constants.KUBELET_CERTIFICATE in (read_text(constants.KUBELET_CONF) or "")
+    text = read_text(constants.KUBELET_CONF) or ""
+    try:
+        return constants.KUBELET_CERTIFICATE in map(str, kubeconfig.user_of(text).values())
+    except ValueError:  # the health report names the damage, and the host must not seem to be new
+        return constants.KUBELET_CERTIFICATE in text
+
+
+def kubelet_configuration() -> Document | None:
+    """Return the kubelet's configuration; None if it is malformed, which the health report names."""
+    return yaml_text.load_if_valid(read_text(constants.KUBELET_CONFIGURATION))
 
 
 def kubeadm_files(etcd_data_dir: str = constants.ETCD_DATA_DIR) -> list[str]:

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import contextlib
 import glob
+import json
 import os
 import re
 import signal
 from collections.abc import Callable, Iterator, Sequence
 
-from .._common import constants, wait
+from .._common import constants, wait, yaml_text
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
 from .._common.problems import Problem, Refusal
@@ -51,7 +52,9 @@ def outdated() -> list[str]:
 def _is_outdated(pod: str, also_reads: Sequence[str] = ()) -> bool:
     """Whether the pod runs, and started before the last change of a file that it reads."""
     manifest = read_text(stopped_pods.manifest(pod)) or ""
-    paths = {*_FILES.findall(manifest), *static_pods.own_volumes_of(manifest).values(), *also_reads}
+    # Other pods than kubeadm's can name a file anywhere. The kubelet skips those of them that it cannot parse.
+    paths = {*_FILES.findall(json.dumps(yaml_text.load_if_valid(manifest))), *also_reads}
+    paths.update(static_pods.own_volumes_of(manifest).values() if pod in _KNOWN else ())
     changed = max((os.stat(path).st_mtime for path in paths if os.path.isfile(path)), default=0.0)
     return static_pods.started_before(pod, changed)
 

@@ -6,10 +6,9 @@
 from __future__ import annotations
 
 import datetime
-import re
 from collections.abc import Mapping
 
-from .._common import constants, versions
+from .._common import constants, versions, yaml_text
 from .._common.files import link_atomic, read_text, write_atomic
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
@@ -18,7 +17,7 @@ from .._kubernetes import kubeconfig
 from .._pki.expiry import Expiry
 from . import api_servers, certificates, own_node
 
-_SIGNING = re.compile(r"^(encryptionAlgorithm|(?:caC|c)ertificateValidityPeriod): .*$", re.MULTILINE)
+_SIGNING = ("caCertificateValidityPeriod", "certificateValidityPeriod", "encryptionAlgorithm")
 
 
 def renew(kubeadm: Kubeadm, names: Mapping[str, str]) -> None:
@@ -82,13 +81,15 @@ def configuration(kubeadm: versions.Version) -> str:
         cluster = own_node.cluster_configuration(api_servers.answering_api())
     except (RequestFailed, ValueError, OSError):
         cluster = ""
-    lines = [
-        f"apiVersion: kubeadm.k8s.io/{versions.config_api(kubeadm)}",
-        "kind: ClusterConfiguration",
-        f"kubernetesVersion: v{kubeadm}",
-        *(match[0] for match in _SIGNING.finditer(cluster)),
-    ]
-    return "\n".join(lines) + "\n"
+    recorded = yaml_text.load(cluster, "ConfigMap kubeadm-config")
+    return yaml_text.dump(
+        {
+            "apiVersion": f"kubeadm.k8s.io/{versions.config_api(kubeadm)}",
+            "kind": "ClusterConfiguration",
+            "kubernetesVersion": f"v{kubeadm}",
+            **{name: recorded[name] for name in _SIGNING if name in recorded},
+        }
+    )
 
 
 def _not_renewed(one: Expiry) -> Problem:

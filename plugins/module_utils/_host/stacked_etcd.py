@@ -16,7 +16,7 @@ import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
-from .._common import constants, wait
+from .._common import constants, wait, yaml_text
 from .._common.changes import difference
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
@@ -25,6 +25,7 @@ from .._etcd import space
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm import control_plane, patches
 from .._kubeadm.command import Kubeadm
+from .._kubeadm.values import arguments
 from . import facts, init_phase, pod_restart, static_pods, stopped_pods, systemd
 
 _COPY = "member.incomplete"
@@ -40,7 +41,8 @@ def patched(configuration: str, image: str = "", removed_patches: Collection[str
         removed_patches: the names of the host's patches that the folder lacks.
     """
     flag = {"op": "add", "path": "/spec/containers/0/command/-", "value": "--initial-cluster-state=existing"}
-    operations = [] if "initial-cluster-state" in configuration else [flag]
+    given = yaml_text.value_at(yaml_text.load(configuration, "ClusterConfiguration"), "etcd", "local", "extraArgs")
+    operations = [] if "initial-cluster-state" in dict(arguments(given)) else [flag]
     if image:
         operations.append({"op": "replace", "path": "/spec/containers/0/image", "value": image})
     with tempfile.TemporaryDirectory(prefix="kubeadm-patches-") as folder:

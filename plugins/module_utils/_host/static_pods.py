@@ -1,67 +1,53 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The flags of static pods: those in a manifest, and those of the running program."""
+"""The flags of static pods: those in a manifest, and those of the running program.
+
+Each function that gets a manifest raises ``yaml_text.Malformed`` if it has content, but no Pod.
+"""
 
 from __future__ import annotations
 
 import contextlib
-import functools
 import glob
-import json
 import os
 import re
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
-from .._common import constants, https_json
+from .._common import constants, https_json, pod_manifest, yaml_text
 from .._common.files import read_text
 from .._common.https_json import Document
 
 NAMES = (*constants.CONTROL_PLANE_PODS, "etcd")
 
 _ENDED = "/run/kubeadm-ha-ended-"
-_POD_NAME = re.compile(r"""^metadata:\n(?:  .*\n)*?  name: ['"]?([\w-]+)""", re.MULTILINE)
-_FLAG = re.compile(r"""^\s*- ['"]?--([a-z0-9-]+)=(.*?)['"]?$""", re.MULTILINE)
-# kubeadm continues a text on the next line at the first space after 80 characters.
-_ARGUMENT = re.compile(r"^( *)- (['\"]?--.*(?:\n\1 +\S.*)*)$", re.MULTILINE)
-_CONTINUED = re.compile(r"\n *")
+_API_ENDPOINT = "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"
 READS = re.compile(r"(?<!log-)(file|config|certificate|key|authority)$")
-_IMAGE = re.compile(r"^(\s*image: )['\"]?([^\s'\"]+)['\"]?$", re.MULTILINE)
-_MOUNT = re.compile(r"""^ *(?:- )?mountPath: ['"]?(\S+?)['"]?(?: +#.*| *)$""", re.MULTILINE)
-_API_ENDPOINT = re.compile(
-    r"""^\s*kubeadm\.kubernetes\.io/kube-apiserver\.advertise-address\.endpoint: ['"]?(\S+?)['"]?$""", re.MULTILINE
-)
 
 
 def flags_of(manifest: str) -> dict[str, str]:
-    """The flags in a manifest of kubeadm, without dashes, and their values."""
-    return dict(_FLAG.findall(manifest))
+    """The flags in a manifest, without dashes, and their values."""
+    return dict(pod_manifest.flags(manifest))
 
 
 def arguments_of(manifest: str) -> list[str]:
-    """The arguments in a manifest of kubeadm, as ``name=value`` without dashes. A flag can be there several times."""
+    """The flags in a manifest, as ``name=value`` without dashes. A flag can be there several times."""
+    return [f"{name}={value}" for name, value in pod_manifest.flags(manifest)]
 
-    def unquoted(text: str) -> str:
-        if text.startswith('"'):
-            with contextlib.suppress(ValueError):  # YAML has more escapes than JSON
-                return str(json.loads(text))
-        return text[1:-1].replace("''", "'") if text.startswith("'") else text
 
-    return [unquoted(_CONTINUED.sub(" ", text))[2:] for _indentation, text in _ARGUMENT.findall(manifest)]
+def _mounts(pod: Document) -> list[Document]:
+    return [mount for mount in pod_manifest.main_container(pod).get("volumeMounts") or () if mount.get("mountPath")]
 
 
 def mounts_of(manifest: str) -> list[str]:
-    """The paths of volumes in the pod of a manifest."""
-    return _MOUNT.findall(manifest)
+    """The paths of volumes in the main container of a manifest."""
+    return [str(mount["mountPath"]) for mount in _mounts(pod_manifest.load(manifest))]
 
 
-@functools.lru_cache(maxsize=16)  # each flag that names a file asks twice
-def volumes_of(manifest: str, key: str = "mountPath") -> Mapping[str, str]:
-    """By the name of a volume, the value of this key."""
-    items = [" ".join(item.split()) + " " for item in re.split(r"^ *- (?=\w+:)", manifest, flags=re.MULTILINE)]
-    pairs = ((re.search(r"\bname: (\S+)", item), re.search(rf"\b{key}: ['\"]?([^\s'\"]+)", item)) for item in items)
-    return {name[1]: value[1].rstrip("/") for name, value in pairs if name and value}
+def volumes_of(manifest: str) -> dict[str, str]:
+    """The same paths by the name of their volume."""
+    return {str(mount.get("name")): mount["mountPath"].rstrip("/") for mount in _mounts(pod_manifest.load(manifest))}
 
 
 def own_volumes_of(manifest: str) -> dict[str, str]:
@@ -71,15 +57,25 @@ def own_volumes_of(manifest: str) -> dict[str, str]:
 
 def host_path_of(manifest: str, path: str) -> str:
     """The folder of the host that the pod of a manifest sees at this path."""
-    folders = volumes_of(manifest, "hostPath: (?:type: \\w+ )?path")
-    mounts = {mount: folders[name] for name, mount in volumes_of(manifest).items() if name in folders}
+    pod = pod_manifest.load(manifest)
+    volumes = yaml_text.value_at(pod, "spec", "volumes") or ()
+    folders = {volume.get("name"): yaml_text.value_at(volume, "hostPath", "path") for volume in volumes}
+    mounts = {
+        mount["mountPath"].rstrip("/"): os.path.join(folder, mount.get("subPath") or "").rstrip("/")
+        for mount in _mounts(pod)
+        if (folder := folders.get(mount.get("name")))
+    }
     mount = max((one for one in mounts if f"{path}/".startswith(f"{one}/")), key=len, default=None)
     return path if mount is None else mounts[mount] + path[len(mount) :]
 
 
 def etcd_folder_of(manifest: str, default: str = constants.ETCD_DATA_DIR) -> str:
     """The folder of the host with the data of this manifest's etcd."""
-    return host_path_of(manifest, flags_of(manifest).get("data-dir") or default)
+    variables = pod_manifest.environment(manifest)
+    folder = flags_of(manifest).get("data-dir") or variables.get("ETCD_DATA_DIR") or default
+    for name, value in variables.items():
+        folder = folder.replace(f"$({name})", value)  # as the kubelet does
+    return host_path_of(manifest, folder)
 
 
 def named_files(manifest: str) -> list[str]:
@@ -102,19 +98,21 @@ def missing_files(manifest: str) -> list[str]:
 def strays(folder: str = constants.MANIFESTS) -> dict[str, str]:
     """By path, other files that describe a pod of kubeadm. The kubelet skips only names that begin with a dot."""
     paths = {*glob.glob(f"{folder}/*")} - {f"{folder}/{name}.yaml" for name in NAMES}
-    found = {path: _POD_NAME.search(read_text(path) or "") for path in sorted(paths) if os.path.isfile(path)}
-    return {path: name[1] for path, name in found.items() if name and name[1] in NAMES}
+    # The kubelet also skips a file that it cannot parse.
+    pods = {path: yaml_text.load_if_valid(read_text(path)) for path in sorted(paths) if os.path.isfile(path)}
+    return {path: name for path, pod in pods.items() if (name := yaml_text.value_at(pod, "metadata", "name")) in NAMES}
 
 
 def image_of(manifest: str) -> str:
-    """The image of the first container in a manifest of kubeadm; empty without one."""
-    found = _IMAGE.search(manifest)
-    return found[2] if found else ""
+    """The image of the main container in a manifest; empty without one."""
+    return str(pod_manifest.main_container(pod_manifest.load(manifest)).get("image") or "")
 
 
 def with_image(manifest: str, image: str) -> str:
-    """The manifest with another image for its first container."""
-    return _IMAGE.sub(lambda found: found[1] + image, manifest, count=1)
+    """The manifest with another image for its main container."""
+    pod = pod_manifest.load(manifest)
+    pod_manifest.main_container(pod)["image"] = image
+    return yaml_text.rewrite(manifest, pod)
 
 
 def api_endpoint_of(manifest: str) -> str | None:
@@ -122,8 +120,8 @@ def api_endpoint_of(manifest: str) -> str | None:
 
     The server's certificate contains this address. The flag ``--advertise-address`` can be another one of the user.
     """
-    found = _API_ENDPOINT.search(manifest)
-    return found[1] if found else None
+    endpoint = yaml_text.value_at(pod_manifest.load(manifest), "metadata", "annotations", _API_ENDPOINT)
+    return str(endpoint) if endpoint else None
 
 
 def local_endpoint_of(manifest: str) -> Document:
@@ -186,9 +184,8 @@ def processes(program: str) -> Iterator[tuple[int, dict[str, str]]]:
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open(f"/proc/{pid}/cmdline", "rb") as command:
-                words = command.read().decode(errors="replace").split("\0")
+                words = command.read().decode(errors="replace").rstrip("\0").split("\0")
         except OSError:
             continue
         if program in map(os.path.basename, words[:2]):
-            pairs = (word[2:].partition("=") for word in words if word.startswith("--"))
-            yield int(pid), {name: value for name, _sign, value in pairs}
+            yield int(pid), {flag.name: flag.value for flag in pod_manifest.flags_in(words)}

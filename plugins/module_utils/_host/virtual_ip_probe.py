@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._common import pod_manifest
 from .._common.constants import KEEPALIVED
 from .._common.files import WRITTEN, read_text
 from . import commands, kube_vip_manifest
@@ -97,7 +98,8 @@ def is_configured(keepalived_conf: str | None, address: str, router_id: int) -> 
 
 def is_in_pod(manifest: str | None, address: str) -> bool:
     """Whether this collection has created a static pod of kube-vip for the address."""
-    return manifest is not None and manifest.startswith(WRITTEN) and f'"{address}"' in manifest
+    is_ours = manifest is not None and manifest.startswith(WRITTEN)
+    return is_ours and pod_manifest.environment(manifest or "").get("address") == address
 
 
 def interfaces() -> list[dict[str, Any]]:

@@ -237,7 +237,7 @@ def _health_check_error(pod: str, flags: dict[str, str], timeout: float) -> str:
 def _kubelet(timeout: float) -> Program:
     if not any(static_pods.processes("kubelet")):
         return _service("kubelet", "no process")
-    if "healthzPort: 10248" not in (read_text(constants.KUBELET_CONFIGURATION) or ""):
+    if (own_node.kubelet_configuration() or {}).get("healthzPort") != 10248:
         return _service("kubelet", "")
     try:
         with contextlib.closing(http.client.HTTPConnection("localhost", 10248, timeout=timeout)) as connection:

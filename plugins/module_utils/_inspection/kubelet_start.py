@@ -10,6 +10,7 @@ import re
 import shlex
 import subprocess
 
+from .._common import environment_file
 from .._common.files import read_text
 from .._common.problems import Problem
 from .._host import commands
@@ -29,10 +30,10 @@ def command_line(unit: str) -> list[str]:
 
 def _environment(unit: str) -> dict[str, str]:
     assignments = shlex.split(" ".join(re.findall(r"(?m)^Environment=(.*)", unit)))
+    variables = dict(assignment.partition("=")[::2] for assignment in assignments)
     for path in re.findall(r"(?m)^EnvironmentFiles=(\S+)", unit):
-        text = (read_text(path) or "").replace("\\\n", "")
-        assignments += [" ".join(shlex.split(line)) for line in re.findall(r"(?m)^ *(\w+=.*)", text)]
-    return dict(assignment.partition("=")[::2] for assignment in assignments)
+        variables |= environment_file.variables(read_text(path) or "")
+    return variables
 
 
 def obstacle(unit: str) -> Problem | None:

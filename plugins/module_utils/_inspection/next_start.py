@@ -13,7 +13,7 @@ import subprocess
 import time
 from collections.abc import Collection, Iterator
 
-from .._common import constants
+from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem
 from .._host import commands, kube_vip, settings, static_pods, sysctls, systemd, virtual_ip_probe
@@ -138,7 +138,7 @@ def _at_boot() -> Iterator[Problem]:
         action = "Pods lose their network after a reboot. Remove it from this file."
         yield Problem("", f"sysctl {name}", f"{value} in {path}", "1, as now", action, "SysctlOverride")
     fstab = re.sub(r"(?m)^.*\bnoauto\b.*$", "", read_text("/etc/fstab") or "")
-    is_allowed = "failSwapOn: false" in (read_text(constants.KUBELET_CONFIGURATION) or "")
+    is_allowed = (yaml_text.load_if_valid(read_text(constants.KUBELET_CONFIGURATION)) or {}).get("failSwapOn") is False
     if settings.without_swap(fstab) != fstab and not is_allowed:
         action = "The kubelet does not start with swap. Remove the entry before the next reboot."
         yield Problem("", "/etc/fstab", "an entry for swap", "none", action, "Swap")

@@ -11,7 +11,7 @@ import struct
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
-from .._common import constants, repeated, wait
+from .._common import constants, repeated, wait, yaml_text
 from .._common.files import read_text
 from .._common.https_json import Document, NoAnswer, RequestFailed, split_endpoint
 from .._common.problems import Problem
@@ -87,10 +87,10 @@ def _server_of_kube_proxy(api: kube_api.KubeApi) -> list[str]:
     If that server is gone, kube-proxy still runs and is Ready, and old Services answer.
     """
     try:
-        text = api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["kubeconfig.conf"]
-    except (RequestFailed, KeyError):
+        server = kubeconfig.parse(api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["kubeconfig.conf"]).server
+    except (RequestFailed, KeyError, ValueError):
         return []
-    return re.findall(r"(?m)^ +server: https://((?:[\w.-]+|\[[\w:.]+]):\d{1,5})$", text)[:1]
+    return re.findall(r"^https://((?:[\w.-]+|\[[\w:.]+]):\d{1,5})$", server)
 
 
 def problems(host: str, kind: str, errors: Mapping[str, str]) -> Iterator[Problem]:
@@ -131,9 +131,9 @@ def connection(address: str, port: int, timeout: float) -> str:
 
 def cluster_dns(configuration: str) -> tuple[str, str]:
     """Return the name server that the kubelet gives its pods, or empty, and the name of the Service ``kubernetes``."""
-    server = re.search(r"^clusterDNS:\s*[-\[] *['\"]?([0-9a-fA-F.:]+)", configuration, re.MULTILINE)
-    domain = re.search(r"^clusterDomain: *['\"]?([\w.-]+)", configuration, re.MULTILINE)
-    return server[1] if server else "", f"kubernetes.default.svc.{domain[1] if domain else 'cluster.local'}"
+    fields = yaml_text.load_if_valid(configuration) or {}
+    server, domain = yaml_text.value_at(fields, "clusterDNS", 0), fields.get("clusterDomain")
+    return str(server or ""), f"kubernetes.default.svc.{domain or 'cluster.local'}"
 
 
 def lookup(server: str, name: str, timeout: float, port: int = 53) -> str:

@@ -19,7 +19,7 @@ from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
 
-from .._common import constants, versions
+from .._common import constants, pod_manifest, versions, yaml_text
 from .._common.files import find_program, read_text
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import Problem, Refusal
@@ -74,7 +74,7 @@ def observe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change
             patched = _compare(api, name, cluster, version, files) if files and change.differences else change
         except subprocess.CalledProcessError as error:
             return Change([], {}, {}, f"`{' '.join(error.cmd[:5])}` fails")  # its message can quote a secret
-        except (OSError, subprocess.SubprocessError, RequestFailed, LookupError, ValueError) as error:
+        except (OSError, subprocess.SubprocessError, RequestFailed, LookupError, ValueError, Refusal) as error:
             return Change([], {}, {}, str(error)[:300])
         # A patch that would change something else waits for the next join, as documented.
         return patched if {*patched.differences} < {*change.differences} else change
@@ -112,9 +112,8 @@ def coredns_deployment(api: KubeApi, removed: Collection[str] = ()) -> Document:
 
 def _with_defaults(api: KubeApi, add_on: str, kind: str, printed: str) -> Document:
     """Return the workload among the printed objects, as the API server would store it."""
-    documents = re.split(r"(?m)^---", printed)
-    text = [document for document in documents if f"\nkind: {kind}\n" in document].pop()
-    return api.request("PUT", f"{ADDONS[add_on]}?dryRun=All", text, "application/yaml")
+    workload = [document for document in yaml_text.load_all(printed, add_on) if document["kind"] == kind].pop()
+    return api.request("PUT", f"{ADDONS[add_on]}?dryRun=All", workload)
 
 
 def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, files: dict[str, Any]) -> Change:
@@ -128,25 +127,25 @@ def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, f
         if not manifest:
             return no_change
         texts = (manifest, cluster_ca.as_in_rotation(_render_with_kubeadm(name, cluster, version, files)))
-        if len({re.sub(r"(?m)^ +- --initial-cluster(-state)?=.*\n", "", text) for text in texts}) == 1:
-            return no_change
-        # Hosts have no library for YAML.
-        convert = ("kubectl", "patch", "--local", "--filename=-", "--type=merge", "--patch={}", "--output=json")
-        present, written = (json.loads(_run(*convert, stdin=text)) for text in texts)
+        present, written = map(pod_manifest.load, texts)
     present, written = map(object_diff.essence, (present, written))
     present_containers, written_containers = (
         manifest_object["spec"].get("template", manifest_object)["spec"]["containers"]
         for manifest_object in (present, written)
     )
     if name == "etcd":
-        _drop_varying_etcd_fields(present_containers[0], written_containers[0])
+        _drop_varying_etcd_fields(*(_named(name, one) for one in (present_containers, written_containers)))
     differences = [*object_diff.differences(present, written)]
     # A patch with these fields would keep them at this version.
     versioned_fields = ["image"] if name in ADDONS else ["image", "command"]
     for container in present_containers:
         if container["name"] == name:
-            container |= {key: written_containers[0][key] for key in versioned_fields}
+            container |= {key: _named(name, written_containers)[key] for key in versioned_fields}
     return Change(differences, object_diff.patch(present, written) if differences else {}, files)
+
+
+def _named(name: str, containers: list[Document]) -> Document:
+    return next((container for container in containers if container["name"] == name), containers[0])
 
 
 def _drop_varying_etcd_fields(present: Document, written: Document) -> None:
@@ -175,7 +174,7 @@ def _render_with_kubeadm(
             with open(f"{folder}/{os.path.basename(file)}", "w", encoding="utf-8") as patch:
                 patch.write(content if isinstance(content, str) else json.dumps(content))
         init = {
-            "apiVersion": re.findall(r"kubeadm\.k8s\.io/v\w+", cluster)[0],
+            "apiVersion": yaml_text.load(cluster, "ConfigMap kubeadm-config")["apiVersion"],
             "kind": "InitConfiguration",
             "localAPIEndpoint": static_pods.local_endpoint_of(read_text(constants.POD_MANIFESTS[0]) or ""),
             "nodeRegistration": {"name": own_node.identity(), "criSocket": own_node.cri_socket(version)},

@@ -64,7 +64,7 @@ def _is_complete(text: str) -> bool:
         key = kubeconfig.parse(text).key
     except ValueError:
         return False
-    return "-----END" in key or bool(re.search(r"(?m)^ +(client-key|token|tokenFile|exec):", text))
+    return "-----END" in key or any(map(kubeconfig.user_of(text).get, ("client-key", "token", "tokenFile", "exec")))
 
 
 def _plugins(containerd: str) -> Iterator[Problem]:

@@ -196,7 +196,7 @@ def secrets(documents: Iterable[Mapping[str, Any]]) -> list[str]:
 
 
 def dump(documents: list[Document]) -> str:
-    """The documents as one YAML file. They are written as JSON, because nodes have no YAML library."""
+    """The documents as one YAML file. They are written as JSON, in which no text can be taken for a number."""
     return "---\n".join(_yaml(document) + "\n" for document in documents)
 
 

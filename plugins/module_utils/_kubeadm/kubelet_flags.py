@@ -8,28 +8,28 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-_ARGUMENTS = re.compile(r'^KUBELET_KUBEADM_ARGS="(.*)"$', re.MULTILINE)
+from .._common import environment_file
+
+_VARIABLE = "KUBELET_KUBEADM_ARGS"
 
 
 def parse(text: str) -> list[tuple[str, str]]:
     """Return the name and the value of each flag."""
-    return [_name_and_value(flag) for line in _ARGUMENTS.findall(text) for flag in _split(line)]
+    return [_name_and_value(flag) for flag in _flags(text)]
 
 
 def without(text: str, names: Collection[str]) -> str:
-    def shortened(line: re.Match[str]) -> str:
-        flags = _split(line[1])
-        kept = [flag for flag in flags if _name_and_value(flag)[0] not in names]
-        return line[0] if kept == flags else f'KUBELET_KUBEADM_ARGS="{" ".join(kept)}"'
-
-    return _ARGUMENTS.sub(shortened, text)
+    flags = _flags(text)
+    kept = [flag for flag in flags if _name_and_value(flag)[0] not in names]
+    return text if kept == flags else environment_file.with_value(text, _VARIABLE, " ".join(kept))
 
 
-def _split(line: str) -> list[str]:
-    """Split a line into its flags. A person may have written ``--name value``."""
+def _flags(text: str) -> list[str]:
+    """Split the variable into its flags. A person may have written ``--name value``."""
+    line = environment_file.variables(text).get(_VARIABLE, "")
     return [flag for flag in re.split(r"\s+(?=--?[a-z])", line.strip()) if flag]
 
 
 def _name_and_value(flag: str) -> tuple[str, str]:
-    name, *value = re.split(r"[=\s]", flag.lstrip("-"), maxsplit=1)
+    name, *value = re.split(r"=|\s+", flag.lstrip("-"), maxsplit=1)
     return name, "".join(value)

@@ -21,7 +21,7 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 from typing import Any
 
-from .._common import versions
+from .._common import pod_manifest, versions, yaml_text
 from .._common.changes import Change, file_change
 from .._common.files import read_text
 from .._common.problems import CLUSTER, Problem
@@ -137,22 +137,34 @@ def _removed(name: str) -> list[Change]:
 
 def flags(target: str, folder: str = FOLDER) -> list[str]:
     """The names of the flags in this host's patches of a pod."""
-    return sorted({name for text in _texts(target, folder) for name in re.findall(r"--([a-z0-9-]+)=", text)})
+    words = [str(value) for _path, value in yaml_text.values_in(_documents(target, folder))]
+    return sorted({flag.name for flag in pod_manifest.flags_in(words)})
 
 
 def have_path(target: str, path: str, folder: str = FOLDER) -> bool:
     """Whether this host's patches of a pod have this path."""
-    return any(path in re.findall(r"/[^\s'\",}]+", text) for text in _texts(target, folder))
+    values = (str(value) for _path, value in yaml_text.values_in(_documents(target, folder)))
+    return any(path in (value, value.partition("=")[2]) for value in values)
 
 
 def kubelet_fields(folder: str = FOLDER, target: str = KUBELET) -> list[str]:
-    """The words in this host's patches of the kubelet that can be names of fields."""
-    texts = _texts(target, folder)
-    return sorted({name for text in texts for name in re.findall(r"(?:(?<=[\s'\"]/)|\b(?=\w+['\"]? *:))\w+", text)})
+    """The names of the fields that this host's patches of the kubelet set."""
+    names: set[str] = set()
+    for patch in _documents(target, folder):
+        if isinstance(patch, list):  # a JSON patch
+            names.update(str(yaml_text.value_at(step, "path")).lstrip("/").partition("/")[0] for step in patch)
+        elif isinstance(patch, dict):
+            names.update(patch)
+    return sorted(names)
 
 
-def _texts(target: str, folder: str) -> list[str]:
-    return [read_text(path) or "" for path in glob.glob(f"{folder}/{target}*")]
+def _documents(target: str, folder: str) -> list[Any]:
+    """A malformed patch sets nothing, because kubeadm refuses it. A run must be able to replace it."""
+    documents = []
+    for path in sorted(glob.glob(f"{folder}/{target}*")):
+        with contextlib.suppress(yaml_text.Malformed):
+            documents += yaml_text.load_all(read_text(path) or "", path)
+    return documents
 
 
 def named_in(node: Mapping[str, Any], patches: Mapping[str, Any]) -> dict[str, Any]:

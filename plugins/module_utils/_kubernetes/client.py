@@ -143,7 +143,7 @@ def local_admin(timeout: float = 10.0) -> KubeApi:
             f"{constants.ADMIN_CONF}: found no file, expected a kubeconfig [NoKubeconfig]. Run this on a control plane."
         )
     try:
-        config = kubeconfig.parse(admin)
+        config = kubeconfig.read(constants.ADMIN_CONF)
         server = kubeconfig.parse(local).server if local else config.server
         return KubeApi(kubeconfig.Kubeconfig(server, config.ca, config.certificate, config.key), timeout)
     except (ValueError, OSError) as error:

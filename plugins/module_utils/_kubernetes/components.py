@@ -5,11 +5,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from typing import Any
 
-from .._common import constants, versions
+from .._common import constants, versions, yaml_text
 from .._common.https_json import Document
 
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=tier%3Dcontrol-plane"
@@ -18,13 +17,10 @@ KUBE_PROXY = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 SETTINGS_DIGEST = "kubeadm.ha/settings"
 """The annotation of kube-proxy's ConfigMap and pods. While they differ, the pods have to restart."""
 
-_RECORDED = re.compile(r"^kubernetesVersion: [\"']?(\S+?)[\"']?$", re.MULTILINE)
-
 
 def recorded_version(configuration: str) -> versions.Version | None:
     """The version in a ClusterConfiguration, to which ``kubeadm upgrade node`` upgrades. None without one."""
-    match = _RECORDED.search(configuration)
-    return versions.find(match[1]) if match else None
+    return versions.find(str(yaml_text.value_at(yaml_text.load_if_valid(configuration), "kubernetesVersion")))
 
 
 def image_version(image: str) -> versions.Version | None:

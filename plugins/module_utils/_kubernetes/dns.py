@@ -14,6 +14,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from .._common import yaml_text
 from .._common.constants import DRAINED, KUBESPRAY_CERTIFICATES
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
@@ -158,7 +159,7 @@ def _tolerates(toleration: Document, taint: Document) -> bool:
 
 def is_of_kubespray(configuration: str) -> bool:
     """By the text of the ClusterConfiguration. It lacks ``dns.disabled`` if kubespray wrote it before 1.31."""
-    return f"certificatesDir: {KUBESPRAY_CERTIFICATES}" in configuration.splitlines()
+    return (yaml_text.load_if_valid(configuration) or {}).get("certificatesDir") == KUBESPRAY_CERTIFICATES
 
 
 def stays_in_upgrade(configuration: str, minor: int) -> bool:

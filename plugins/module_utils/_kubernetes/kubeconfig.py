@@ -1,20 +1,18 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read and write kubeconfig files in the form of kubeadm: one cluster and one user, with embedded certificates.
-
-Nodes have no YAML library. kubeadm's files have each key once, on its own line, so the lines are read.
-"""
+"""Read and write kubeconfig files. As for kubectl, the current context selects the cluster and the user."""
 
 from __future__ import annotations
 
 import base64
 import json
-import re
+import os
 from dataclasses import dataclass, field
 
-_LINE = re.compile(r"^\s*(?:- )?([a-z-]+): *(\S.*?)\s*$", re.MULTILINE)
-_CA = re.compile(r"^(\s*(?:- )?certificate-authority-data: *)\S+", re.MULTILINE)
+from .._common import yaml_text
+from .._common.files import read_text
+from .._common.https_json import Document
 
 
 @dataclass(frozen=True)
@@ -37,38 +35,116 @@ class Kubeconfig:
 
 
 def parse(text: str) -> Kubeconfig:
-    """Read a kubeconfig in the form of kubeadm.
+    """Read a kubeconfig. What it has in other files stays empty.
 
     Raises:
-        ValueError: it does not have exactly one server, or its data is not base64.
+        ValueError: it is not YAML, selects no server, or its data is not base64.
     """
-    pairs = _LINE.findall(text)
-    values = dict(pairs)
-    servers = [value.strip("\"'") for key, value in pairs if key == "server"]
-    if len(servers) != 1 or not servers[0]:
-        raise ValueError(f"the kubeconfig has {len([*filter(None, servers)])} servers, not one")
+    return _connection(_fields(text))
 
-    def embedded(key: str) -> str:
-        return base64.b64decode(values.get(key, "").strip("\"'"), validate=True).decode()
 
+def read(path: str) -> Kubeconfig:
+    """Read a kubeconfig, and the files that it names.
+
+    Raises:
+        ValueError: it is missing, or see ``parse``.
+        OSError: a file cannot be read.
+    """
+    fields = _fields(read_text(path) or "")
+
+    def content(name: str) -> str:
+        named = fields.get(name) and read_text(os.path.join(os.path.dirname(path), str(fields[name])))
+        return str(named or "")
+
+    embedded = _connection(fields)
     return Kubeconfig(
-        server=servers[0],
-        ca=embedded("certificate-authority-data"),
-        certificate=embedded("client-certificate-data"),
-        key=embedded("client-key-data"),
-        token=values.get("token", "").strip("\"'"),
+        server=embedded.server,
+        ca=embedded.ca or content("certificate-authority"),
+        certificate=embedded.certificate or content("client-certificate"),
+        key=embedded.key or content("client-key"),
+        token=embedded.token or content("tokenFile").strip(),
     )
 
 
+def user_of(text: str) -> Document:
+    """The fields of the current user, such as ``client-key``. Raises like ``parse``."""
+    return _current(_load(text), "user")
+
+
+def clusters_in(text: str) -> list[Document]:
+    """The fields of all clusters.
+
+    Raises:
+        yaml_text.Malformed: it is not YAML.
+    """
+    lists = yaml_text.load_each(text, "kubeconfig", "clusters")
+    return [cluster for clusters in lists for _name, cluster in _entries(clusters, "cluster")]
+
+
 def with_ca(text: str, ca: str) -> str:
-    """A kubeconfig with these CAs (PEM) instead of its own."""
-    encoded = base64.b64encode(ca.encode()).decode()
-    return _CA.sub(lambda found: found[1] + encoded, text)
+    """A kubeconfig with these CAs (PEM) instead of its embedded ones. Raises like ``parse``."""
+    return _with_field(text, "certificate-authority-data", base64.b64encode(ca.encode()).decode())
 
 
 def with_server(text: str, server: str) -> str:
-    """A kubeconfig with this server instead of its own."""
-    return re.sub(r"(?m)^( +server: *)\S+", lambda found: found[1] + server, text)
+    """A kubeconfig with this server instead of its own. A text without a cluster stays. Raises like ``parse``."""
+    return _with_field(text, "server", server)
+
+
+def _with_field(text: str, name: str, value: str) -> str:
+    document = _load(text)
+    cluster = _current(document, "cluster")
+    if cluster.get(name):
+        cluster[name] = value
+    return yaml_text.rewrite(text, document)
+
+
+def _load(text: str) -> Document:
+    try:
+        return yaml_text.load(text, "kubeconfig")
+    except yaml_text.Malformed as error:
+        raise ValueError(f"the kubeconfig is malformed ({error.found})") from None
+
+
+def _entries(entries: object, kind: str) -> list[tuple[str, Document]]:
+    """The name and the fields of each entry in a list of clusters, users or contexts."""
+    return [
+        (str(entry.get("name")), entry[kind])
+        for entry in (entries if isinstance(entries, list) else ())
+        if isinstance(yaml_text.value_at(entry, kind), dict)
+    ]
+
+
+def _current(document: Document, kind: str) -> Document:
+    """The cluster or the user of the current context; empty if it has none. cluster-info has no context."""
+    entries = dict(_entries(document.get(f"{kind}s"), kind))
+    context = dict(_entries(document.get("contexts"), "context")).get(str(document.get("current-context")))
+    if context is not None:
+        return entries.get(str(context.get(kind)), {})
+    if len(entries) > 1:
+        raise ValueError(f"the kubeconfig has {len(entries)} {kind}s, and no current context")
+    return next(iter(entries.values()), {})
+
+
+def _fields(text: str) -> Document:
+    document = _load(text)
+    return {**_current(document, "user"), **_current(document, "cluster")}
+
+
+def _connection(fields: Document) -> Kubeconfig:
+    def embedded(name: str) -> str:
+        # Go ignores line breaks in base64.
+        return base64.b64decode("".join(str(fields.get(name) or "").splitlines()), validate=True).decode()
+
+    if not fields.get("server"):
+        raise ValueError("the kubeconfig has no server")
+    return Kubeconfig(
+        server=str(fields["server"]),
+        ca=embedded("certificate-authority-data"),
+        certificate=embedded("client-certificate-data"),
+        key=embedded("client-key-data"),
+        token=str(fields.get("token") or ""),
+    )
 
 
 def render(*, cluster: str, user: str, config: Kubeconfig) -> str:

@@ -26,7 +26,8 @@ _MAY_BE_SECRET = re.compile(r"\b(env|command|args|annotations|httpHeaders|option
 
 def essence(described: Document) -> Document:
     """Return an object without what the API server, controllers and restarts add, and without what kubeadm keeps."""
-    metadata, spec = described.get("metadata", {}), {**described["spec"]}
+    metadata = {key: value for key, value in (described.get("metadata") or {}).items() if value is not None}
+    spec = {**described["spec"]}
     spec.pop("replicas", None)
     if "template" in spec:
         spec["template"] = essence(spec["template"])

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
-import json
 import re
 from collections.abc import Iterator
 
-from .._common import constants, wait
+from .._common import constants, wait, yaml_text
 from .._common.changes import Change
 from .._common.https_json import Document
 from .._common.problems import Problem, Refusal
@@ -23,20 +23,20 @@ _PODS = "/api/v1/namespaces/kube-system/pods"
 _KUBE_PROXY_PODS = f"{_PODS}?labelSelector=k8s-app%3Dkube-proxy"
 _FORMER = "kubeadm.ha/former-server"  # on the ConfigMap, until all pods have read the new one
 _READ = "kubeadm.ha/server"  # on the pods that have
-_FIELD = re.compile(r"""^controlPlaneEndpoint: *["']?([^\s"']*).*\n?""", re.MULTILINE)
-_SERVER = re.compile(r"^ *server: ['\"]?([^\s'\"]+)", re.MULTILINE)
 
 
 def server(config_map: Document) -> str:
     """Return the API server that the readers of this ConfigMap use; empty if it names none."""
-    match = _SERVER.search("\n".join((config_map.get("data") or {}).values()))
-    return _annotations(config_map).get(_FORMER) or (match[1] if match else "")
+    named = ""
+    for text in (config_map.get("data") or {}).values():
+        with contextlib.suppress(ValueError):  # the other entries are no kubeconfigs
+            named = named or kubeconfig.parse(text).server
+    return _annotations(config_map).get(_FORMER) or named
 
 
 def recorded(configuration: str) -> str:
     """Return the endpoint in a ClusterConfiguration, in which the port is optional; empty if it has none."""
-    match = _FIELD.search(configuration)
-    endpoint = match[1] if match else ""
+    endpoint = str(yaml_text.value_at(yaml_text.load_if_valid(configuration), "controlPlaneEndpoint") or "")
     return endpoint if re.fullmatch(r"([^:]+|\[.+]):\d+|", endpoint) else f"{endpoint}:{constants.API_PORT}"
 
 
@@ -54,7 +54,8 @@ def changes(api: KubeApi, endpoint: str, timeout_seconds: float) -> Iterator[Cha
         yield Change("ConfigMap cluster-info", server(info), wanted, lambda: _patch(api, CLUSTER_INFO, data=data))
     text = api.get(constants.KUBEADM_CONFIG)["data"]["ClusterConfiguration"]
     if recorded(text) != endpoint:
-        after = f"{_FIELD.sub('', text).rstrip()}\ncontrolPlaneEndpoint: {json.dumps(endpoint)}\n"
+        cluster = yaml_text.load(text, "ConfigMap kubeadm-config")
+        after = yaml_text.rewrite(text, {**cluster, "controlPlaneEndpoint": endpoint})
         record = functools.partial(_patch, api, constants.KUBEADM_CONFIG, data={"ClusterConfiguration": after})
         yield Change("ConfigMap kubeadm-config", recorded(text), endpoint, record)
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 import base64
 import json
 import os
-import re
 import secrets
 import stat
 import time
@@ -18,7 +17,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._common import constants, restore_record, upgrade_snapshots
+from .._common import constants, restore_record, upgrade_snapshots, yaml_text
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
 from .._host import facts, static_pods, stopped_pods
@@ -30,9 +29,14 @@ from .._security import encryption, files, keys
 from . import clearing, new_data, summary
 
 PURPOSE = {"files of": "snapshot"}
-KEY_NAME = re.compile(r"""\bname["']?: *["']?([^\s"',}]+)""")
 
 Result = dict[str, Any]
+
+
+def key_names(configuration: str) -> list[str]:
+    """Return the names of the keys and of the KMS plugins in an EncryptionConfiguration; none for a malformed one."""
+    values = yaml_text.values_in(yaml_text.load_if_valid(configuration))
+    return [str(value) for path, value in values if path[-1:] == ("name",)]
 
 
 def observe(snapshot: str | None, data_dir: str | None) -> Result:
@@ -40,7 +44,7 @@ def observe(snapshot: str | None, data_dir: str | None) -> Result:
     manifest = read_text(constants.POD_MANIFESTS[0]) or ""
     configuration = static_pods.flags_of(manifest).get(encryption.FLAG)
     text = read_text(static_pods.host_path_of(manifest, configuration)) if configuration else None
-    result: Result = {"changed": False, "key_names": KEY_NAME.findall(text or "")}
+    result: Result = {"changed": False, "key_names": key_names(text or "")}
     path = snapshot or (data_dir and f"{new_data.member_in(facts.etcd_files(data_dir)['folder'] or data_dir)}/snap/db")
     if not path or not os.path.isfile(path):
         return result
@@ -156,9 +160,10 @@ def _enable_addons(api: kube_api.KubeApi, sections: list[str]) -> None:
     if not (config_map := api.find(constants.KUBEADM_CONFIG)):
         return
     text = config_map["data"]["ClusterConfiguration"]
+    cluster = yaml_text.load(text, "ConfigMap kubeadm-config")
     for section in sections:
-        text = text.replace(f"\n{section}:\n  disabled: true\n", f"\n{section}:\n")
-        text = re.sub(rf"(?m)^{section}:\n(?! )", f"{section}: {{}}\n", text)
+        (cluster.get(section) or {}).pop("disabled", None)
+    text = yaml_text.rewrite(text, cluster)
     api.replace(constants.KUBEADM_CONFIG, {**config_map, "data": {**config_map["data"], "ClusterConfiguration": text}})
 
 

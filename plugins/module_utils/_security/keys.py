@@ -15,7 +15,7 @@ import re
 import secrets
 from collections.abc import Collection, Iterable, Mapping
 
-from .._common import constants
+from .._common import constants, yaml_text
 from .._common.files import WRITTEN, read_text, write_atomic
 from .._common.problems import Problem, Refusal, some
 
@@ -36,7 +36,7 @@ resources:
       - secrets
     providers:
 """
-_ENTRY = re.compile(r"- (\w+):(?: \{}|\s+keys:\s+- name: (\S+)\s+secret: ([\w+/]{43}=))")
+_SECRET = re.compile(r"[\w+/]{43}=")
 
 
 def render(keys: Mapping[str, str]) -> str:
@@ -49,9 +49,19 @@ def render(keys: Mapping[str, str]) -> str:
 
 
 def parse(text: str) -> Keys | None:
-    """Return the keys in a text of ``render``; None for another text. It could encrypt objects that no run rewrites."""
-    keys = {f"{provider}:{name}".rstrip(":"): secret for provider, name, secret in _ENTRY.findall(text)}
-    return keys if keys and render(keys) == text and all(map(LABEL.fullmatch, keys)) else None
+    """Return the keys in a text that means the same as one of ``render``.
+
+    For any other text, return None. It could encrypt objects that no run rewrites.
+    """
+    document = yaml_text.load_if_valid(text)
+    providers = yaml_text.value_at(document, "resources", 0, "providers")
+    keys: Keys = {}
+    for entry in providers if isinstance(providers, list) else ():
+        for provider in entry if isinstance(entry, dict) else ():
+            name, secret = (yaml_text.value_at(entry, provider, "keys", 0, field) for field in ("name", "secret"))
+            keys[f"{provider}:{name}" if name else provider] = str(secret or "")
+    are_valid = all(LABEL.fullmatch(label) and (label == IDENTITY or _SECRET.fullmatch(keys[label])) for label in keys)
+    return keys if keys and are_valid and yaml_text.load(render(keys), "") == document else None
 
 
 def read(path: str = "") -> Keys:

@@ -20,7 +20,7 @@ from .._common import constants
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import WRITTEN, find_program, read_text
 from .._common.https_json import verified_context
-from .._host import static_pods, systemd
+from .._host import own_node, static_pods, systemd
 from .._pki.expiry import KUBELET_REQUESTED_SERVING
 from . import keys
 
@@ -118,8 +118,9 @@ def approver_error(run: systemd.Runner) -> str:
 
 def unused_certificate(parts: Collection[str]) -> Iterator[Change]:
     """Yield the removal of a serving certificate that the kubelet no longer uses. Its expiry would be reported."""
-    path, configuration = KUBELET_REQUESTED_SERVING, read_text(constants.KUBELET_CONFIGURATION) or ""
-    is_unused = KUBELET_CERTIFICATES in {*recorded()} - {*parts} and "serverTLSBootstrap: true" not in configuration
+    path, configuration = KUBELET_REQUESTED_SERVING, own_node.kubelet_configuration()
+    is_off = configuration is not None and not configuration.get("serverTLSBootstrap")
+    is_unused = KUBELET_CERTIFICATES in {*recorded()} - {*parts} and is_off
     if is_unused and os.path.lexists(path):
         yield Change(path, "there", "removed", partial(os.unlink, path))
 

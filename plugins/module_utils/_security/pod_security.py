@@ -9,7 +9,7 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
-from .._common import constants
+from .._common import constants, pod_manifest, yaml_text
 from .._common.files import read_text
 from .._kubernetes.client import KubeApi
 
@@ -22,7 +22,9 @@ _LABEL = "pod-security.kubernetes.io/enforce"
 
 
 def is_enforced(level: str) -> bool:
-    return FILE in (read_text(constants.POD_MANIFESTS[0]) or "") and f" enforce: {level}\n" in (read_text(FILE) or "")
+    flags = dict(pod_manifest.flags(read_text(constants.POD_MANIFESTS[0]) or ""))
+    values = yaml_text.values_in(yaml_text.load_if_valid(read_text(FILE)))  # site.yml writes a damaged one again
+    return FILE in flags.values() and any(path[-1:] == ("enforce",) and value == level for path, value in values)
 
 
 def refused(api: KubeApi, level: str) -> dict[str, list[str]]:

@@ -14,18 +14,19 @@ force-new-cluster in etcd's etcdutl/snapshot and server/etcdserver/bootstrap.go.
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
+from .._common import constants, pod_manifest, yaml_text
 from .._common.https_json import url
 from .._common.problems import Problem
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
 from .._etcd import static_pod as etcd_pod
 from .._host import pod_logs, static_pods
+from .._kubeadm import config as kubeadm_config
 from .._pki import files as pki
 
 DATA, SNAPSHOT = "data", "snapshot"
@@ -58,8 +59,7 @@ LOG_BYTES = 2 * 64 * 1024 * 1024
 POD = "etcd-restore"
 RESTORE_CONTAINER, ETCD_CONTAINER = "restore", "etcd"
 
-_STATE = re.compile(r"^(?P<before>[ \t]*- [\"']?--initial-cluster-state=)[a-z]+", re.MULTILINE)
-_INITIAL = re.compile(r"^(?P<item>[ \t]*- )[\"']?--initial-cluster=.*$", re.MULTILINE)
+_STATE = "initial-cluster-state"
 
 Release = tuple[int, ...]
 
@@ -272,14 +272,27 @@ _NOT_PASSED_ON = frozenset(
 
 def protected(manifest: str) -> str:
     """The manifest with ``--initial-cluster-state=existing``. Without its data, etcd then starts no empty cluster."""
-    if _STATE.search(manifest):
-        return _STATE.sub(lambda match: f"{match['before']}existing", manifest)
-    return _INITIAL.sub(lambda match: f"{match[0]}\n{match['item']}--initial-cluster-state=existing", manifest, count=1)
+    has_state = _STATE in static_pods.flags_of(manifest)
+
+    def change(name: str, value: str) -> list[tuple[str, str]]:
+        if name == _STATE:
+            return [(name, "existing")]
+        return [(name, value), (_STATE, "existing")] if name == "initial-cluster" and not has_state else [(name, value)]
+
+    return pod_manifest.with_flags(manifest, change)
 
 
 def protected_configuration(cause: str) -> str:
     """The same change in the kubeadm configuration of an etcd host, in each version of its API."""
-    return re.sub(r'("initial-cluster-state"(?:: |,\s*"value": ))"new"', r'\1"existing"', cause)
+    documents = yaml_text.load_all(cause, constants.ETCD_CONFIGURATION)
+    for document in documents:
+        given = yaml_text.value_at(document, "etcd", "local", "extraArgs")
+        if isinstance(given, dict) and _STATE in given:
+            given[_STATE] = "existing"
+        for flag in given if isinstance(given, list) else ():
+            if flag["name"] == _STATE:
+                flag["value"] = "existing"
+    return kubeadm_config.dump(documents)
 
 
 @dataclass(frozen=True)

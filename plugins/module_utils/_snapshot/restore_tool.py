@@ -16,7 +16,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator
 
-from .._common import constants
+from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
 from .._host import commands, runtime_releases, static_pods, systemd
@@ -77,8 +77,8 @@ def mounted(run: systemd.Runner, image: str) -> Iterator[str]:
     Raises:
         Refusal: the image cannot be mounted, for example because the host has another container runtime.
     """
-    endpoint = re.search(r"(?m)^runtime-endpoint: *[\"']?unix://([^\s\"']+)", read_text(CRICTL_CONFIG) or "")
-    address = [f"--address={endpoint[1]}"] if endpoint else []
+    endpoint = str(yaml_text.read(CRICTL_CONFIG).get("runtime-endpoint"))
+    address = [f"--address={endpoint.removeprefix('unix://')}"] if endpoint.startswith("unix://") else []
     # With env, a missing ctr does not end the module.
     images = ["env", _path_of("ctr"), *address, "--namespace=k8s.io", "images"]
     unmount = [*images, "unmount", "--rm", MOUNT_POINT]

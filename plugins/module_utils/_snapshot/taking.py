@@ -9,7 +9,6 @@ import base64
 import datetime
 import io
 import os
-import re
 import socket
 import stat
 from collections.abc import Mapping
@@ -17,7 +16,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from .._common import age, constants
+from .._common import age, constants, yaml_text
 from .._common.files import read_each, read_text, replacing
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
@@ -164,8 +163,8 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     config = stored(KUBEADM_CONFIG)
     manifest = {
         "cluster_id": control_plane.cluster_id,
-        "cluster_name": setting(config, b"clusterName") or "kubernetes",
-        "kubernetes_version": setting(config, b"kubernetesVersion"),
+        "cluster_name": setting(config, "clusterName") or "kubernetes",
+        "kubernetes_version": setting(config, "kubernetesVersion"),
         "taken_at": datetime.datetime.now(datetime.timezone.utc).strftime(TIME),
         "etcd": {"version": source.version, "revision": source.revision},
     }
@@ -193,7 +192,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     return {**result, "name": name, "manifest": manifest, "header": header, "size_bytes": size}, control_plane.warnings
 
 
-def setting(config: bytes, name: bytes) -> str:
+def setting(config: bytes, name: str) -> str:
     """Return a setting of the ClusterConfiguration as etcd stores it. It is empty if it is missing or encrypted."""
-    match = re.search(name + rb""": ['"]?([^\s'"\\]+)""", config)
-    return match[1].decode(errors="replace") if match else ""
+    cluster = yaml_text.load_if_valid(contents.config_map(config).get("ClusterConfiguration"))
+    return str(yaml_text.value_at(cluster, name) or "")

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
+from .._common import environment_file, yaml_text
 from .._common.https_json import url
 from .._common.problems import CLUSTER, Problem, some
 from .._etcd import membership
@@ -17,7 +17,6 @@ from .._etcd.client import Member
 from .._kubeadm.values import arguments
 
 CODE = "EtcdTakeOver"
-_SECTION = re.compile(r"^etcd:[ \t]*\n(?:[ \t]+\S.*\n?)+", re.MULTILINE)
 _KEPT = (
     *("heartbeat-interval", "election-timeout", "quota-backend-bytes", "max-request-bytes", "max-txn-ops"),
     *("auto-compaction-mode", "auto-compaction-retention", "cipher-suites", "tls-min-version", "metrics", "log-level"),
@@ -32,8 +31,8 @@ _REPLACED = re.compile(
 
 def flags_of(environment: str) -> dict[str, str]:
     """Return the variables in an environment file of systemd, with the names of etcd's flags."""
-    variables = re.findall(r"(?m)^ETCD_(\w+)=(.*)$", environment)
-    return {name.lower().replace("_", "-"): value.strip().strip("\"'") for name, value in variables}
+    variables = environment_file.variables(environment).items()
+    return {name[5:].lower().replace("_", "-"): value for name, value in variables if name.startswith("ETCD_")}
 
 
 def local(flags: Mapping[str, str], user_settings: Mapping[str, Any]) -> dict[str, Any]:
@@ -47,12 +46,12 @@ def local(flags: Mapping[str, str], user_settings: Mapping[str, Any]) -> dict[st
 
 
 def stacked(configuration: str, settings: Mapping[str, Any]) -> str:
-    """Return the text of a ClusterConfiguration with this ``etcd.local``, in the form in which runs find it."""
+    """Return the text of a ClusterConfiguration with this ``etcd.local``."""
+    cluster = yaml_text.load(configuration, "ConfigMap kubeadm-config")
     flags: Any = settings["extraArgs"]
-    if "kubeadm.k8s.io/v1beta4" in configuration:
+    if cluster.get("apiVersion") == "kubeadm.k8s.io/v1beta4":
         flags = [{"name": name, "value": value} for name, value in flags.items()]
-    lines = "".join(f"    {name}: {json.dumps(value)}\n" for name, value in {**settings, "extraArgs": flags}.items())
-    return _SECTION.sub(lambda _match: f"etcd:\n  local:\n{lines}", configuration, count=1)
+    return yaml_text.rewrite(configuration, {**cluster, "etcd": {"local": {**settings, "extraArgs": flags}}})
 
 
 def check_service(

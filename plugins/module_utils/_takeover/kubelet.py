@@ -14,19 +14,19 @@ import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from .._common import constants
+from .._common import constants, yaml_text
 from .._common.changes import Change, file_change
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
 from .._host import own_node, programs, static_pods, stopped_pods, systemd
+from .._kubeadm import kubelet_flags
 
 UNIT = "/etc/systemd/system/kubelet.service"
 DROP_IN = f"{UNIT}.d/10-kubeadm.conf"
 TIMER = "k8s-certs-renew.timer"
 
 _FLAGS_IN_DROP_IN = ("--bootstrap-kubeconfig=", "--kubeconfig=", "--config=")
-_SOCKET = re.compile(r"--container-runtime-endpoint=[^\s\"]+")
-_CONFIGURED_SOCKET = re.compile(r"""(?m)^containerRuntimeEndpoint *: *["']?([\w:/.@-]+)""")
+_SOCKET = "container-runtime-endpoint"
 _KUBESPRAY_FLAGS = {"config": constants.KUBESPRAY_KUBELET, "kubeconfig": constants.KUBELET_CONF}
 
 
@@ -48,9 +48,11 @@ def flags_file(arguments: Sequence[str], former: str, configuration: str = "") -
             action = "Move it to the kubelet's configuration with kubespray first."
             found, expected = f"spaces or quotes in {argument.partition('=')[0]}", "flags without them"
             raise Refusal([Problem(own_node.identity() or "", "kubelet", found, expected, action, "KubeletUnit")])
-    socket = [] if _SOCKET.search(" ".join(kept)) else _SOCKET.findall(former)[:1]
-    if socket and (configured := _CONFIGURED_SOCKET.search(configuration)):
-        socket = [f"--container-runtime-endpoint={configured[1]}"]
+    socket = []
+    former_socket = dict(kubelet_flags.parse(former)).get(_SOCKET)
+    if former_socket and not any(argument.startswith(f"--{_SOCKET}") for argument in kept):
+        configured = yaml_text.load(configuration, constants.KUBESPRAY_KUBELET).get("containerRuntimeEndpoint")
+        socket = [f"--{_SOCKET}={configured or former_socket}"]
     return f'KUBELET_KUBEADM_ARGS="{" ".join([*socket, *kept])}"\n'
 
 

@@ -13,7 +13,7 @@ import socket
 import stat
 from typing import Any
 
-from .._common import constants, versions
+from .._common import constants, versions, yaml_text
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
 from .._coredns import installed as coredns
@@ -43,8 +43,7 @@ from .secrecy import has_secret
 
 # Other formats can have a secret that no pattern finds, such as a list of tokens.
 _PUBLIC_KINDS = re.compile(
-    r"""(?m)(^|[{,]) *"?kind"?: *["']?(Policy|(KubeScheduler|Admission|Authentication|Authorization|Tracing"""
-    r"|EgressSelector|PodSecurity)Configuration)\b"
+    r"Policy|(KubeScheduler|Admission|Authentication|Authorization|Tracing|EgressSelector|PodSecurity)Configuration"
 )
 _SERVICES = ("etcd.service", "etcd-events.service", "k8s-certs-renew.timer", "haproxy.service", "keepalived.service")
 
@@ -145,7 +144,7 @@ def _files() -> dict[str, dict[str, Any]]:
     for file in files.listed():
         is_private, content = not file["mode"] & stat.S_IROTH, _read_if_public(file["path"])
         is_declared_public = not file["keep"] and not is_private  # secret: false in cluster_control_plane_files
-        is_shown = is_declared_public or (file["keep"] and _PUBLIC_KINDS.search(content or ""))
+        is_shown = is_declared_public or (file["keep"] and _is_of_public_kind(content))
         if files.is_below(file["path"], [constants.OWN_FILES]):
             content = read_text(file["path"]) if is_declared_public else None  # the collection has written it
         by_path[file["path"]] = {
@@ -154,6 +153,10 @@ def _files() -> dict[str, dict[str, Any]]:
             "content": content if is_shown else None,
         }
     return by_path
+
+
+def _is_of_public_kind(content: str | None) -> bool:
+    return bool(_PUBLIC_KINDS.fullmatch(str(yaml_text.value_at(yaml_text.load_if_valid(content), "kind"))))
 
 
 def _read_if_public(path: str) -> str | None:
@@ -171,5 +174,5 @@ def _read_if_ours(path: str) -> str:
 
 
 def _encryption_provider() -> str:
-    match = re.search(r"\b(secretbox|aescbc)\b", read_text(constants.ENCRYPTION_FILE) or "")
-    return match[1] if match else ""
+    paths = (path for path, _value in yaml_text.values_in(yaml_text.read(constants.ENCRYPTION_FILE)))
+    return next((str(step) for path in paths for step in path if step in ("secretbox", "aescbc")), "")

@@ -12,7 +12,7 @@ from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from .._common import constants, repeated, versions
+from .._common import constants, repeated, versions, yaml_text
 from .._common.https_json import Document, RequestFailed, url
 from .._common.problems import Problem
 from .._inspection import awaited_pods, stuck_pods
@@ -68,9 +68,10 @@ def start(api: KubeApi, group: temporary.Group, nodes: Collection[str], seconds:
 
     A result has the ``findings`` of the start and, if the pod runs, its ``uid`` and its ``addresses``.
     """
-    configured = re.search(r"""imageRepository"?: "?([\w.:/-]+)""", "\n".join(_top_level_configuration(api)))
+    recorded = (api.find(constants.KUBEADM_CONFIG) or {}).get("data", {}).get("ClusterConfiguration")
+    repository = yaml_text.value_at(yaml_text.load_if_valid(recorded), "imageRepository")
     specs = {
-        node["metadata"]["name"]: _spec(image_of(node, configured[1] if configured else None))
+        node["metadata"]["name"]: _spec(image_of(node, repository or None))
         for node in api.each("/api/v1/nodes")
         if node["metadata"]["name"] in nodes and is_ready(node)
     }
@@ -119,12 +120,6 @@ def _advice(api: KubeApi, node: str) -> str:
         if causes := awaited_pods.report(api, awaited_pods.of_network(api, node)):
             return f"First repair the {causes[0].subject}: {causes[0].found}."
     return "See `journalctl --unit kubelet` on this node, and the findings of health.yml."
-
-
-def _top_level_configuration(api: KubeApi) -> list[str]:
-    """Return the lines of the ClusterConfiguration, except those of etcd and DNS, which have their own repositories."""
-    recorded = (api.find(constants.KUBEADM_CONFIG) or {}).get("data", {})
-    return re.findall(r"""(?m)^(?:\w|  ").*""", recorded.get("ClusterConfiguration", ""))
 
 
 def _outcome(pod: Document) -> dict[str, Any]:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, pod_manifest, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.containerd_imports import CRI_IMAGES, CRI_RUNTIME, CRI_V1
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_files import CONTAINERD_HOSTS, merged
@@ -139,8 +139,8 @@ def load_balancer(export: Export, host: str, state: HostState) -> None:
         export.variables |= {"cluster_virtual_ip": keepalived[3], "cluster_virtual_router_id": int(keepalived[2])}
         if "vrrp_version 2" in state["keepalived"]:
             export.require_secret("cluster_virtual_ip_password", host)
-    if address := re.search(r"name: address\s+value: \"?([^\s\"]+)", state["kube_vip"]):
-        export.variables |= {"cluster_virtual_ip": address[1], "cluster_virtual_ip_provider": "kube-vip"}
+    if address := pod_manifest.environment(state["kube_vip"]).get("address"):
+        export.variables |= {"cluster_virtual_ip": address, "cluster_virtual_ip_provider": "kube-vip"}
 
 
 def etcd_host(export: Export, host: str, state: HostState) -> None:

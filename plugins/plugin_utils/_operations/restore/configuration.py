@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import check a
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
-from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild.steps import KEY_NAME
+from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files, keys
 
 from ..._input import pod_network, profile_parts, subnets
@@ -246,7 +246,7 @@ class Configuration:
                 yield keys.changed_by_hand(self.first.node_name, keyring.damaged)
         elif self.encryption_file:
             contents = [file.content for file in self.inventory.profile.files if file.path == self.encryption_file]
-            names = KEY_NAME.findall(contents[0]) if contents else (key_names or self.source.key_names)
+            names = steps.key_names(contents[0]) if contents else (key_names or self.source.key_names)
             lost = {label for label in lost if names and label.partition(":")[2] not in names}
             action = f"Add them to {self.encryption_file}. open_snapshot.yml shows the file of the snapshot."
         if lost:

@@ -151,9 +151,7 @@ def source_of(src: str, private_key: str, passphrase: str) -> Source:
         files=frozenset(files),
         public_keys={path: key for path, key in judged.public_keys.items() if path not in damaged},
         labels=[label for keyring in keyrings for label in keyring],
-        key_names=[
-            name for text in texts.values() if "EncryptionConfig" in text for name in steps.KEY_NAME.findall(text)
-        ],
+        key_names=[name for text in texts.values() if "EncryptionConfig" in text for name in steps.key_names(text)],
     )
 
 

@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_server
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.modules import api_server_etcd
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates, https_server
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 URLS = [f"https://10.0.0.{number}:2379" for number in (1, 2, 3)]
 MEMBERS = tuple((str(number), f"e{number}", (url,)) for number, url in enumerate(URLS, 1))
@@ -227,7 +228,7 @@ def test_host_without_an_api_server_is_an_error(cp1: Host) -> None:
 @pytest.mark.parametrize("place", ["manifest", "configuration"])
 def test_unknown_format_is_an_error_and_is_not_changed(cp1: Host, place: str) -> None:
     if place == "manifest":
-        cp1.manifest.write_text("spec: {}\n")
+        cp1.manifest.write_text(pod_with("--secure-port=6443"))
     else:
         cp1.recorded = "etcd:\n  local:\n    dataDir: /var/lib/etcd\n"
     with pytest.raises(Refusal, match=r"ChangedByHand\]\. Change the endpoints by hand to https://10"):
@@ -242,8 +243,7 @@ def test_endpoint_is_used_if_the_local_api_server_does_not_answer(monkeypatch: p
 
     monkeypatch.setattr(api_servers.kube_api, "local_admin", Silent)
     monkeypatch.setattr(api_servers.kube_api, "KubeApi", lambda config: ("by the endpoint", config))
-    monkeypatch.setattr(api_servers.kubeconfig, "parse", lambda text: text)
-    monkeypatch.setattr(api_servers, "read_text", lambda path: path)
+    monkeypatch.setattr(api_servers.kubeconfig, "read", lambda path: path)
     assert api_servers.answering_api() == ("by the endpoint", "/etc/kubernetes/admin.conf")
 
 
@@ -253,8 +253,7 @@ def test_readiness_of_other_api_servers_is_checked(
 ) -> None:
     admin = ca.issue("kubernetes-admin")
     known = kubeconfig.Kubeconfig("https://lb:6443", ca.pem, admin.pem, admin.key_pem)
-    monkeypatch.setattr(api_servers.kubeconfig, "parse", lambda _text: known)
-    monkeypatch.setattr(api_servers, "read_text", lambda _path: "")
+    monkeypatch.setattr(api_servers.kubeconfig, "read", lambda _path: known)
     answer = (status, "ok")
     with https_server.serve(lambda _request: answer, ca, tmp_path, client_certificate=True) as server:
         monkeypatch.setattr(api_servers, "PORT", int(server.url.rpartition(":")[2]))

@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer
 from ansible_collections.kubeadm.ha.plugins.modules import cluster_health
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 URLS = ["https://10.0.0.1:2379", "https://10.0.0.2:2379"]
 EXTERNAL = {"endpoints": URLS, "caFile": "/ca", "certFile": "/cert", "keyFile": "/key"}
@@ -91,7 +92,7 @@ def test_missing_pod_routes_to_expected_nodes_are_a_problem(monkeypatch: pytest.
 
 def test_component_without_an_election_needs_no_leader(monkeypatch: pytest.MonkeyPatch) -> None:
     def manifest(path: str) -> str:
-        return f"    - --leader-elect={'false' if 'scheduler' in path else 'true'}\n"
+        return pod_with(f"--leader-elect={'false' if 'scheduler' in path else 'true'}")
 
     monkeypatch.setattr(cluster_health.components, "read_text", manifest)
     assert cluster_health.components.electing() == ["kube-controller-manager"]

@@ -69,7 +69,7 @@ def test_cluster_status_loses_only_the_deleted_node(names: list[str], gone: str)
 
 def test_unknown_text_does_not_change() -> None:
     assert cluster_node.without_node("", "cp1") == ""
-    assert cluster_node.without_node("kind: Other\n  cp1:\n    a: b\n", "cp1") == "kind: Other\n  cp1:\n    a: b\n"
+    assert cluster_node.without_node("other:\n  cp1:\n    a: b\n", "cp1") == "other:\n  cp1:\n    a: b\n"
 
 
 def attempt(removal: cluster_node.Removal, api: Any, *, check_mode: bool = False) -> None:

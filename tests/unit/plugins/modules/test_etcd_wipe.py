@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore
 from ansible_collections.kubeadm.ha.plugins.modules import control_plane_pods, etcd_wipe
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 CA = "sha256:0123456789ab" + 52 * "0"
 # Larger than any process ID.
@@ -45,7 +46,9 @@ class Host:
         (self.data / "member").mkdir(parents=True)
         (self.data / "member" / "db").write_text("votes")
         for pod in PODS:
-            (self.manifests / f"{pod}.yaml").write_text(f"    - --name=cp2\n    - --data-dir={self.data}\n# {pod}\n")
+            (self.manifests / f"{pod}.yaml").write_text(
+                pod_with("--name=cp2", f"--data-dir={self.data}") + f"# {pod}\n"
+            )
 
     def pids(self, program: str, **_flags: str) -> list[int]:
         return [NO_PROCESS] if program in self.stubborn or (self.manifests / f"{program}.yaml").exists() else []

@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_join
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 
@@ -346,10 +347,10 @@ def test_controller_manager_can_sign_after_a_repair_during_a_ca_rotation(monkeyp
     """It does not start with a file of two CAs, which kubeadm's manifest names."""
     host.mkdir()
     manifest, signing = host / "kube-controller-manager.yaml", host.parent / "ca-signing.crt"
-    manifest.write_text(f"- --cluster-signing-cert-file={constants.CLUSTER_CA}\n")
+    manifest.write_text(pod_with(f"--cluster-signing-cert-file={constants.CLUSTER_CA}"))
     signing.touch()
     monkeypatch.setattr(cluster_ca, "_MANIFEST", str(manifest))
     monkeypatch.setattr(cluster_ca.pki, "SIGNING_CA", str(signing))
     monkeypatch.setattr(kubeadm_join, "votes", lambda _options: False)
     joined(monkeypatch, "1.36.2", phases.FINISH)
-    assert manifest.read_text() == f"- --cluster-signing-cert-file={signing}\n"
+    assert manifest.read_text() == pod_with(f"--cluster-signing-cert-file={signing}")

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_upgrade, kubelet_upgrade
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 VERSION = versions.parse("1.36.2")
 PODS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -57,7 +58,7 @@ def test_a_control_plane_has_the_version_of_its_oldest_pod() -> None:
 def test_kubeadm_runs_only_if_something_has_another_version(
     manifests: dict[str, str], cluster: dict[str, Any], subject: str
 ) -> None:
-    texts = {name: f"  - command:\n    image: {image(name, version)}\n" for name, version in manifests.items()}
+    texts = {name: pod_with(image=image(name, version)) for name, version in manifests.items()}
     assert kubeadm_upgrade.outdated(VERSION, texts, cluster).partition(" ")[0] == subject
 
 
@@ -87,7 +88,9 @@ def test_patches_of_the_host_are_applied_and_etcd_starts_no_new_cluster(
         (added,) = json.loads(names.pop("etcd-kubeadm-ha+json.json").read_text())
         assert {*names} == {"kube-apiserver0+merge.yaml"}
     assert added["value"] == "--initial-cluster-state=existing"
-    with kubeadm_upgrade.stacked_etcd.patched("  extraArgs:\n  - name: initial-cluster-state\n") as folder:
+    with kubeadm_upgrade.stacked_etcd.patched(
+        "etcd: {local: {extraArgs: [{name: initial-cluster-state, value: new}]}}"
+    ) as folder:
         assert len([*Path(folder).iterdir()]) == 1
 
 
@@ -114,7 +117,7 @@ def test_etcd_restarts_only_for_a_newer_version(
     running: str, ignored: list[str], steps: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     found: list[str] = []
-    (tmp_path / "etcd.yaml").write_text(f"  - command:\n    image: {running}\n")
+    (tmp_path / "etcd.yaml").write_text(pod_with(image=running))
     monkeypatch.setattr(constants, "ETCD_MANIFEST", str(tmp_path / "etcd.yaml"))
     monkeypatch.setattr(kubeadm_upgrade.signing, "renew", lambda *_arguments: None)
     monkeypatch.setattr(kubeadm_upgrade.images, "pull", lambda *_arguments, **_options: found.append("pull"))

@@ -28,6 +28,7 @@ from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.etcd_gateway impo
     entry,
     serve_cluster,
 )
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_etcd import SimulatedEtcd
 
 
@@ -250,7 +251,7 @@ def test_own_member_has_the_loopback_address_of_its_manifest(
     listens: str, host: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     manifest = tmp_path / "etcd.yaml"
-    manifest.write_text(f"    - --listen-client-urls={listens}\n    - --listen-metrics-urls=http://127.0.0.1:2381\n")
+    manifest.write_text(pod_with(f"--listen-client-urls={listens}", "--listen-metrics-urls=http://127.0.0.1:2381"))
     monkeypatch.setattr(etcd.constants, "ETCD_MANIFEST", str(manifest))
     other = "https://192.0.2.12:2379"
     assert etcd.on_this_host(["https://127.0.0.1:2379", other]) == [f"https://{host}:2379", other]

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 URLS = tuple(f"https://10.0.0.{number}:2379" for number in (1, 2, 3))
 urls = st.lists(
@@ -96,8 +97,6 @@ def test_manifest_gets_the_endpoints_and_nothing_else_changes(
     [
         "",
         "etcd:\n  local:\n    dataDir: /var/lib/etcd\n",
-        "etcd:\n  external:\n    endpoints: [https://10.0.0.1:2379]\n",
-        "etcd: {external: {endpoints: [https://10.0.0.1:2379]}}\n",
         "other:\n  external:\n    endpoints:\n    - https://10.0.0.1:2379\n",
     ],
 )
@@ -111,8 +110,8 @@ def test_unknown_format_of_a_configuration_is_not_changed(text: str) -> None:
     "text",
     [
         "",
-        "    - --etcd-servers\n    - https://a:1\n",
-        "  - --etcd-servers=https://a:1\n  - --etcd-servers=https://b:1\n",
+        pod_with("--etcd-prefix=/registry"),
+        pod_with("--etcd-servers=https://a:1", "--etcd-servers=https://b:1"),
     ],
 )
 def test_unknown_format_of_a_manifest_is_not_changed(text: str) -> None:

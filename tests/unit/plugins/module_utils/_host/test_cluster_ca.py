@@ -17,12 +17,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kube
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import authority
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 OLD, NEW = authority(), authority()
 KEY, NEXT_KEY = (str(pair.private) for pair in (pki.CLUSTER_CA, pki.NEXT_CA))
 MANIFEST = constants.POD_MANIFESTS[1]
 SIGNERS = ("cluster-signing-cert-file", "cluster-signing-kubelet-client-cert-file")
-FLAGS = "".join(f"    - --{name}={constants.CLUSTER_CA}\n" for name in (*SIGNERS, "root-ca-file"))
+FLAGS = pod_with(*(f"--{name}={constants.CLUSTER_CA}" for name in (*SIGNERS, "root-ca-file")))
 CONFIG = kubeconfig.render(cluster="c", user="u", config=kubeconfig.Kubeconfig("https://192.0.2.1:6443", OLD.pem))
 WORKER = {constants.CLUSTER_CA: OLD.pem, constants.KUBELET_CONF: CONFIG}
 CONTROL_PLANE = {
@@ -93,8 +94,8 @@ def test_damaged_ca_and_empty_cluster_info_are_no_error(host: dict[str, str], mo
 def test_other_files_with_cas_of_clients_are_found(host: dict[str, str]) -> None:
     """A new CA must not sign certificates of clients before these files have it."""
     host.update(WORKER)
-    host[constants.POD_MANIFESTS[0]] = "    - --client-ca-file=/etc/clients.crt\n"
-    host[constants.KUBELET_CONFIGURATION] = f"  x509:\n    clientCAFile: {constants.CLUSTER_CA}\n"
+    host[constants.POD_MANIFESTS[0]] = pod_with("--client-ca-file=/etc/clients.crt")
+    host[constants.KUBELET_CONFIGURATION] = f"authentication:\n  x509:\n    clientCAFile: {constants.CLUSTER_CA}\n"
     host["/etc/clients.crt"] = NEW.pem + OLD.pem
     hashes = [x509.parse(one.pem).public_key_hash for one in (NEW, OLD)]
     assert cluster_ca.look()["trusted"] == {constants.KUBELET_CONF: hashes[1:], "/etc/clients.crt": hashes}

@@ -250,7 +250,7 @@ def test_kubelet_certificate_with_the_key_of_another_is_a_problem(
 def test_kubelet_with_a_signed_certificate_has_run() -> None:
     Path(constants.KUBELET_CONF).write_text("client-certificate-data: x\n", encoding="ascii")
     assert not collect(unused_endpoint())["has_run"]
-    text = "client-certificate: /var/lib/kubelet/pki/kubelet-client-current.pem\n"
+    text = "users:\n- user:\n    client-certificate: /var/lib/kubelet/pki/kubelet-client-current.pem\n"
     Path(constants.KUBELET_CONF).write_text(text, encoding="ascii")
     assert collect(unused_endpoint())["has_run"]
 

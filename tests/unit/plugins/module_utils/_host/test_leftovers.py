@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kube
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import authority
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 OURS, THEIRS = authority().pem, authority().pem
 
@@ -60,7 +61,7 @@ def test_cluster_without_a_readable_ca_has_no_id() -> None:
     by_file = "clusters:\n- cluster:\n    certificate-authority: /ca.crt\n    server: https://192.0.2.1\n"
     assert leftovers.ids_in(rendered(OURS) + by_file) == [id_of(OURS), None]
     for broken in ("!", base64.b64encode(b"no certificate").decode(), base64.b64encode(b"\xff").decode(), "AAA"):
-        text = f"- cluster:\n    certificate-authority-data: {broken}\n    server: https://192.0.2.1\n"
+        text = f"clusters:\n- cluster:\n    certificate-authority-data: {broken}\n    server: https://192.0.2.1\n"
         assert leftovers.ids_in(text) == [None]
 
 
@@ -78,7 +79,7 @@ def test_pod_subnet_is_read_from_the_unit_of_the_bridge_network() -> None:
 
 def test_pod_subnets_are_read_from_all_components() -> None:
     unit = "[Service]\nExecStart=/opt/bridge.py --node-name w1 --pod-subnet 10.244.0.0/16 --interface eth0\n"
-    manifest = "    - --allocate-node-cidrs=true\n    - --cluster-cidr=10.200.0.0/16,fd00:10::/48\n"
+    manifest = "apiVersion: v1\n" + pod_with("--allocate-node-cidrs=true", "--cluster-cidr=10.200.0.0/16,fd00:10::/48")
     proxy = "apiVersion: kubeproxy.config.k8s.io/v1alpha1\nclusterCIDR: 10.200.0.0/16\n"
     assert leftovers.pod_subnets([unit, manifest, proxy]) == ["10.200.0.0/16", "10.244.0.0/16", "fd00:10::/48"]
     assert leftovers.pod_subnets(['clusterCIDR: ""\n', "kind: Pod\n"]) == []

@@ -18,6 +18,7 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, pod_restart, stopped_pods
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 # Not the name of a real program, because this machine may run a lab.
 POD = "kube-of-this-test"
@@ -29,7 +30,7 @@ def test_pod_is_outdated_if_it_does_not_run_or_a_file_is_newer(monkeypatch: pyte
     earlier = time.time() - 1  # start times of processes have a resolution of 10 ms
     os.utime(certificate, (earlier, earlier))
     for pod in (POD, "theirs"):
-        (tmp_path / f"{pod}.yaml").write_text(f"- --tls-cert-file={certificate}\n")
+        (tmp_path / f"{pod}.yaml").write_text(pod_with(f"--tls-cert-file={certificate}"))
     monkeypatch.setattr(constants, "MANIFESTS", str(tmp_path))
     monkeypatch.setattr(pod_restart, "_KNOWN", (POD,))
     monkeypatch.setattr(pod_restart, "_FILES", re.compile(rf"{tmp_path}/[\w.]+\.crt"))

@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     stacked_etcd,
     stopped_pods,
 )
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 LOG = "member/wal/0000000000000000-0000000000000000.wal"
 
@@ -42,7 +43,7 @@ class Host:
         monkeypatch.setattr(pod_restart, "change_member", self.change_and_undo)
 
     def write(self, folder):
-        self.manifest.write_text(f"    - --data-dir={folder}\n")
+        self.manifest.write_text(pod_with(f"--data-dir={folder}"))
 
     def run(self, argv):
         if argv[0] == "cp" and self.full_disk and argv[-1].startswith(str(self.full_disk)):

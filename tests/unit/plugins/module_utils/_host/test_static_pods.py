@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 MANIFEST = """\
 apiVersion: v1
@@ -46,13 +47,13 @@ def test_manifest_without_the_annotation_has_no_endpoint() -> None:
     ],
 )
 def test_flags_are_read_in_each_format_of_kubeadm(written: str, read: str) -> None:
-    manifest = f"  - command:\n    - kube-apiserver\n    - --b=1\n    - --b=2\n    - {written}\n    image: x\n"
+    manifest = pod_with("--b=1", "--b=2", written)
     assert static_pods.arguments_of(manifest) == ["b=1", "b=2", read]
 
 
 def test_mounted_folders_are_read() -> None:
     manifest = "    volumeMounts:\n    - mountPath: /etc/ssl/certs\n      name: ca-certs\n    - mountPath: /srv/audit\n"
-    assert static_pods.mounts_of(manifest) == ["/etc/ssl/certs", "/srv/audit"]
+    assert static_pods.mounts_of(pod_with() + manifest) == ["/etc/ssl/certs", "/srv/audit"]
 
 
 @pytest.mark.parametrize(

@@ -15,6 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, sta
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, logs, network, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client, kubeconfig
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 MANIFEST = """\
 metadata:
@@ -115,7 +116,7 @@ def test_name_server_and_domain_of_the_kubelet():
 
 
 def test_old_lease_of_a_component_without_an_election_is_no_fault(tmp_path, monkeypatch):
-    (tmp_path / "scheduler").write_text("    - --leader-elect=false\n")
+    (tmp_path / "scheduler").write_text(pod_with("--leader-elect=false"))
     monkeypatch.setattr(components.constants, "POD_MANIFESTS", [str(tmp_path / n) for n in ("a", "b", "scheduler")])
     monkeypatch.setattr(components, "_RENEWAL_SECONDS", 0)
     lease = {"spec": {"holderIdentity": "cp1", "renewTime": "2020-01-01T00:00:00Z", "leaseDurationSeconds": 15}}
@@ -140,8 +141,9 @@ def test_host_ports_need_the_capability_in_the_first_configuration(tmp_path, plu
 
 def test_mounts_are_read_as_people_write_them_and_patches_name_theirs(tmp_path, monkeypatch):
     manifest = tmp_path / "manifest"
-    manifest.write_text("- mountPath: /a\n  name: a\n- name: b\n  mountPath: '/b' # ours\n# - mountPath: /c\n")
+    mounts = "    - mountPath: /a\n      name: a\n    - name: b\n      mountPath: '/b' # ours\n# - mountPath: /c\n"
+    manifest.write_text(f"{pod_with()}    volumeMounts:\n{mounts}")
     monkeypatch.setattr(facts.constants, "POD_MANIFESTS", [str(manifest)])
-    monkeypatch.setattr(facts.patches, "_texts", lambda *_: ['{"volumeMounts": [{"mountPath": "/b"}]}'])
+    monkeypatch.setattr(facts.patches, "_documents", lambda *_: [{"volumeMounts": [{"mountPath": "/b"}]}])
     found = facts.control_plane()
     assert (found["mounts"], found["patched"]) == ({"kube-apiserver": ["/a", "/b"]}, {"kube-apiserver": ["/b"]})

@@ -18,7 +18,8 @@ def why_refused(ca, tmp_path):
         url = server.url.replace(https_server.ADDRESS, f"[{https_server.ADDRESS}]")
         data = base64.b64encode(trusted.pem.encode()).decode()
         path = tmp_path / "kubeconfig"
-        path.write_text(f'  server: {url}\n  certificate-authority-data: "{data}"\n  token: {token}\n')
+        cluster = f'- cluster:\n    server: {url}\n    certificate-authority-data: "{data}"\n'
+        path.write_text(f"clusters:\n{cluster}users:\n- user:\n    token: {token}\n")
         return node_network.why_refused(str(path), 5)
 
     with https_server.serve(lambda request: (STATUSES[request.authorization], {}), ca, tmp_path) as server:

@@ -110,7 +110,7 @@ def test_cluster_info_has_a_server_and_a_ca(ca: Identity) -> None:
 
 @pytest.mark.parametrize("server", ['"https://10.0.0.1:6443"', "'https://10.0.0.1:6443'", "https://10.0.0.1:6443  "])
 def test_server_is_read_without_quotes_and_spaces(server: str) -> None:
-    assert kubeconfig.parse(f"    server: {server}\n").server == "https://10.0.0.1:6443"
+    assert kubeconfig.parse(f"clusters:\n- cluster:\n    server: {server}\n").server == "https://10.0.0.1:6443"
 
 
 @pytest.mark.parametrize(
@@ -121,13 +121,13 @@ def test_server_is_read_without_quotes_and_spaces(server: str) -> None:
 )  # fmt: skip
 def test_other_text_is_an_error(text: str) -> None:
     with pytest.raises(ValueError):
-        kubeconfig.parse(text)
+        kubeconfig.parse(f"clusters:\n- cluster:\n{text}")
 
 
 def test_error_does_not_contain_the_key(admin: Identity) -> None:
     broken = encoded(admin.key_pem)[:-3] + "%"
     with pytest.raises(ValueError) as refused:
-        kubeconfig.parse(f"    server: https://x\n    client-key-data: {broken}\n")
+        kubeconfig.parse(f"clusters:\n- cluster:\n    server: https://x\n    client-key-data: {broken}\n")
     assert broken not in str(refused.value)
 
 

@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting.decisions
     to_daemon_sets,
     to_static_pods,
 )
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 ID = "3f8a6c01d2e4"
 API, MANAGER, SCHEDULER = COMPONENTS
@@ -42,7 +43,7 @@ def container(daemon_set):
 
 
 MIRRORS = {node: mirror(node, address) for node, address in ADDRESSES.items()}
-MANIFEST = f"    - --advertise-address=10.0.0.1\n    image: {IMAGE}\n"
+MANIFEST = pod_with("--advertise-address=10.0.0.1", image=IMAGE)
 NODES = {node: {"ready": True, "address": address} for node, address in ADDRESSES.items()}
 SETS = {pod: daemon_sets.build(pod, MIRRORS, ADDRESSES) for pod in COMPONENTS}
 STATIC = Observation(
@@ -180,7 +181,7 @@ def test_files_show_a_pivot_by_hand_but_not_after_a_reset(tmp_path, monkeypatch)
     (tmp_path / "KUBELET/pods/12-34").mkdir(parents=True)
     assert self_hosted.found()
     (tmp_path / "MANIFESTS").mkdir()
-    (tmp_path / "MANIFESTS/kube-apiserver.yaml").write_text("    image: registry.example/kube-apiserver:v1.34.3\n")
+    (tmp_path / "MANIFESTS/kube-apiserver.yaml").write_text(pod_with(image="registry.example/kube-apiserver:v1.34.3"))
     assert not self_hosted.found()
 
 

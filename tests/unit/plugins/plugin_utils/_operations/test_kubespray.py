@@ -131,7 +131,7 @@ def test_flags_stay_with_the_socket_of_kubeadm():
 
 
 def test_socket_is_spelled_as_in_the_configuration_of_kubespray():
-    former = "--container-runtime-endpoint=unix:///var/run/a.sock"
+    former = 'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///var/run/a.sock"'
     text = kubelet.flags_file([], former, "maxPods: 1\ncontainerRuntimeEndpoint : unix:///run/a.sock\n")
     assert text == 'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///run/a.sock"\n'
 
