@@ -302,6 +302,9 @@
 - name: Encrypt the Secrets of a cluster that stores them as plain text
   ansible.builtin.import_playbook: phases/upgrade_encryption.yml
 
+- name: Enforce NetworkPolicy objects
+  ansible.builtin.import_playbook: phases/upgrade_policies.yml
+
 - name: Verify
   hosts: upgrade_end
   gather_facts: false

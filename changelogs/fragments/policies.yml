@@ -8,3 +8,16 @@ breaking_changes:
   - >-
     ``health.yml`` fails if the pod network ignores existing NetworkPolicy objects. Set ``cluster_network_policy`` to
     ``true`` and run ``site.yml``, or set it to ``false``.
+  - >-
+    ``upgrade.yml`` brings kube-router to a running cluster with ``bridge`` or ``flannel``. If NetworkPolicy objects exist
+    there, set ``cluster_network_policy`` to ``true`` or ``false`` first.
+bugfixes:
+  - >-
+    Cilium's preset sets ``envoy.xdsMode: split``, because 1.20.0 can loop without end in the mode ``ads``. A running
+    cluster gets it from ``upgrade.yml -e upgrade_network=true``, or with the next change of the chart.
+  - An upgrade of Cilium replaces the agent and Envoy of a node together. Before, all pods of Envoy came first.
+  - During an upgrade of Calico, former agents keep their permissions, so that they can restart.
+  - >-
+    The plans refuse Calico 3.32 while AdminNetworkPolicy or BaselineAdminNetworkPolicy objects exist, because it does
+    not enforce them. ``health.yml`` fails if a cluster has both already.
+  - The plans refuse Calico 3.31 and later for a processor without x86-64-v2.

@@ -29,6 +29,7 @@
       vars:
         __cni_plan:
           paused: "{{ __upgrade_paused }}"
+          rules: "{{ upgrade_made.network.rules }}"
       run_once: true
       when: upgrade_made.network.chart is falsy
 
@@ -60,6 +61,14 @@
             daemon_set: "{{ upgrade_made.network.daemon_set }}"
             node: "{{ upgrade_made.names[inventory_hostname] }}"
           delegate_to: "{{ upgrade_made.api_host }}"
+
+        - name: Replace the pod of Cilium's Envoy, which gets its configuration from this agent
+          kubeadm.ha.network_agent:
+            namespace: "{{ upgrade_made.network.namespace }}"
+            daemon_set: "{{ upgrade_made.network.envoy }}"
+            node: "{{ upgrade_made.names[inventory_hostname] }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
+          when: upgrade_made.network.envoy is truthy
 
         - name: Check that a new pod reaches pods on other nodes
           ansible.builtin.include_tasks: ../tasks/probe.yml

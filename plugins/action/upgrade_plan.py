@@ -36,7 +36,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     refuse,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import rules
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import encryption
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import encryption, network_policies
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import plan as protections
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import rollback
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
@@ -86,6 +86,7 @@ class ActionModule(PlanAction):
             network = network_upgrade.add_to_plan(made, inventory, state, is_requested=options["network"])
             made.protections = _protections(inventory, task_vars, state, made)
             made.refusals += made.protections.refusals
+            wanted = network_policies.wanted_after(wanted, made.protections)
         supplied = charts_and_images.of_upgrade(inventory, wanted, seen, made, network)
         made.refusals += supplied.errors
         made.warnings += supplied.warnings
@@ -136,6 +137,7 @@ def _protections(
     state = State(in_force.settled(wanted, state.seen), state.seen)
     offers = [
         encryption.offer(state, made),
+        network_policies.offer(inventory, state, made),
     ]
     return protections.decide(offers, continues=bool(unfinished(state.answered)))
 

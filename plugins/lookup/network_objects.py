@@ -58,6 +58,12 @@ options:
     type: bool
     version_added: 1.2.0
     default: false
+  running_rules:
+    description: With O(paused), rules that the ClusterRole of Calico's agents keeps for the former pods.
+    type: list
+    elements: dict
+    version_added: 2.0.0
+    default: []
   enforcer:
     description: Whether the record says that the cluster is built with kube-router for NetworkPolicy objects.
     type: bool
@@ -123,6 +129,6 @@ class LookupModule(LookupBase):
         if network in (pod_network.FLANNEL, pod_network.CALICO) and self.get_option("node_address"):
             pod_network.use_node_address(objects)
         if self.get_option("paused"):
-            rollout.pause_calico(objects)
+            rollout.pause_calico(objects, self.get_option("running_rules"))
         record = pod_network.record(network, objects, asked["cluster_calico_mode"], enforcer=enforcer)
         return [record, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

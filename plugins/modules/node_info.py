@@ -518,6 +518,10 @@ def main() -> None:
             found |= {"coredns": coredns.observe(api), "manifests": manifest_record.observe(api)}
         if answers and (options["releases"] or options["health"]):
             found["releases"] = releases.observe(api, options["releases"])
+        if answers and options["rolling"] and _may_get_enforcer(found, options["releases"]):
+            from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import enforcer_place
+
+            found["releases"]["enforcer_place"] = enforcer_place.observe(api)
         found["health"] = inspection and inspection.finish(found["api"], json.loads(options["patches"] or "{}"))
     if found["health"]:
         found["health"]["repeated"] = repeated.noted()
@@ -583,6 +587,12 @@ def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:
 
 def _unavailable(options: dict[str, Any]) -> dict[str, str]:
     return {**package_check.unavailable(options["packages"]), **download_check.unavailable(options["programs"])}
+
+
+def _may_get_enforcer(found: dict[str, Any], wanted_releases: list[str]) -> bool:
+    """Whether an upgrade may install kube-router in this cluster."""
+    is_wanted = any(key.endswith("/kube-router") for key in wanted_releases)
+    return is_wanted and "ignored_policies" in found["api"].get("network", {})
 
 
 if __name__ == "__main__":

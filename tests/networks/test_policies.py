@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Without any variable, a cluster enforces NetworkPolicy objects. The tests build on each other.
+"""Without any variable, a cluster enforces NetworkPolicy objects. The tests of a class build on each other.
 
 NETWORK_IMAGES is a folder with kube-router's image from `docker save` in kube-router/*.tar.
 """
@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from kubelab.settings import CONTROLLER_ADDRESS
 from restores import Cluster
 from support import STATE, eventually, findings, import_images, succeed
 from traffic import PODS, pod
@@ -20,10 +21,11 @@ pytestmark = [
 ]
 CONTROL_PLANE, WORKER = NODES = "cp1", "w1"
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
+DAEMON_SET = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-router-policies"
 CLOSED = {"metadata": {"name": "closed"}, "spec": {"podSelector": {"matchLabels": {"app": "server"}}}}
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="class")
 def cluster(tmp_path_factory):
     groups = {"control_plane": [CONTROL_PLANE], "workers": [WORKER]}
     cluster = Cluster(tmp_path_factory.mktemp("policies"), groups, cluster_network_policy=None).empty()
@@ -47,27 +49,56 @@ def admitted(cluster):
     return {node for node in NODES if subprocess.check_output([*kubectl, node, "--", *fetch], text=True) == "yes\n"}
 
 
-def test_new_cluster_denies_a_connection(cluster):
-    assert "with kube-router for NetworkPolicy objects" in succeed(cluster.run("site")).output
-    start_pods(cluster)
-    eventually(lambda: admitted(cluster) == {*NODES}, "both clients reach the server")
-    cluster.api.create(POLICIES, CLOSED)
-    eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
+class TestNewCluster:
+    def test_new_cluster_denies_a_connection(self, cluster):
+        assert "with kube-router for NetworkPolicy objects" in succeed(cluster.run("site")).output
+        start_pods(cluster)
+        eventually(lambda: admitted(cluster) == {*NODES}, "both clients reach the server")
+        cluster.api.create(POLICIES, CLOSED)
+        eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
+
+    def test_second_run_changes_nothing_and_the_cluster_is_healthy(self, cluster):
+        assert succeed(cluster.run("site")).changes == set()
+        assert not findings(succeed(cluster.run("health", health_probe_pods=True))) & {
+            "NetworkPolicyIgnored",
+            "PolicyEnforcement",
+        }
+
+    def test_deleted_enforcer_fails_the_report_until_a_run_restores_it(self, cluster):
+        cluster.api.delete(DAEMON_SET)
+        eventually(lambda: admitted(cluster) == {*NODES}, "the end of the rules")
+        report = cluster.run("health")
+        assert report.code != 0
+        assert "PolicyEnforcement" in findings(report)
+        succeed(cluster.run("site"))
+        eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
 
 
-def test_second_run_changes_nothing_and_the_cluster_is_healthy(cluster):
-    assert succeed(cluster.run("site")).changes == set()
-    assert not findings(succeed(cluster.run("health", health_probe_pods=True))) & {
-        "NetworkPolicyIgnored",
-        "PolicyEnforcement",
-    }
+class TestRunningCluster:
+    def test_site_leaves_it_as_it_is(self, cluster):
+        succeed(cluster.run("site", cluster_network_policy=False))
+        start_pods(cluster)
+        assert "upgrade.yml brings kube-router" in succeed(cluster.run("plan")).output
 
+    def test_dormant_policy_needs_a_choice_and_fails_the_report(self, cluster):
+        cluster.api.create(POLICIES, CLOSED)
+        refused = cluster.run("upgrade")
+        assert (refused.code != 0, refused.changes) == (True, set())
+        assert "[ChoiceNeeded]" in refused.output
+        assert "default/closed" in refused.output
+        report = cluster.run("health")
+        assert report.code != 0
+        assert "NetworkPolicyIgnored" in findings(report)
+        assert admitted(cluster) == {*NODES}
+        cluster.api.delete(f"{POLICIES}/closed")
 
-def test_deleted_enforcer_fails_the_report_until_a_run_restores_it(cluster):
-    cluster.api.delete("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-router-policies")
-    eventually(lambda: admitted(cluster) == {*NODES}, "the end of the rules")
-    report = cluster.run("health")
-    assert report.code != 0
-    assert "PolicyEnforcement" in findings(report)
-    succeed(cluster.run("site"))
-    eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
+    def test_upgrade_leaves_it_out_without_the_image(self, cluster):
+        entry = {"name": "kube-router", "values": {"image": f"{CONTROLLER_ADDRESS}:1/kube-router:v2"}}
+        assert "its image is missing on cp1, w1" in succeed(cluster.run("upgrade", cluster_charts=[entry])).output
+        assert not cluster.api.find(DAEMON_SET)
+
+    def test_upgrade_brings_it_once(self, cluster):
+        assert "brings the enforcement of NetworkPolicy objects" in succeed(cluster.run("upgrade")).output
+        cluster.api.create(POLICIES, CLOSED)
+        eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
+        assert "kube-router" not in succeed(cluster.run("upgrade", "--check")).output

@@ -38,6 +38,8 @@ _OBJECTS_OF_PHASES = (
     "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy",
 )
 
+_CILIUM_CONFIG = "/api/v1/namespaces/kube-system/configmaps/cilium-config"
+
 
 def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets: bool = False) -> dict[str, Any]:
     """Read the cluster from this host's own API server.
@@ -188,7 +190,7 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
         has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``. For
         Calico, it has ``calico.installation``, and the ``calico_mode`` of the last run. ``built_with_enforcer`` is
-        there if the first run has planned kube-router.
+        there if the first run has planned kube-router. For Cilium, ``xds_mode`` is how it configures Envoy.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -203,6 +205,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
         network["applied"] = bridge.is_applied(api)
     if data["network"] == "calico":
         network |= {**calico.installation(api), "calico_mode": data.get("calico_mode", "")}
+    if data["network"] == "cilium":
+        network["xds_mode"] = ((api.find(_CILIUM_CONFIG) or {}).get("data") or {}).get("envoy-xds-mode", "")
     if data["network"] in network_policies.IGNORED_BY and not any(api.each(network_policies.ENFORCERS)):
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
         network["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)

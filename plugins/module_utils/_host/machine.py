@@ -26,6 +26,8 @@ from .container_runtimes import RUNTIMES
 
 # State of a listening socket in /proc/net/tcp (proc(5), include/net/tcp_states.h).
 _LISTEN = "0A"
+# Source: the x86-64 psABI. Linux calls SSE3 pni.
+_X86_64_V2 = frozenset(("cx16", "lahf_lm", "pni", "popcnt", "sse4_1", "sse4_2", "ssse3"))
 
 # Services that matter if they run: firewalls, time synchronization and systemd's resolver.
 FIREWALLS = ("firewalld", "ufw")
@@ -59,6 +61,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         - ``machine_id``, ``product_uuid``, ``mac`` (of the interface with the default route): each None if missing.
         - ``cgroups``: see ``cgroups``.
         - ``addresses``: see ``addresses``.
+        - ``lacking_cpu_flags``: see there.
         - ``default_route``: it has one.
         - ``listening``: TCP ports in use, and ``owners``: their processes, by port.
         - ``services``: running ones of ``FIREWALLS``, ``TIME_SERVICES`` and ``RESOLVER``.
@@ -82,6 +85,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "architecture": platforms.architecture(),
         "container": os.path.exists("/run/systemd/container"),
         "cpus": os.cpu_count() or 0,
+        "lacking_cpu_flags": lacking_cpu_flags(read_text("/proc/cpuinfo") or ""),
         "memory_mb": memory_mb(read_text("/proc/meminfo") or ""),
         "machine_id": _machine_id(),
         "product_uuid": _product_uuid(),
@@ -102,6 +106,12 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "unmanaged": [name for name in _REPLACED if is_unmanaged(name) and systemd.runs(name)],
         "swap": settings.active_swaps(read_text("/proc/swaps") or ""),
     }
+
+
+def lacking_cpu_flags(cpuinfo: str) -> list[str]:
+    """Return the flags of x86-64-v2 that the processor lacks. Only x86 processors have the line ``flags``."""
+    flags = re.search(r"(?m)^flags\s*:(.*)", cpuinfo)
+    return sorted(_X86_64_V2 - {*flags[1].split()}) if flags else []
 
 
 def system() -> str:

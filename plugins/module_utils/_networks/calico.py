@@ -20,12 +20,18 @@ _SETTLE_SECONDS = 45
 
 _AGENTS = "/apis/apps/v1/namespaces/kube-system/daemonsets/calico-node"
 _POOLS = "/apis/crd.projectcalico.org/v1/ippools"
+_ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/calico-node"
+_ADMIN_POLICIES = {
+    "AdminNetworkPolicy": "/apis/policy.networking.k8s.io/v1alpha1/adminnetworkpolicies",
+    "BaselineAdminNetworkPolicy": "/apis/policy.networking.k8s.io/v1alpha1/baselineadminnetworkpolicies",
+}
 
 
 def installation(api: KubeApi) -> Document:
     """Return the ``release`` of a Calico from manifests, whether its upgrade is ``paused``, and its ``pool_modes``.
 
-    If no pool gives addresses to pods, ``disabled_pools`` has the names of the disabled ones.
+    If no pool gives addresses to pods, ``disabled_pools`` has the names of the disabled ones. ``rules`` has the
+    permissions of its agents. See ``_admin_policies`` for ``admin_policies``.
     """
     agents = api.find(_AGENTS)
     try:
@@ -36,10 +42,24 @@ def installation(api: KubeApi) -> Document:
     disabled = sorted(name for name, pool in pools.items() if pool.get("disabled"))
     if disabled and not state["pool_modes"]:
         state["disabled_pools"] = disabled
+    state["admin_policies"] = _admin_policies(api)
     if agents:
+        state["rules"] = (api.find(_ROLE) or {}).get("rules") or []
         state["release"] = agents["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
         state["paused"] = PAUSED in agents["metadata"].get("annotations", {})
     return state
+
+
+def _admin_policies(api: KubeApi) -> list[str] | None:
+    """Return the kind and name of each policy that Calico enforces only before 3.32; None if they are unknown."""
+    try:
+        return [
+            f"{kind} {policy['metadata']['name']}"
+            for kind, path in _ADMIN_POLICIES.items()
+            for policy in (api.find(path) or {}).get("items") or ()
+        ]
+    except RequestFailed:
+        return None
 
 
 def _is_for_pods(pool: Document) -> bool:

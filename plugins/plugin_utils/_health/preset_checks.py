@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import netw
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import ENFORCER
 
 from .._subjects.charts import chart_steps, preset_conflicts
+from .._subjects.network import calico_releases
 from .finding import FAIL, WARN, Finding, NotObserved, State, check
 
 _POLICIES, _STORAGE, _GATEWAY = "PolicyEnforcement", "LocalStorage", "GatewayController"
@@ -62,12 +63,13 @@ def policies(state: State) -> Iterator[Finding]:
 
 def ignored_policies(state: State) -> list[Finding]:
     """Find policies without an effect. Only the report has this finding, so that it stops no repair."""
-    if not state.control_planes or state.wanted.ignores_policies:
+    if not state.control_planes:
         return []
+    problems = calico_releases.ignored_policies(state.api.network)
     release = state.wanted.preset(POLICIES)
-    if release and release.key in chart_steps.installed(state.api):
-        return []  # the check above names what the release lacks
-    problems = network_policies.ignored(state.api.network)
+    is_installed = release and release.key in chart_steps.installed(state.api)  # then the check above names its fault
+    if not is_installed and not state.wanted.ignores_policies:
+        problems += network_policies.ignored(state.api.network)
     return [Finding(FAIL, problem) for problem in problems if not state.wanted.needs.ignores(problem.code)]
 
 

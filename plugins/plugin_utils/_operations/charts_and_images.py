@@ -8,24 +8,24 @@ This file decides which parts a run needs. ``chart_plan.py``, ``manifest_plan.py
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 
 from .._input import pod_network
 from .._input.charts import presets
-from .._input.charts.release import ABSENT
+from .._input.charts.release import ABSENT, Release
 from .._input.inventory import Inventory
 from .._input.wanted import Wanted
 from .._state import unfinished
 from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
 from .._subjects import manifest_steps
-from .._subjects.bundle import needs
+from .._subjects.bundle import manifests, needs
 from .._subjects.bundle.store import Store
 from .._subjects.charts import chart_steps, preset_conflicts
-from .._subjects.network import proxy_move
+from .._subjects.network import calico_releases, proxy_move, rollout
 from . import chart_plan, image_plan, manifest_plan, upgrade
 from .content_plan import ContentPlan
 from .network_upgrade import NetworkStep
@@ -87,6 +87,11 @@ def of_site(
     content.warnings += pod_network.outdated(inventory.cluster, cluster.network)
     for work in unfinished.network_upgrade(cluster):
         content.add(each(WARN if repairs else FAIL, work.problems), wanted)
+    content.warnings += _envoy_loop(releases, cluster)
+    if plan.api_host and wanted.network == pod_network.CALICO:
+        # A repair goes on, because it only replaces what the cluster has had.
+        findings = _calico_findings(inventory, wanted, observations, cluster)
+        content.add(each(WARN if repairs else FAIL, (finding.problem for finding in findings)), wanted)
     if plan.api_host and not cluster.api_answers and not repairs:
         content.warnings += proxy_move.new_calico(wanted, inventory.cluster)
     if not (releases or inventory.manifests or inventory.cluster["cluster_bundle"]):
@@ -125,6 +130,31 @@ def of_site(
     return content
 
 
+def _envoy_loop(releases: Iterable[Release], cluster: Observation) -> Iterator[Problem]:
+    installed = chart_steps.installed(cluster)
+    for release in releases:
+        if release.key in installed:
+            yield from rollout.envoy_loop(release, installed[release.key].version, cluster.network)
+
+
+def _calico_findings(
+    inventory: Inventory, wanted: Wanted, observations: Observations, cluster: Observation
+) -> Iterable[Finding]:
+    """Check the release of Calico that site.yml applies, from manifests or from a chart."""
+    nodes = {host: node for host, node in build.nodes_of(wanted, observations).items() if host in wanted.scope}
+    if not calico_releases.can_object(cluster.network, nodes):
+        return ()
+    running = cluster.network.get("release", "")
+    if chart := next((release for release in wanted.charts if release.is_network), None):
+        revision = chart_steps.installed(cluster).get(chart.key)
+        release, running = chart.version, revision.version if revision else running
+    elif pod_network.kept_for(inventory.cluster, cluster.network):
+        release = running
+    else:
+        release = rollout.calico_release(manifests.load(inventory.cluster, inventory.folder)[0])
+    return calico_releases.check(release, running, cluster.network, nodes)
+
+
 def of_upgrade(
     inventory: Inventory,
     wanted: Wanted,
@@ -143,6 +173,8 @@ def of_upgrade(
     elif network:
         cluster = replace(cluster, network={})
     content.warnings += pod_network.outdated(inventory.cluster, cluster.network)
+    if not network:
+        content.warnings += _envoy_loop(wanted.charts, cluster)
     for release in wanted.charts:
         if release.key in installed and release.state != ABSENT:
             content.warnings += presets.unsupported(release, installed[release.key].version, wanted.version)

@@ -27,7 +27,7 @@ from .._state.observation import Observation
 from .._subjects.bundle import artifacts, helm, manifests
 from .._subjects.bundle.store import Store
 from .._subjects.charts import chart_steps
-from .._subjects.network import rollout
+from .._subjects.network import calico_releases, rollout
 from .upgrade import Upgrade
 
 BEFORE_ROLLBACK = "For a rollback, first put the former releases of the pod network and of kube-vip into the inventory."
@@ -41,6 +41,8 @@ class NetworkStep:
         action: the text of this step in the printed plan.
         images: the images of the new DaemonSet.
         chart: the option ``planned`` of the module ``helm_release``. It is empty for manifests.
+        envoy: Cilium's DaemonSet for Envoy, if it has one. Its pod on a node is replaced directly after the agent.
+        rules: the permissions that Calico's agents keep until all are replaced.
     """
 
     action: str
@@ -48,6 +50,8 @@ class NetworkStep:
     daemon_set: str
     images: list[str]
     chart: dict[str, Any] = field(default_factory=dict)
+    envoy: str = ""
+    rules: list[Document] = field(default_factory=list)
 
 
 def add_to_plan(plan: Upgrade, inventory: Inventory, state: State, *, is_requested: bool) -> NetworkStep | None:
@@ -58,7 +62,7 @@ def add_to_plan(plan: Upgrade, inventory: Inventory, state: State, *, is_request
         plan.add(standby.before_api_server_restarts(state, plan.kube_vip), state.wanted.needs)
     cluster = state.answered[plan.api_host]
     if is_requested:
-        return _pod_network(inventory, state.wanted, cluster, plan)
+        return _pod_network(inventory, state, cluster, plan)
     for work in unfinished.network_upgrade(cluster):
         plan.refusals += work.problems
     return None
@@ -93,10 +97,11 @@ def _kube_vip(
     return changes
 
 
-def _pod_network(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+def _pod_network(inventory: Inventory, state: State, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
     """Return the step, or None if the network already runs its release. Errors and warnings go into the plan."""
+    wanted = state.wanted
     try:
-        step = _choose_step(inventory, wanted, cluster, plan)
+        step = _choose_step(inventory, state, cluster, plan)
     except Refusal as refusal:
         plan.refusals += refusal.problems
         return None
@@ -107,11 +112,12 @@ def _pod_network(inventory: Inventory, wanted: Wanted, cluster: Observation, pla
     return step
 
 
-def _choose_step(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+def _choose_step(inventory: Inventory, state: State, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+    wanted = state.wanted
     refuse(pod_network.check_record(wanted.network, (), cluster.network)[0])
     release = next((release for release in wanted.charts if release.is_network), None)
     if wanted.network == pod_network.CALICO and not release:
-        return _calico(inventory, wanted, cluster, plan)
+        return _calico(inventory, state, cluster, plan)
     if wanted.network == pod_network.CILIUM and release:
         return _cilium(inventory, wanted, cluster, plan, release)
     if wanted.network != pod_network.BRIDGE:
@@ -123,7 +129,7 @@ def _choose_step(inventory: Inventory, wanted: Wanted, cluster: Observation, pla
     return None
 
 
-def _calico(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
+def _calico(inventory: Inventory, state: State, cluster: Observation, plan: Upgrade) -> NetworkStep | None:
     running = cluster.network.get("release")
     if not running:
         raise _not_installed(descriptions.CALICO)
@@ -135,14 +141,17 @@ def _calico(inventory: Inventory, wanted: Wanted, cluster: Observation, plan: Up
     objects, problems = manifests.load(inventory.cluster, inventory.folder)
     refuse(problems)
     daemon_set = _agent_daemon_set(objects, descriptions.CALICO)
-    release = daemon_set["spec"]["template"]["spec"]["containers"][0]["image"].rpartition(":")[2]
+    release = rollout.calico_release(objects)
     if not rollout.replaces_calico(running, release, is_default=is_default) and not unfinished.network_upgrade(cluster):
         return None
     if is_default:
         _refuse_several_minors(plan)
-    refuse(calico.check_running(wanted.needs.calico_mode, cluster.network, has_run=True))
+    refuse(calico.check_running(state.wanted.needs.calico_mode, cluster.network, has_run=True))
+    nodes = {host: node for host, node in state.answered.items() if host in plan.names}
+    plan.add(calico_releases.check(release, running, cluster.network, nodes), state.wanted.needs)
     action = f"replace the pods of Calico with those of {release}, one node at a time"
-    return NetworkStep(action, "kube-system", descriptions.CALICO.agent, _images(daemon_set))
+    rules = cluster.network.get("rules", [])
+    return NetworkStep(action, "kube-system", descriptions.CALICO.agent, _images([daemon_set]), rules=rules)
 
 
 def _cilium(
@@ -153,7 +162,10 @@ def _cilium(
     if release.key not in installed:
         raise _not_installed(descriptions.CILIUM)
     release = rollout.cilium_for(release, installed[release.key].version, wanted.version)
-    step = next(chart_steps.decide([release], {release.key: helm.digest(release)}, installed), None)
+    digest = helm.digest(release)
+    step = next(chart_steps.decide([release], {release.key: digest}, installed), None)
+    if not step and rollout.envoy_loop(release, installed[release.key].version, cluster.network):
+        step = chart_steps.Step(release, chart_steps.UPGRADE, "Envoy gets another mode", digest)
     if not step:
         return None
     helm_program = helm.Helm(inventory.cluster, Store.of(inventory.cluster))
@@ -167,7 +179,11 @@ def _cilium(
     daemon_set = _agent_daemon_set(objects, descriptions.CILIUM)
     action = f"replace the pods of Cilium with those of {version}, one node at a time"
     chart = {**step.as_dict(), "is_new_cluster": False}
-    return NetworkStep(action, release.namespace, descriptions.CILIUM.agent, _images(daemon_set), chart)
+    envoy = [one for one in objects if (one["kind"], one["metadata"].get("name")) == ("DaemonSet", rollout.ENVOY)]
+    images = _images([daemon_set, *envoy])
+    return NetworkStep(
+        action, release.namespace, descriptions.CILIUM.agent, images, chart, rollout.ENVOY if envoy else ""
+    )
 
 
 def _refuse_several_minors(plan: Upgrade) -> None:
@@ -190,8 +206,8 @@ def _agent_daemon_set(objects: Sequence[Document], network: descriptions.Network
     raise Refusal([Problem(CLUSTER, f"objects of {network.title}", found, "one", action, CODE)])
 
 
-def _images(daemon_set: Document) -> list[str]:
-    return sorted({container["image"] for container in artifacts.containers([daemon_set])})
+def _images(daemon_sets: Sequence[Document]) -> list[str]:
+    return sorted({container["image"] for container in artifacts.containers(daemon_sets)})
 
 
 def _not_installed(network: descriptions.Network) -> Refusal:

@@ -6,6 +6,7 @@ __cni_manifests:
   kubernetes_version: "{{ __cni_plan.kept_for | default(cni_kubernetes_version, true) }}"
   chart: "{{ __cni_plan.is_chart | default(false) }}"
   paused: "{{ __cni_plan.paused | default(false) }}"
+  running_rules: "{{ __cni_plan.rules | default([]) }}"
   enforcer: "{{ __cni_plan.enforcer | default(false) }}"
   calico_mode: "{{ cluster_calico_mode | default('', true) }}"
   bundle: "{{ cluster_bundle | default('', true) }}"

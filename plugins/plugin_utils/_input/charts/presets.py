@@ -265,8 +265,12 @@ def _cilium_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
     """Return the values that restart Cilium's pods after a change, and that make host ports work.
 
     Its pods read their settings only when they start. Beside kube-proxy, host ports need portmap.
+
+    Envoy keeps the xDS mode ``split``, which is the only one before 1.20. In the chart's default mode ``ads``, the
+    agent of 1.20.0 and Envoy can loop without end. Source: cilium/cilium#47624.
     """
-    restarts = {"rollOutCiliumPods": True, "operator": {"rollOutPods": True}, "envoy": {"rollOutPods": True}}
+    envoy = {"rollOutPods": True, "xdsMode": "split"}
+    common = {"rollOutCiliumPods": True, "operator": {"rollOutPods": True}, "envoy": envoy}
     host_port_settings = (
         "kubeProxyReplacement",
         "cni.chainingTarget",
@@ -275,7 +279,7 @@ def _cilium_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
         "hostPort.enabled",
     )
     needs_portmap = all(find(values, name) in (None, False, "false", "") for name in host_port_settings)
-    return {**restarts, "cni": {"chainingMode": "portmap"}} if needs_portmap else restarts
+    return {**common, "cni": {"chainingMode": "portmap"}} if needs_portmap else common
 
 
 def _as_range(text: str) -> str:

@@ -104,7 +104,7 @@ def check(
         if obsolete and len(images) == len(supply.images[host]):
             supply.groups[host].append("old_images")
         size = sum(store.files.get(image.path, {}).get("size", 0) for image in lacking)
-        supply.findings += _too_full(host, observation, size * _GROWTH // 1_000_000)
+        supply.findings += too_full(host, observation, size * _GROWTH // 1_000_000)
     supply.findings += _damaged_files(store, needs)
     supply.findings += [Finding(FAIL, problem, ignorable=False) for problem in dict.fromkeys(errors)]
     supply.findings += _absent_images(store, needs, absent_optional)
@@ -164,7 +164,7 @@ def _is_needed(artifact: Artifact, observation: Observation) -> bool:
     return artifact.name in observation.offline.get("packages", ()) and not has_it
 
 
-def _too_full(host: str, observation: Observation, megabytes: int) -> list[Finding]:
+def too_full(host: str, observation: Observation, megabytes: int) -> list[Finding]:
     disk = observation.machine.get("disks", {}).get(_IMAGES_FOLDER)
     reserve = int(disk["size_mb"] * machine_checks.DISK_FREE_SHARE) if disk else 0
     if not disk or not megabytes or disk["free_mb"] - megabytes >= reserve:

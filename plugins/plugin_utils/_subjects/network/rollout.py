@@ -11,20 +11,23 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from typing import Any
 
 from ansible.utils.vars import merge_hash
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import CODE, PAUSED
 
 from ..._input.charts import presets
 from ..._input.charts.release import Release
 
+ENVOY = "cilium-envoy"
 _ON_DELETE = {"updateStrategy": {"type": "OnDelete"}}
 
 
@@ -33,14 +36,37 @@ def daemon_set(objects: Iterable[Document], network: descriptions.Network) -> Do
     return next((document for document in named if document["kind"] == "DaemonSet"), None)
 
 
-def pause_calico(objects: Iterable[Document]) -> None:
+def calico_release(objects: Iterable[Document]) -> str:
+    """Return the tag of the image of Calico's agent; empty without its DaemonSet."""
+    agents = daemon_set(objects, descriptions.CALICO)
+    return str(agents["spec"]["template"]["spec"]["containers"][0]["image"]).rpartition(":")[2] if agents else ""
+
+
+def pause_calico(objects: Sequence[Document], running_rules: Iterable[Document] = ()) -> None:
+    """Pause the agents. They keep their permissions, because a former pod can restart until it is replaced."""
+    for role in objects:
+        if (role["kind"], role["metadata"].get("name")) == ("ClusterRole", descriptions.CALICO.agent):
+            rules = role.get("rules") or []
+            role["rules"] = [*rules, *(rule for rule in running_rules if rule not in rules)]
     if agents := daemon_set(objects, descriptions.CALICO):
         agents.update(merge_hash(agents, {"metadata": {"annotations": {PAUSED: "true"}}, "spec": _ON_DELETE}))
 
 
 def paused_cilium(release: Release) -> Release:
-    texts = (*release.texts, json.dumps(_ON_DELETE)) if release.texts else ()
-    return replace(release, values=merge_hash(dict(release.values), _ON_DELETE), texts=texts, wait=False)
+    """Pause the agents and Envoy. An Envoy of another release or mode may get no configuration from its agent."""
+    paused = {**_ON_DELETE, "envoy": _ON_DELETE}
+    texts = (*release.texts, json.dumps(paused)) if release.texts else ()
+    return replace(release, values=merge_hash(dict(release.values), paused), texts=texts, wait=False)
+
+
+def envoy_loop(release: Release, installed: str, network: Mapping[str, Any]) -> list[Problem]:
+    """Return a warning if Cilium runs in a mode that can loop, and the preset's values would end that."""
+    is_chosen = find(release.values, "envoy.xdsMode") is not None
+    if release.preset != presets.CILIUM or is_chosen or (installed, network.get("xds_mode")) != ("1.20.0", "ads"):
+        return []
+    found = "1.20.0 in the xDS mode ads, in which its agent and Envoy can loop without end"
+    action = "Run upgrade.yml with -e upgrade_network=true."
+    return [Problem(CLUSTER, release.subject, found, "the mode split", action, "ChartVersion")]
 
 
 def numbers(release: str) -> tuple[int, ...]:

@@ -483,6 +483,8 @@ class FakeApi:
                 "metadata": {},
                 "spec": {"template": {"spec": {"containers": [{"image": "example.com:5000/calico/node:v3.31.7"}]}}},
             }
+        if path.endswith(("adminnetworkpolicies", "/clusterroles/calico-node")):
+            return None
         found = self._objects[path]
         return None if found is None else {"data": found}
 
@@ -587,6 +589,8 @@ def test_pod_network_is_read_from_its_record() -> None:
         "objects": [],
         "release": "v3.31.7",
         "paused": False,
+        "admin_policies": [],
+        "rules": [],
         "calico_mode": "",
         "pool_modes": ["vxlan"],
     }
