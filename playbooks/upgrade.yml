@@ -251,6 +251,23 @@
         step: end
       delegate_to: "{{ upgrade_made.api_host }}"
 
+# The plan has counted the pods of each node as they are before the first drain.
+- name: Give their defaults to kubelets that keep their version, one at a time
+  hosts: upgrade_kubelet_defaults
+  gather_facts: false
+  order: sorted
+  serial: 1
+  max_fail_percentage: 0
+  vars:
+    __upgrade_kubelet: "{{ upgrade_made.protections.kubelet_defaults.options[inventory_hostname] }}"
+  tasks:
+    - name: Restart the kubelet with reservations and times for a shutdown
+      kubeadm.ha.kubelet_settings:
+        configuration: "{{ __upgrade_kubelet.configuration }}"
+        defaults: "{{ __upgrade_kubelet.defaults }}"
+        endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+      when: __upgrade_kubelet.configuration is defined
+
 - name: Upgrade the kubelets of the control planes, one host at a time
   hosts: "{{ lookup('kubeadm.ha.operation', turns='servers') }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads

@@ -41,6 +41,7 @@
       control_plane_init_external_etcd: "{{ cluster_plan_made.etcd.external }}"
       vars:
         __control_plane_init_additions: "{{ cluster_plan_made.security.additions }}"
+        __control_plane_init_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
 
 - name: Record the settings that the cluster has now
   hosts: plan_settings_record

@@ -84,6 +84,8 @@
             worker_join_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
             worker_join_node_ip: "{{ cluster_plan_made.hosts[inventory_hostname].node_ip }}"
             worker_join_resolv_conf: "{{ cluster_plan_made.hosts[inventory_hostname].resolv_conf }}"
+            __control_plane_join_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
+            __worker_join_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
 
         - name: Fail for a host that became unreachable
           ansible.builtin.fail:

@@ -10,6 +10,7 @@
       preflight_hosts: "{{ cluster_plan_made.addresses }}"
       preflight_hosts_complete: "{{ cluster_plan_made.is_complete }}"
       vars:
+        __preflight_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
         __preflight_planned_packages: >-
           {{ cluster_plan_made.hosts[inventory_hostname].packages + cluster_plan_made.hosts[inventory_hostname].kernel_packages
           + ([] if container_runtime_repository or cluster_plan_made.hosts[inventory_hostname].has_runtime

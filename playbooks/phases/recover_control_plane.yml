@@ -44,6 +44,7 @@
         control_plane_init_skip_phases: "{{ recover_made.restore.init.skip_phases }}"
         control_plane_init_kube_proxy: "{{ recover_made.restore.init.kube_proxy }}"
         __control_plane_init_additions: "{{ recover_made.restore.init.additions }}"
+        __control_plane_init_plan: "{{ __recover_host_plan }}"
 
 - name: Connect the workers that still run
   hosts: restore_staying

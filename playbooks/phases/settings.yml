@@ -86,6 +86,11 @@
         configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
         removed_patches: "{{ cluster_plan_made.hosts[inventory_hostname].removed_patches }}"
         removed_flags: "{{ cluster_plan_made.hosts[inventory_hostname].removed_kubelet_flags }}"
+        added_flags: "{{ cluster_plan_made.hosts[inventory_hostname].added_kubelet_flags }}"
+        added_patches: &added_patches >-
+          {{ cluster_patches | dict2items | selectattr('key', 'in', cluster_plan_made.hosts[inventory_hostname].added_patches)
+          | items2dict | to_json if cluster_plan_made.hosts[inventory_hostname].added_patches else omit }}
+        defaults: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_defaults | default(omit) }}"
         patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
 
@@ -144,6 +149,7 @@
         cluster: "{{ cluster_plan_made.settings.cluster }}"
         parts: "{{ cluster_plan_made.hosts[inventory_hostname].settings_parts }}"
         removed_patches: "{{ cluster_plan_made.hosts[inventory_hostname].removed_patches }}"
+        added_patches: *added_patches
         removed_flags: "{{ cluster_plan_made.settings.removed_flags }}"
 
 - name: Serve the new endpoint with kube-vip

@@ -30,6 +30,7 @@
     version: "{{ cluster_kubernetes_version }}"
     endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
     restart: false
+    defaults: "{{ upgrade_made.protections.kubelet_defaults.options[inventory_hostname].defaults | default(omit) }}"
 
 - name: Install kubelet and kubectl
   ansible.builtin.import_role:

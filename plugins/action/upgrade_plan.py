@@ -36,7 +36,11 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     refuse,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import rules
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import encryption, network_policies
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import (
+    encryption,
+    kubelets,
+    network_policies,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import plan as protections
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import rollback
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
@@ -138,6 +142,7 @@ def _protections(
     offers = [
         encryption.offer(state, made),
         network_policies.offer(inventory, state, made),
+        *kubelets.offers(state, made, made.kubelets),
     ]
     return protections.decide(offers, continues=bool(unfinished(state.answered)))
 

@@ -33,4 +33,8 @@ options:
     description: Fields of the KubeletConfiguration for this node only. They become one more patch. Needs kubeadm 1.25.
     type: dict
     default: {}
+  kubelet_defaults:
+    description: The reservations and times for a shutdown that the plan gives this node. They become a patch, too.
+    type: dict
+    version_added: 2.0.0
 """

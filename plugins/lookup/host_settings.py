@@ -56,6 +56,8 @@ _BY_GROUP = {
 """The roles with which site.yml prepares the hosts of each group."""
 _THROUGH_THE_PLAN = {"virtual_ip": {"cluster_virtual_ip_interface", "cluster_virtual_router_id"}}
 """Variables that a role gets from the plan."""
+_DECIDED_BY_THE_PLAN = {"preflight": {"cluster_kubelet_configuration", "cluster_node_kubelet_configuration"}}
+"""Variables that a role reads only without a plan. A change of them prepares no host again."""
 
 
 class LookupModule(LookupBase):
@@ -91,7 +93,7 @@ def _read_by(role: str) -> frozenset[str]:
     folders = [ROLES / role / name for name in ("defaults", "tasks", "templates", "vars")]
     files = [path for folder in folders for path in folder.rglob("*") if path.is_file()]
     text = "\n".join(path.read_text("utf-8") for path in files)
-    names = {*re.findall(r"\bcluster_[a-z_]+", text)}
+    names = {*re.findall(r"\bcluster_[a-z_]+", text)} - _DECIDED_BY_THE_PLAN.get(role, set())
     if "kubeadm.ha.endpoint" in text:
         names |= {local_proxy.MODE, local_proxy.ENDPOINT}
     return frozenset(names | _THROUGH_THE_PLAN.get(role, set()))

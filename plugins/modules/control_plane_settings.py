@@ -56,6 +56,12 @@ options:
     elements: str
     default: []
     version_added: 1.2.0
+  added_patches:
+    description:
+      - Patches of kubeadm by file name, as JSON. The module applies those for its pods and for CoreDNS. It writes each
+        one into C(/etc/kubernetes/patches) when its pod is healthy with it.
+    type: str
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait for each pod, and before the first change for other API servers and for the lock.
     type: int
@@ -90,6 +96,7 @@ pods:
   sample: [kube-apiserver]
 """
 
+import json
 import os
 import tempfile
 from functools import partial
@@ -97,8 +104,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, yaml_text
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     finish_together,
     read_text,
@@ -118,6 +125,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     static_pods,
     stopped_pods,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import etcd_patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
@@ -153,16 +161,28 @@ class ControlPlane:
         """
         changed = []
         if "etcd" in self._module.params["parts"]:
-            run, removed = self._module.run_command, self._module.params["removed_flags"]
-            former = _removed_patches(self._module, "etcd")
-            self._diffs += stacked_etcd.apply(
-                self._kubeadm, run, self._host, self._cluster, self._seconds, removed, former
-            )
-            changed += ["etcd"] if self._diffs else []
+            changed += self._etcd()
         if "kubernetes" in self._module.params["parts"]:
             changed += self._kubernetes()
-            self._remove_patches_of_coredns()
+            self._patch_coredns()
         return {"changed": bool(self._diffs), "pods": changed, "diff": self._diffs}
+
+    def _etcd(self) -> list[str]:
+        """Apply it to the member of etcd, and return its pod if that has changed."""
+        former, added = _removed_patches(self._module, "etcd"), _added_patches(self._module, "etcd")
+        text = kubeadm_config.dump([self._cluster])
+        if added and not etcd_patches.need_restart(self._host, text, self._kubeadm.version, former, added):
+            self._apply(patches.update([], added, "etcd"))
+            added = {}
+        run, removed = self._module.run_command, self._module.params["removed_flags"]
+        diffs = stacked_etcd.apply(self._kubeadm, run, self._host, self._cluster, self._seconds, removed, former, added)
+        self._diffs += diffs
+        return ["etcd"] if diffs else []
+
+    def _apply(self, changes: list[Change]) -> None:
+        for change in changes:
+            change.apply()
+            self._diffs.append(change.diff())
 
     def _kubernetes(self) -> list[str]:
         """Apply it to the other pods, and return those that have changed."""
@@ -181,19 +201,17 @@ class ControlPlane:
                     pod_restart.restart_locked(pod, self._host, self._module.run_command, self._seconds)
             # An interrupted run may have left a manifest with which a pod does not start.
             pod_restart.wait_until_healthy(self._host, self._seconds)
-            for change in patches.removal(_removed_patches(self._module, "kube-")):
-                change.apply()
-                self._diffs.append(change.diff())
+            self._apply(_patch_changes(self._module, "kube-"))
         return changed
 
-    def _remove_patches_of_coredns(self) -> None:
-        names = _removed_patches(self._module, patches.COREDNS)
-        deletions = patches.removal(names)
-        if deletions:
-            patch_removal.take_back(client.local_admin(), names, self._seconds)
-        for deletion in deletions:
-            deletion.apply()
-            self._diffs.append(deletion.diff())
+    def _patch_coredns(self) -> None:
+        former, added = _removed_patches(self._module, patches.COREDNS), _added_patches(self._module, patches.COREDNS)
+        if patches.removal(former):
+            patch_removal.take_back(client.local_admin(), former, self._seconds)
+            self._apply(patches.removal(former))
+        if added:
+            patch_removal.give(client.local_admin(), added, self._seconds)
+            self._apply(patches.update([], added, patches.COREDNS))
 
     def _certify(self) -> None:
         """Replace the API server's certificate if it lacks names."""
@@ -222,9 +240,10 @@ class ControlPlane:
             return False
 
         def write() -> bool:
-            with patches.without(self._module.params["removed_patches"]) as folder:
+            with patches.staged(self._module.params["removed_patches"], _added_patches(self._module, pod)) as folder:
                 self._run(["control-plane", pod[len("kube-") :]], self._cluster, folder)
-            return read_text(path) != before
+            # The kubelet restarts no pod whose manifest only has another form.
+            return yaml_text.read(path) != yaml_text.load(before, path)
 
         def works(since: float) -> bool:
             return stopped_pods.runs(pod) and not static_pods.started_before(pod, since) and pod_restart.answers(pod)
@@ -237,6 +256,7 @@ class ControlPlane:
         changed = guarded.change(pod, self._seconds, write=write, works=works, put_back=put_back, problem=problem)
         if changed:
             self._diffs.append(difference(path, before, read_text(path) or ""))
+            self._apply(_patch_changes(self._module, pod))  # also if the next pod fails
         return changed
 
     def _run(self, phase: list[str], cluster: dict[str, Any], folder: str = "") -> None:
@@ -246,6 +266,15 @@ class ControlPlane:
 
 def _removed_patches(module: AnsibleModule, *targets: str) -> list[str]:
     return [name for name in module.params["removed_patches"] if name.startswith(targets)]
+
+
+def _added_patches(module: AnsibleModule, *targets: str) -> dict[str, Any]:
+    given = json.loads(module.params["added_patches"] or "{}")
+    return {name: content for name, content in given.items() if name.startswith(targets)}
+
+
+def _patch_changes(module: AnsibleModule, *targets: str) -> list[Change]:
+    return patches.update(module.params["removed_patches"], _added_patches(module, *targets), *targets)
 
 
 def _unhealthy(host: str, pod: str, message: str, restored: bool) -> Problem:
@@ -267,6 +296,7 @@ def main() -> None:
             "parts": {"type": "list", "elements": "str", "choices": ["etcd", "kubernetes"], "default": ["kubernetes"]},
             "removed_flags": {"type": "list", "elements": "str", "default": []},
             "removed_patches": {"type": "list", "elements": "str", "default": []},
+            "added_patches": {"type": "str", "no_log": True},
             "timeout_seconds": {"type": "int", "default": 120},
             **files.ARGUMENT_SPEC,
         },
@@ -282,8 +312,7 @@ def main() -> None:
                 found += differences(cluster, own)
                 found += [one for one in added_by_hand(cluster, own) if one.setting in removed]
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
-            former = _removed_patches(module, "kube-", "etcd", patches.COREDNS)
-            diffs += [change.diff() for change in patches.removal(former)]
+            diffs += [change.diff() for change in _patch_changes(module, "kube-", "etcd", patches.COREDNS)]
             diffs += files.Replacement(module.params["files"]).diffs
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)
         with alone(check_mode=False) as lock:

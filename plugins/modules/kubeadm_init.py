@@ -205,7 +205,7 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     cluster = {**control_plane.extended(options["cluster"], added), **added.get("cluster", {})}
     kube_proxy = {**added.get("kube_proxy", {}), **options["kube_proxy"]}
     options = {**options, "cluster": cluster, "kubelet": kubelet, "kube_proxy": kube_proxy}
-    options = {**options, "node": patches.named_in(options["node"], options["patches"] or options["kubelet_patch"])}
+    options = {**options, "node": patches.named_in(options["node"], patches.in_options(options))}
     description = kubeadm_config.Description.from_options(options)
     module.no_log_values.update(kubeadm_config.secrets([description.node]))
     description.node.update(kubeadm_config.with_node_ip(description.node, options["node_ip"]))

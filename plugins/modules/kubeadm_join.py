@@ -294,7 +294,7 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     module.no_log_values.update(kubeadm_config.secrets([options["node"]]))
     node = kubeadm_config.with_node_ip(options["node"], options["node_ip"])
     node = kubeadm_config.with_resolv_conf(node, options["resolv_conf"])
-    options = {**options, "node": patches.named_in(node, options["patches"] or options["kubelet_patch"])}
+    options = {**options, "node": patches.named_in(node, patches.in_options(options))}
     action, reason = decide(options)
     if action == NOTHING:
         return {"changed": False}

@@ -110,6 +110,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     kube_vip,
     leftovers,
     local_proxy,
+    logind,
     mounts,
     network_removal,
     own_node,
@@ -492,6 +493,7 @@ class Reset:
             yield from self._disabled(os.path.basename(path))
         yield from _tree(OWN_FOLDER)
         yield from _tree(constants.DOWNLOADS)
+        yield from logind.removal()
         for path, text in units.items():
             yield Change(path, text, "", lambda path=path: self._remove_unit(path))
         known = (systemd.show(self._module.run_command, name) for name in (BRIDGE_NETWORK, KUBELET_SERVICE))

@@ -47,6 +47,26 @@ options:
     elements: str
     default: []
     version_added: 1.2.0
+  added_patches:
+    description:
+      - Patches of kubeadm by file name, as JSON. The module writes those for the kubelet when it is healthy.
+        O(configuration) must have their fields.
+    type: str
+    version_added: 2.0.0
+  added_flags:
+    description:
+      - Flags for that file, such as V(--max-pods=50). They replace those with the same names.
+      - The kubelet reads C(--node-labels) only when it registers, so the module also gives the node these labels.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
+  defaults:
+    description:
+      - The reservations and the times for a shutdown in O(configuration) that the user has not set. They become a
+        patch, so that upgrades keep them. By default, this patch stays as it is.
+    type: dict
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait for the kubelet and its node.
     type: int
@@ -70,12 +90,13 @@ name:
   sample: w1
 """
 
+import json
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, yaml_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import (
     JsonClient,
@@ -85,7 +106,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded, own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded, logind, own_node, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
@@ -111,27 +132,41 @@ def serves(configuration: str) -> bool:
     return True
 
 
-def apply(module: AnsibleModule, name: str, before: str, after: str, flags: list[str]) -> None:
-    """Run the kubelet with the new configuration and without these flags, or else as before.
+def overridden(flags: dict[str, str]) -> list[str]:
+    """Return the names of those flags that the running kubelet has with another value."""
+    running = next((found for _pid, found in static_pods.processes("kubelet")), flags)
+    return [name for name, value in flags.items() if running.get(name) != value]
+
+
+def apply(module: AnsibleModule, name: str, before: str, after: str, new_arguments: str) -> None:
+    """Run the kubelet with the new configuration and the new text of its flags, or else as before.
 
     Raises:
         Refusal: the kubelet or its node is not healthy with the new one.
     """
     api, seconds = kube_api.kubelet_api(module.params["endpoint"]), module.params["timeout_seconds"]
 
+    flags = dict(flag[2:].partition("=")[::2] for flag in module.params["added_flags"])
+
     def is_healthy() -> bool:
-        return serves(after) and bool(kube_api.describe_node(api.get(f"/api/v1/nodes/{name}"))["ready"])
+        is_ready = kube_api.describe_node(api.get(f"/api/v1/nodes/{name}"))["ready"]
+        return serves(after) and bool(is_ready) and not overridden(flags)
 
     mode = 0o600 if node.BENCHMARK in node.recorded() else 0o644
     arguments = read_text(FLAGS_FILE) or ""
 
-    def write(configuration: str, new_arguments: str) -> None:
+    former_defaults = patches.as_now(patches.DEFAULTS)
+
+    def write(configuration: str, text_of_flags: str, others: list[Change]) -> None:
         # After an interruption, the time of the first file shows that the kubelet needs a restart.
         write_atomic(PATH, configuration.encode(), mode)
-        if flags:
-            write_atomic(FLAGS_FILE, new_arguments.encode(), mode)
+        if new_arguments != arguments:
+            write_atomic(FLAGS_FILE, text_of_flags.encode(), mode)
+        for change in others:
+            change.apply()
 
-    write(after, kubelet_flags.without(arguments, flags))
+    # Only their patch tells the defaults from values that a person has written into the configuration.
+    write(after, new_arguments, patches.default_changes(module.params["defaults"]))
     problem = Problem(
         host=name,
         subject="kubelet",
@@ -141,8 +176,24 @@ def apply(module: AnsibleModule, name: str, before: str, after: str, flags: list
         "journal, correct the settings, and run the same command again.",
         code="SettingsRejected",
     )
-    undo = partial(write, before, arguments)
-    guarded.kubelet(name, module.run_command, seconds, api, works=is_healthy, put_back=undo, problems=lambda: [problem])
+
+    def problems() -> list[Problem]:
+        action = "Remove it from /etc/default/kubelet or the unit, which have precedence. The kubelet runs as before."
+        return [
+            Problem(name, f"kubelet --{flag}", "another value", "that of the inventory", action, "SettingsRejected")
+            for flag in overridden(flags)
+        ] or [problem]
+
+    undo = partial(write, before, arguments, [former_defaults])
+    guarded.kubelet(name, module.run_command, seconds, api, works=is_healthy, put_back=undo, problems=problems)
+
+
+def label(module: AnsibleModule, name: str) -> None:
+    """Give the node the labels of a new flag ``--node-labels``."""
+    texts = (flag.partition("=")[2] for flag in module.params["added_flags"] if flag.startswith("--node-labels="))
+    if labels := dict(pair.partition("=")[::2] for text in texts for pair in text.split(",") if pair):
+        api, patch = kube_api.kubelet_api(module.params["endpoint"]), {"metadata": {"labels": labels}}
+        api.request("PATCH", f"/api/v1/nodes/{name}", patch, "application/merge-patch+json")
 
 
 def main() -> None:
@@ -153,26 +204,40 @@ def main() -> None:
             "endpoint": {"type": "str", "required": True},
             "removed_patches": {"type": "list", "elements": "str", "default": []},
             "removed_flags": {"type": "list", "elements": "str", "default": []},
+            "added_patches": {"type": "str", "no_log": True},
+            "added_flags": {"type": "list", "elements": "str", "default": []},
+            "defaults": {"type": "dict"},
             "timeout_seconds": {"type": "int", "default": 60},
         },
         supports_check_mode=True,
     )
-    name, after = own_node.identity() or "", module.params["configuration"]
+    options = module.params
+    name, after = own_node.identity() or "", options["configuration"]
     with reported(module), alone(module.check_mode):
-        before = read_text(PATH) or ""
-        present = dict(kubelet_flags.parse(read_text(FLAGS_FILE) or ""))
-        flags = [flag for flag in module.params["removed_flags"] if flag in present]
-        changed = before != after or bool(flags) or facts.kubelet_is_outdated()
-        if changed and not module.check_mode:
-            apply(module, name, before, after, flags)
-        kept = [] if module.params["patch"] is None else patches.node_changes(module.params["patch"])
-        kept += patches.removal([file for file in module.params["removed_patches"] if file.startswith(patches.KUBELET)])
-        for change in () if module.check_mode else kept:
-            change.apply()
+        before, arguments = read_text(PATH) or "", read_text(FLAGS_FILE) or ""
+        new_arguments = kubelet_flags.changed(arguments, options["removed_flags"], options["added_flags"])
+        flags = sorted(
+            {flag for flag, _value in {*kubelet_flags.parse(arguments)} ^ {*kubelet_flags.parse(new_arguments)}}
+        )
+        restarts = before != after or bool(flags) or facts.kubelet_is_outdated()
+        links = [] if options["defaults"] is None else [*logind.changes()]
+        kept = [] if options["patch"] is None else patches.node_changes(options["patch"])
+        kept += patches.default_changes(options["defaults"])
+        kept += patches.update(
+            options["removed_patches"], json.loads(options["added_patches"] or "{}"), patches.KUBELET
+        )
+        if not module.check_mode:
+            for change in links:
+                change.apply()
+            label(module, name)  # after an interruption, only the missing flag would show that they are due
+            if restarts:
+                apply(module, name, before, after, new_arguments)
+            for change in kept:
+                change.apply()
     diff = difference(PATH, before, after)
-    others = [change.diff() for change in kept]
-    others += [difference(f"kubelet --{flag}", "set\n", "") for flag in flags]  # a value can be a secret
-    module.exit_json(changed=changed or bool(kept), name=name, diff=[diff, *others] if others else diff)
+    others = [change.diff() for change in (*links, *kept)]
+    others += [difference(f"kubelet --{flag}", "", "changed") for flag in flags]  # a value can be a secret
+    module.exit_json(changed=restarts or bool(others), name=name, diff=[diff, *others] if others else diff)
 
 
 if __name__ == "__main__":

@@ -35,6 +35,11 @@ options:
       - In check mode, the module then reports a change whenever the node has another version.
     type: bool
     default: true
+  defaults:
+    description:
+      - Reservations and times for a shutdown that the kubelet gets with its new version. They become a patch.
+    type: dict
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait until the node is Ready.
     type: int
@@ -69,7 +74,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, own_node, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, logind, own_node, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
@@ -122,6 +127,9 @@ class Upgrade:
     def _configure(self) -> list[dict[str, str]]:
         """Write the configuration and the flags. The diffs only name the files, which can contain passwords."""
         before = {path: read_text(path) for path in (constants.KUBELET_CONFIGURATION, FLAGS_FILE)}
+        defaults = self._module.params["defaults"]
+        for change in () if defaults is None else [*logind.changes(), *patches.default_changes(defaults)]:
+            change.apply()
         option = [f"--patches={patches.FOLDER}"] if os.path.isdir(patches.FOLDER) and self._version.minor >= 25 else []
         Kubeadm(self._module, self._lock).run(["upgrade", "node", "phase", "kubelet-config", *option])
         flags = read_text(FLAGS_FILE) or ""
@@ -169,6 +177,7 @@ def main() -> None:
             "version": {"type": "str", "required": True},
             "endpoint": {"type": "str", "required": True},
             "restart": {"type": "bool", "default": True},
+            "defaults": {"type": "dict"},
             "timeout_seconds": {"type": "int", "default": 180},
         },
         supports_check_mode=True,

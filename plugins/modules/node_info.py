@@ -512,6 +512,10 @@ def main() -> None:
             found["security"] |= security.before_encryption(
                 options["timeout_seconds"], api_answers=answers, has_bundle=options["bundle"]
             )
+        if _can_get_reservation(found, is_rolling=options["rolling"]):
+            from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import room
+
+            found["kubelet"]["unrequested_memory"] = room.unrequested_memory(options["timeout_seconds"])
         found |= {"coredns": {}, "manifests": {}, "releases": {}}
         if answers:
             api = kube_api.local_admin(options["timeout_seconds"])
@@ -576,6 +580,13 @@ def main() -> None:
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
         **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
     )
+
+
+def _can_get_reservation(found: dict[str, Any], *, is_rolling: bool) -> bool:
+    """Whether the run may reserve memory on this running node. Only an upgrade does that on one without defaults."""
+    defaults = found["kubelet"].get("defaults", "")
+    is_open = '"memory"' not in defaults and (bool(defaults) or is_rolling)
+    return bool(is_open and found["has_run"] and found["endpoint"]["answers"])
 
 
 def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:

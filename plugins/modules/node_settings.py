@@ -26,6 +26,12 @@ options:
         units. This includes swap in compressed memory. It disables units that an administrator wrote.
     type: bool
     default: true
+  shutdown_delay:
+    description:
+      - Let the kubelet delay a shutdown by more than the 30 s to which the package unattended-upgrades limits it.
+    type: bool
+    default: false
+    version_added: 2.0.0
   modules:
     description:
       - Kernel modules by name. The value is a path or a file system that exists when the kernel has the feature.
@@ -114,7 +120,13 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed, file_change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms, settings, sysctl_defaults, sysctls
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    logind,
+    platforms,
+    settings,
+    sysctl_defaults,
+    sysctls,
+)
 
 MODULES_CONF = "/etc/modules-load.d/kubeadm-ha.conf"
 SELINUX_CONF = "/etc/selinux/config"
@@ -319,6 +331,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "swap": {"type": "bool", "default": True},
+            "shutdown_delay": {"type": "bool", "default": False},
             "modules": {"type": "dict", "default": {}},
             "optional_modules": {"type": "list", "elements": "str", "default": []},
             "sysctls": {"type": "dict", "default": {}},
@@ -339,6 +352,7 @@ def main() -> None:
         # All decisions come before the first change, so that a run does the same as check mode reports.
         wanted = [
             *([] if options["swap"] else host.swap()),
+            *(logind.changes() if options["shutdown_delay"] else []),
             # Modules come before sysctls, because br_netfilter adds the settings of the bridge.
             *host.modules(options["modules"], options["optional_modules"]),
             *host.sysctls(options["sysctls"]),

@@ -8,6 +8,7 @@ from restores import Cluster
 from support import INVENTORY, beside_the_lab, findings, host, succeed, variables
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 
 pytestmark = pytest.mark.state("empty")
 
@@ -97,7 +98,7 @@ def test_run_on_the_control_plane_takes_its_settings_back(cluster):
     assert ports_of_metrics() == []
     assert "/srv" not in host("cp1").file(f"{constants.MANIFESTS}/kube-scheduler.yaml").content_string
     assert "platform" not in host("cp1").file(f"{constants.MANIFESTS}/kube-controller-manager.yaml").content_string
-    assert host("cp1").file("/etc/kubernetes/patches").listdir() == ["kube-apiserver.yaml"]
+    assert set(host("cp1").file(patches.FOLDER).listdir()) == {"kube-apiserver.yaml", patches.DEFAULTS}
     proxy = yaml.safe_load(cluster.api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["config.conf"])
     assert "syncPeriod" not in proxy["iptables"]
     assert (kubelet(cluster, "cp1"), kubelet(cluster, "w1")) == (

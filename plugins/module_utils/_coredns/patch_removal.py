@@ -1,12 +1,13 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Take patches of kubeadm out of the Deployment of CoreDNS, and keep all that has changed since they were applied."""
+"""Take patches of kubeadm out of the Deployment of CoreDNS, or add them. Keep all other changes of it."""
 
 from __future__ import annotations
 
 import copy
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
+from typing import Any
 
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, Refusal, listed
@@ -32,19 +33,45 @@ def take_back(api: KubeApi, names: Collection[str], timeout_seconds: float) -> N
     _keep_resources_of_inventory(wanted, coredns)
     if wanted == present:
         return
-    _patch(api, wanted, present)
+    patch = object_diff.patch(wanted, present)
+    _roll_out(api, _with_replicas(coredns.deployment), patch, f"without {listed(sorted(names))}", timeout_seconds)
+
+
+def give(api: KubeApi, added: Mapping[str, Any], timeout_seconds: float) -> None:
+    """Change those fields of the Deployment that kubeadm writes differently with the added patches.
+
+    Raises:
+        Refusal: as ``take_back``.
+    """
+    coredns = installed.read(api)
+    if not coredns:
+        return
+    before, after = (_with_replicas(rewrites.coredns_deployment(api, added=files)) for files in ({}, added))
+    for deployment in (before, after):
+        _keep_resources_of_inventory(deployment, coredns)
+    if before != after:
+        present, patch = _with_replicas(coredns.deployment), object_diff.patch(after, before)
+        _roll_out(api, present, patch, f"with {listed(sorted(added))}", timeout_seconds)
+
+
+def _with_replicas(deployment: Document) -> Document:
+    essence = object_diff.essence(deployment)
+    return {**essence, "spec": {**essence["spec"], "replicas": deployment["spec"]["replicas"]}}
+
+
+def _roll_out(api: KubeApi, present: Document, patch: Document, what: str, timeout_seconds: float) -> None:
+    changed = _patch(api, patch)
     try:
         change.wait_for_pods(api, timeout_seconds)
     except Refusal as refusal:
-        _patch(api, present, wanted)
-        action = "CoreDNS has its former settings again. Put the patch back into cluster_patches, or correct the cause."
-        subject, found = f"CoreDNS without {listed(sorted(names))}", refusal.problems[0].found
+        _patch(api, object_diff.patch(present, _with_replicas(changed)))
+        action = "CoreDNS has its former settings again. Take the change of cluster_patches back, or correct the cause."
+        subject, found = f"CoreDNS {what}", refusal.problems[0].found
         raise Refusal([Problem(CLUSTER, subject, found, "Ready pods", action, "SettingsRejected")]) from None
 
 
-def _patch(api: KubeApi, after: Document, before: Document) -> None:
-    patch = object_diff.patch(after, before)
-    api.request("PATCH", installed.DEPLOYMENT, patch, "application/strategic-merge-patch+json")
+def _patch(api: KubeApi, patch: Document) -> Document:
+    return api.request("PATCH", installed.DEPLOYMENT, patch, "application/strategic-merge-patch+json")
 
 
 def _keep_resources_of_inventory(deployment: Document, coredns: installed.Installed) -> None:

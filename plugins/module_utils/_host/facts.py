@@ -274,18 +274,24 @@ def kubelet() -> dict[str, Any]:
         ``configuration``: its YAML. ``restarts``: it has to restart to read it. ``patched``: see
         ``patches.kubelet_fields``. ``patch``: the text of ``patches.OF_NODE``. ``other_cas``: the public key hashes
         of the CAs that it trusts besides the first one. ``next_ca``: that of the CA that will sign next.
-        ``driver``: the cgroup driver that it runs with, only with ``restarts``. Missing ones are left out.
+        ``driver``: the cgroup driver that it runs with, only with ``restarts``. ``defaults``: the text of
+        ``patches.DEFAULTS``. ``initialised``: kubeadm init has run here. ``values``: the flags of the
+        running process, except for the one that can have a password. Missing ones are left out.
     """
     running = next((flags for _pid, flags in static_pods.processes("kubelet")), {})
     flags_file = f"{constants.KUBELET}/kubeadm-flags.env"
     found = {
         "node_ip": running.get("node-ip"),
         "names": [] if kubelet_is_outdated(flags_file) else sorted(running),
+        "values": {name: value for name, value in running.items() if name != "manifest-url-header"},
         "flags": read_text(flags_file),
         "configuration": cluster_facts.without_headers(read_text(constants.KUBELET_CONFIGURATION)),
         "restarts": kubelet_is_outdated(),
         "patched": patches.kubelet_fields(),
         "patch": read_text(f"{patches.FOLDER}/{patches.OF_NODE}"),
+        "defaults": read_text(f"{patches.FOLDER}/{patches.DEFAULTS}"),
+        # kubeadm init names this user. After a join, the kubelet writes the file itself, with another name.
+        "initialised": constants.NODE_USER in (read_text(constants.KUBELET_CONF) or ""),
     }
     if found["restarts"]:
         found["driver"] = _cgroup_driver_of_pods()

@@ -21,7 +21,7 @@ from typing import Any
 from .._common import constants
 from .._common.files import WRITTEN, read_text
 from .._firewall import ufw
-from . import commands, platforms, runtime_releases, settings, systemd
+from . import commands, logind, platforms, runtime_releases, settings, systemd
 from .container_runtimes import RUNTIMES
 
 # State of a listening socket in /proc/net/tcp (proc(5), include/net/tcp_states.h).
@@ -64,7 +64,7 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         - ``lacking_cpu_flags``: see there.
         - ``default_route``: it has one.
         - ``listening``: TCP ports in use, and ``owners``: their processes, by port.
-        - ``services``: running ones of ``FIREWALLS``, ``TIME_SERVICES`` and ``RESOLVER``.
+        - ``services``: running ones of ``FIREWALLS``, ``TIME_SERVICES``, ``RESOLVER`` and logind.
         - ``name_servers``: in resolv.conf.
         - ``disks``: ``free_mb`` and ``size_mb`` by folder. A missing folder has those of its parent.
         - ``occupied``: by folder, the files in ``EMPTY_FOLDERS``.
@@ -204,7 +204,7 @@ def running_units(shown: str) -> list[str]:
 
 
 def _running() -> list[str]:
-    units = [f"{name}.service" for name in ("firewalld", *TIME_SERVICES, RESOLVER)]
+    units = [f"{name}.service" for name in ("firewalld", *TIME_SERVICES, RESOLVER, logind.SERVICE)]
     try:
         command = ["systemctl", "show", "--property=Id,ActiveState", *units]
         # pylint: disable-next=ansible-bad-function  # run_command has no timeout

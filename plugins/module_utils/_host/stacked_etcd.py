@@ -11,7 +11,6 @@ import glob
 import json
 import os
 import shutil
-import tempfile
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
@@ -32,23 +31,26 @@ _COPY = "member.incomplete"
 
 
 @contextlib.contextmanager
-def patched(configuration: str, image: str = "", removed_patches: Collection[str] = ()) -> Iterator[str]:
+def patched(
+    configuration: str,
+    image: str = "",
+    removed_patches: Collection[str] = (),
+    added_patches: Mapping[str, Any] | None = None,
+) -> Iterator[str]:
     """Yield a folder with the host's patches and one more, with which etcd starts no new cluster after a loss of data.
 
     Args:
         configuration: the text of the ClusterConfiguration. If it sets the flag itself, it has precedence.
         image: the image that the member keeps; empty for that of kubeadm.
         removed_patches: the names of the host's patches that the folder lacks.
+        added_patches: by name, patches that the host does not have yet.
     """
     flag = {"op": "add", "path": "/spec/containers/0/command/-", "value": "--initial-cluster-state=existing"}
     given = yaml_text.value_at(yaml_text.load(configuration, "ClusterConfiguration"), "etcd", "local", "extraArgs")
     operations = [] if "initial-cluster-state" in dict(arguments(given)) else [flag]
     if image:
         operations.append({"op": "replace", "path": "/spec/containers/0/image", "value": image})
-    with tempfile.TemporaryDirectory(prefix="kubeadm-patches-") as folder:
-        for path in glob.glob(f"{patches.FOLDER}/*"):
-            if os.path.basename(path) not in removed_patches:
-                shutil.copy2(path, folder)
+    with patches.staged(removed_patches, added_patches or {}) as folder:
         if operations:
             with open(f"{folder}/etcd-kubeadm-ha+json.json", "w", encoding="utf-8") as file:
                 json.dump(operations, file)
@@ -73,8 +75,9 @@ def apply(
     timeout_seconds: float,
     removed: Collection[str] = (),
     removed_patches: Collection[str] = (),
+    added_patches: Mapping[str, Any] | None = None,
 ) -> list[dict[str, str]]:
-    """Restart the member if it has such differences or one of the removed patches, and return the diff.
+    """Restart the member if it has such differences, or if its patches change. Return the diff.
 
     Raises:
         Refusal: its data cannot be moved, or see ``pod_restart.change_member``.
@@ -82,11 +85,13 @@ def apply(
         RequestFailed: see ``pod_restart.change_member``.
     """
     member, changes = facts.etcd_files(), differences(cluster, removed)
-    deletions = patches.removal(removed_patches)
-    if not changes and not deletions:
+    updates = patches.update(removed_patches, added_patches or {}, "etcd")
+    if not changes and not updates:
         return []
     old_folder, old_manifest = member["folder"], read_text(constants.ETCD_MANIFEST) or ""
-    new_folder = control_plane.etcd_folder(cluster, old_folder, member["patched"])
+    with patches.staged(removed_patches, added_patches or {}) as folder:
+        keeps_folder = [old_folder] if patches.have_path("etcd", old_folder, folder) else []
+    new_folder = control_plane.etcd_folder(cluster, old_folder, [*member["patched"], *keeps_folder])
     is_bind_mount = (
         os.path.exists(new_folder) and os.path.exists(old_folder) and os.path.samefile(new_folder, old_folder)
     )
@@ -99,7 +104,7 @@ def apply(
         with _moved(run, host, source, target, backup_name) if moves else contextlib.nullcontext():
             write()
 
-    with patched(text, static_pods.image_of(old_manifest), removed_patches) as folder:
+    with patched(text, static_pods.image_of(old_manifest), removed_patches, added_patches) as folder:
         config = init_phase.configuration(kubeadm, host, text, folder)
         name, members = pod_restart.own_member(host, timeout_seconds)
         is_full = any(space.FLAG in change.setting for change in changes) and space.is_full(members)
@@ -129,10 +134,10 @@ def apply(
             raise
     if moves:
         shutil.rmtree(f"{old_folder}/{backup_name}")
-    for deletion in deletions:
-        deletion.apply()
+    for update in updates:
+        update.apply()
     manifest_diff = difference(constants.ETCD_MANIFEST, old_manifest, read_text(constants.ETCD_MANIFEST) or "")
-    return [manifest_diff, *(deletion.diff() for deletion in deletions)]
+    return [manifest_diff, *(update.diff() for update in updates)]
 
 
 def _check_folder(host: str, old: str, new: str) -> None:

@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator
 from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, kube_vip, settings, static_pods, sysctls, systemd, virtual_ip_probe
+from .._host import commands, kube_vip, logind, settings, static_pods, sysctls, systemd, virtual_ip_probe
 from . import kubelet_start
 
 _FILES = {
@@ -35,6 +35,8 @@ FORMER_CREDENTIALS = "CertificateNotRenewed"
 def changes(programs: Collection[str], containerd: str) -> list[Problem]:
     """Return the problems, with an empty host. See ``startup.obstacles`` for the arguments."""
     problems = [*_at_boot(), *_static_pods(), *_kube_vip()] if "kubelet" in programs else []
+    if "kubelet" in programs and _delays_shutdown():
+        problems += logind.missing_delay()
     for service in sorted(_FILES.keys() & {*programs}):
         with contextlib.suppress(OSError, subprocess.SubprocessError):
             problems += _service(service)
@@ -45,6 +47,18 @@ def changes(programs: Collection[str], containerd: str) -> list[Problem]:
         found, action = "cri in disabled_plugins", "No pod runs after its next start. Run site.yml."
         problems.append(Problem("", _FILES["containerd"][0], found, "an enabled plugin cri", action, "DamagedFile"))
     return problems
+
+
+def _delays_shutdown() -> bool:
+    """Return whether the kubelet runs with times for a shutdown, and has had the time to ask logind for them."""
+    try:
+        configuration = yaml_text.read(constants.KUBELET_CONFIGURATION)
+    except yaml_text.Malformed:  # another check reports it
+        return False
+    has_times = (
+        configuration.get("shutdownGracePeriod", "0s") != "0s" or "shutdownGracePeriodByPodPriority" in configuration
+    )
+    return has_times and static_pods.started_before("kubelet", time.time() - 10)
 
 
 def _unread(program: str, subject: str) -> Problem:

@@ -33,7 +33,7 @@ def observe() -> dict[str, dict[str, Any]]:
     descriptions = {}
     for path in filter(os.path.isfile, glob.glob(f"{patches.FOLDER}/*")):
         name = os.path.basename(path)
-        if name != patches.OF_NODE and name.startswith(tuple(patches.TARGETS)):
+        if name not in (patches.OF_NODE, patches.DEFAULTS) and name.startswith(tuple(patches.TARGETS)):
             names = patches.kubelet_fields(target=name) if name.startswith(patches.KUBELET) else patches.flags(name)
             descriptions[name] = {**describe(name, Path(path).read_bytes()), "sets": names}
     return descriptions

@@ -31,7 +31,7 @@ from .._kubernetes.client import KubeApi
 from .._kubernetes.kept_changes import ADDONS
 
 TARGETS = {"coredns": patches.COREDNS, "kube-proxy": "kubeproxydaemonset"}
-_FIRST_MINOR = 27  # older phases lack --dry-run or --print-manifest
+FIRST_MINOR = 27  # older phases lack --dry-run or --print-manifest
 _VARYING_FOR_ETCD = re.compile(
     r"--(initial-cluster|experimental-|watch-progress-|feature-gates=InitialCorruptCheck=true$)"
 )
@@ -64,7 +64,7 @@ def observe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change
         installed = _run("kubeadm", "version", "-o", "short").strip()
     except (OSError, subprocess.SubprocessError):
         installed = "without a version"
-    if installed != f"v{version}" or version.minor < _FIRST_MINOR:
+    if installed != f"v{version}" or version.minor < FIRST_MINOR:
         return {"static pods and add-ons": Change([], {}, {}, f"kubeadm {installed} cannot show those of {version}")}
 
     def compare(name: str) -> Change:
@@ -76,7 +76,7 @@ def observe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Change
             return Change([], {}, {}, f"`{' '.join(error.cmd[:5])}` fails")  # its message can quote a secret
         except (OSError, subprocess.SubprocessError, RequestFailed, LookupError, ValueError, Refusal) as error:
             return Change([], {}, {}, str(error)[:300])
-        # A patch that would change something else waits for the next join, as documented.
+        # A patch that would change something else waits for site.yml.
         return patched if {*patched.differences} < {*change.differences} else change
 
     names = [*static_pods.NAMES, *ADDONS]
@@ -97,12 +97,12 @@ def describe(api: KubeApi, wanted_patches: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def coredns_deployment(api: KubeApi, removed: Collection[str] = ()) -> Document:
-    """Return what kubeadm would write with this host's patches, except for the removed ones."""
+def coredns_deployment(api: KubeApi, removed: Collection[str] = (), added: Mapping[str, Any] | None = None) -> Document:
+    """Return what kubeadm would write with this host's patches, without the removed and with the added ones."""
     cluster = own_node.cluster_configuration(api)
     try:
         version = versions.parse(_run("kubeadm", "version", "-o", "short").strip())
-        printed = _render_with_kubeadm("coredns", cluster, version, {}, removed)
+        printed = render("coredns", cluster, version, added or {}, removed)
     except subprocess.SubprocessError:  # its message can quote a secret
         action = f"Check the files in {patches.FOLDER} with `kubeadm init phase addon coredns --print-manifest`."
         problem = Problem("", "CoreDNS", "no manifest from kubeadm", "its Deployment", action, "SettingsRejected")
@@ -121,12 +121,12 @@ def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, f
     if name in ADDONS:
         if not (present := api.find(ADDONS[name])):
             return no_change
-        written = _with_defaults(api, name, present["kind"], _render_with_kubeadm(name, cluster, version, files))
+        written = _with_defaults(api, name, present["kind"], render(name, cluster, version, files))
     else:
         manifest = read_text(f"{constants.MANIFESTS}/{name}.yaml")
         if not manifest:
             return no_change
-        texts = (manifest, cluster_ca.as_in_rotation(_render_with_kubeadm(name, cluster, version, files)))
+        texts = (manifest, cluster_ca.as_in_rotation(render(name, cluster, version, files)))
         present, written = map(pod_manifest.load, texts)
     present, written = map(object_diff.essence, (present, written))
     present_containers, written_containers = (
@@ -162,7 +162,7 @@ def _drop_varying_etcd_fields(present: Document, written: Document) -> None:
             container.get(probe, {}).pop("httpGet", None)
 
 
-def _render_with_kubeadm(
+def render(
     name: str, cluster: str, version: versions.Version, files: Mapping[str, Any], removed: Collection[str] = ()
 ) -> str:
     """Return the manifest that kubeadm would write, with the host's patches and these further ones."""

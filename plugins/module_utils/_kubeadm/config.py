@@ -99,6 +99,7 @@ NODE_SPEC: Document = {
     "ignore_preflight_errors": {"type": "list", "elements": "str", "default": []},
     "patches": {"type": "dict", "default": {}},
     "kubelet_patch": {"type": "dict", "default": {}},
+    "kubelet_defaults": {"type": "dict"},
 }
 
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from .._common import environment_file
 
@@ -19,8 +19,14 @@ def parse(text: str) -> list[tuple[str, str]]:
 
 
 def without(text: str, names: Collection[str]) -> str:
+    return changed(text, names, [])
+
+
+def changed(text: str, removed: Collection[str], new: Sequence[str]) -> str:
+    """Return the text without the removed names, and with the new flags, which have the form ``--name=value``."""
+    names = {*removed, *(_name_and_value(flag)[0] for flag in new)}
     flags = _flags(text)
-    kept = [flag for flag in flags if _name_and_value(flag)[0] not in names]
+    kept = [*(flag for flag in flags if _name_and_value(flag)[0] not in names), *new]
     return text if kept == flags else environment_file.with_value(text, _VARIABLE, " ".join(kept))
 
 

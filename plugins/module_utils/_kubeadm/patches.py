@@ -18,7 +18,9 @@ import re
 import shutil
 import tempfile
 from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 from .._common import pod_manifest, versions, yaml_text
@@ -32,6 +34,8 @@ KUBELET = "kubeletconfiguration"
 COREDNS = "corednsdeployment"
 OF_NODE = "kubeletconfigurationzz-kubeadm-ha+merge.json"
 """It has ``cluster_node_kubelet_configuration``. kubeadm applies the files in the order of their names."""
+DEFAULTS = "kubeletconfiguration-kubeadm-ha+merge.json"
+"""It has the reservations and the times for a shutdown that this node gets, because the user has set none."""
 
 # Targets of patches, with the first minor of kubeadm that supports them.
 TARGETS = {
@@ -94,11 +98,33 @@ def added(patches: Mapping[str, Any]) -> list[Change]:
 
 
 def of_options(options: Mapping[str, Any]) -> list[Change]:
-    """The changes for the options ``patches`` and ``kubelet_patch``. Without the first one, other files stay."""
+    """The changes for the options of ``config.NODE_SPEC``. Without ``patches``, other files stay."""
     own = options["kubelet_patch"]
-    return (
-        changes({**options["patches"], **({OF_NODE: own} if own else {})}) if options["patches"] else node_changes(own)
-    )
+    if options["patches"]:
+        return changes(in_options(options))
+    return node_changes(own) + default_changes(options.get("kubelet_defaults"))
+
+
+def in_options(options: Mapping[str, Any]) -> dict[str, Any]:
+    """All patches in the options of ``config.NODE_SPEC``, by file name."""
+    own = {OF_NODE: options["kubelet_patch"] or None, DEFAULTS: options.get("kubelet_defaults")}
+    return {**options["patches"], **{name: fields for name, fields in own.items() if fields is not None}}
+
+
+def default_changes(fields: Mapping[str, Any] | None) -> list[Change]:
+    """The changes after which ``DEFAULTS`` has these fields. With None, it stays as it is."""
+    return [] if fields is None else _written(DEFAULTS, fields)
+
+
+def as_now(name: str) -> Change:
+    """The change that later gives a patch its present content again, or removes it if there is none."""
+    text = read_text(f"{FOLDER}/{name}")
+
+    def put_back() -> None:
+        for change in _removed(name) if text is None else _written(name, text):
+            change.apply()
+
+    return Change(f"{FOLDER}/{name}", "", "", put_back)
 
 
 def node_changes(fields: Mapping[str, Any]) -> list[Change]:
@@ -112,14 +138,29 @@ def removal(names: Collection[str]) -> list[Change]:
     return [Change(path, "there", "removed", partial(os.unlink, path)) for path in paths]
 
 
+def update(removed: Collection[str], new: Mapping[str, Any], *targets: str) -> list[Change]:
+    """The changes that remove and write those patches that are for these targets. Their diffs have no content."""
+    written = added({name: content for name, content in new.items() if name.startswith(targets)})
+    return [
+        *(replace(change, before="another content" if change.before else "", after="written") for change in written),
+        *removal([name for name in removed if name.startswith(targets)]),
+    ]
+
+
 @contextlib.contextmanager
-def without(names: Collection[str]) -> Iterator[str]:
-    """A folder with all other patches of this host."""
-    if not removal(names):
-        yield FOLDER
-        return
-    with tempfile.TemporaryDirectory(prefix="kubeadm-ha-", dir="/run") as folder:
-        yield shutil.copytree(FOLDER, f"{folder}/patches", ignore=lambda _folder, _files: names)
+def staged(removed: Collection[str], new: Mapping[str, Any]) -> Iterator[str]:
+    """A temporary folder with the patches that this host has after ``update``."""
+    with tempfile.TemporaryDirectory(prefix="kubeadm-ha-") as folder:
+        for path in filter(os.path.isfile, glob.glob(f"{FOLDER}/*")):
+            if os.path.basename(path) not in removed:
+                shutil.copy(path, folder)
+        for name, content in new.items():
+            Path(folder, os.path.basename(name)).write_text(text_of(content), "utf-8")
+        yield folder
+
+
+def target_of(name: str) -> str:
+    return next(target for target in TARGETS if name.startswith(target))
 
 
 def text_of(content: Any) -> str:

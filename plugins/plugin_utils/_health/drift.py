@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -16,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
 
 from .._state.observation import Observation
-from .._subjects.control_plane import settings
+from .._subjects.control_plane import kubelet_defaults, settings
 from .._subjects.network import proxy_move
 from .finding import FAIL, WARN, Finding, NotObserved, State, check, each
 
@@ -77,7 +78,12 @@ def _kubelet_drift(
     local = settings.load(observation.kubelet.get("configuration", "")) if observation.has_run else {}
     if not shared or not local:
         return [], []
-    names = sorted({*shared, *local} - {*_NODE_FIELDS, *observation.kubelet.get("patched", ())})
+    defaults = kubelet_defaults.recorded(observation) or {}
+    shared = settings.combined(shared, defaults)
+    # Where a patch of the user sets the same field, the value that kubeadm writes is unknown.
+    of_user = {*kubelet_defaults.patched_fields(observation), *json.loads(observation.kubelet.get("patch") or "{}")}
+    unknown = {*observation.kubelet.get("patched", ())} - (defaults.keys() - of_user)
+    names = sorted({*shared, *local} - {*_NODE_FIELDS, *unknown})
     changed = [
         control_plane.Difference(change.setting, change.wanted, change.found)
         for change in settings.kubelet_changes(shared, local, names)

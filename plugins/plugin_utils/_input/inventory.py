@@ -477,8 +477,8 @@ class Inventory:
     def _gets_addresses_from_cloud(self, host: str) -> bool:
         return any(map(kubeadm_input.gets_addresses_from_cloud, self._node_configurations(host)))
 
-    def _kubelet_flags(self, host: str) -> list[tuple[str, str]]:
-        return [flag for given in self._node_configurations(host) for flag in kubeadm_input.kubelet_flags(given)]
+    def _kubelet_flags(self, name: str, hosts: Collection[str]) -> dict[str, list[tuple[str, str]]]:
+        return {host: kubeadm_input.kubelet_flags(self.value(host, name)) for host in hosts}
 
     def _by_host(self, name: str, hosts: Collection[str]) -> dict[str, Any]:
         found = {host: self.value(host, name) for host in hosts}
@@ -543,7 +543,10 @@ class Inventory:
             backup=bool(cluster["cluster_backup"]),
             backup_digest=backup.complete(cluster["cluster_backup"])["digest"] if cluster["cluster_backup"] else "",
             dead=self.dead,
-            kubelet_flags={host: self._kubelet_flags(host) for host in self.with_kubelet},
+            kubelet_flags=self._kubelet_flags("cluster_join_configuration", self.with_kubelet),
+            init_kubelet_flags=self._kubelet_flags(
+                "cluster_init_configuration", {*self.with_kubelet} & {*self.groups["control_plane"]}
+            ),
             cloud_hosts=frozenset(filter(self._gets_addresses_from_cloud, self.with_kubelet)),
             removed_settings=tuple(cluster["cluster_removed_settings"]),
             warnings=(

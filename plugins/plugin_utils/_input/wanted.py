@@ -93,6 +93,7 @@ class Details:
     warnings: tuple[Problem, ...] = ()
     removed_settings: tuple[str, ...] = ()
     kubelet_flags: Mapping[str, list[tuple[str, str]]] = field(default_factory=dict)
+    init_kubelet_flags: Mapping[str, list[tuple[str, str]]] = field(default_factory=dict)
     cloud_hosts: frozenset[str] = frozenset()
 
 

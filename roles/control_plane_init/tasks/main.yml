@@ -13,3 +13,4 @@
     ignore_preflight_errors: "{{ control_plane_init_ignore_preflight_errors }}"
     patches: "{{ control_plane_init_patches }}"
     kubelet_patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
+    kubelet_defaults: "{{ __control_plane_init_plan.kubelet_defaults | default(omit) }}" # from the plan

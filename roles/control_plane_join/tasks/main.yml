@@ -18,6 +18,7 @@
     ignore_preflight_errors: "{{ control_plane_join_ignore_preflight_errors }}"
     patches: "{{ control_plane_join_patches }}"
     kubelet_patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
+    kubelet_defaults: "{{ __control_plane_join_plan.kubelet_defaults | default(omit) }}" # from the plan
   vars:
     ansible_pipelining: true # otherwise Ansible writes the credentials to a temporary file on the host
   register: control_plane_join_result

@@ -33,8 +33,9 @@ argument_specs:
         description:
           - Whether to keep swap. Otherwise, the role disables it, also in C(/etc/fstab) and systemd.
           - The kubelet only starts with swap if its configuration allows it.
+          - Defaults to V(true) if C(failSwapOn) is false in C(cluster_kubelet_configuration) or
+            C(cluster_node_kubelet_configuration), and otherwise to V(false).
         type: bool
-        default: false
       preflight_kernel_modules:
         description:
           - Kernel modules by name, each with a path or a file system that exists if its feature is available. Then the

@@ -10,6 +10,7 @@
 - name: Configure swap, the kernel, iptables and SELinux
   kubeadm.ha.node_settings:
     swap: "{{ preflight_swap }}"
+    shutdown_delay: true
     modules: "{{ __preflight_modules }}"
     optional_modules: [nf_conntrack] # kube-proxy needs it, but etcd hosts and some pod networks do not
     sysctls: "{{ preflight_sysctls | combine(cluster_sysctls) if cluster_sysctls | default({}, true) else preflight_sysctls }}"

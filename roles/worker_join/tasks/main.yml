@@ -12,6 +12,7 @@
     ignore_preflight_errors: "{{ worker_join_ignore_preflight_errors }}"
     patches: "{{ worker_join_patches }}"
     kubelet_patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
+    kubelet_defaults: "{{ __worker_join_plan.kubelet_defaults | default(omit) }}" # from the plan
   vars:
     ansible_pipelining: true # otherwise Ansible writes the credentials to a temporary file on the host
   register: worker_join_result

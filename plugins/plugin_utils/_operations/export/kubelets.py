@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 
 from ..._input import kubeadm_input
 from ..._input.profile_parts import Part
-from ..._subjects.control_plane import settings
+from ..._subjects.control_plane import kubelet_defaults, settings
 from ..site.kubespray import OF_KUBEADM
 from . import fields
 from .result import LEFT_OUT, Export, HostState
@@ -103,7 +103,16 @@ def describe(export: Export, recorded_text: str, nodes: Mapping[str, HostState],
                 export.note(LEFT_OUT, f"kubelet {name} is not as in {settings.KUBELET_CONFIG}", [host])
                 del exported[name]
         export.set(host, **{kubeadm_input.OF_NODE: node_fields})
+    if _has_turned_shutdown_off(nodes, by_host):
+        exported[kubelet_defaults.PERIOD] = "0s"
     export.variables[_SHARED] = exported
+
+
+def _has_turned_shutdown_off(nodes: Mapping[str, HostState], by_host: Mapping[str, Mapping[str, Any]]) -> bool:
+    """kubeadm writes this value also if nobody has set it. But then, a node with defaults has another one."""
+    with_defaults = [document for host, document in by_host.items() if "defaults" in nodes[host]["kubelet"]]
+    lacks_times = (not kubelet_defaults.Own(document).sets_shutdown for document in by_host.values())
+    return bool(with_defaults) and all(lacks_times)
 
 
 def _common_fields(documents: list[dict[str, Any]]) -> dict[str, Any]:
@@ -138,6 +147,7 @@ def _patch(state: HostState, document: Mapping[str, Any]) -> dict[str, Any]:
         patch = json.loads(state["kubelet"].get("patch", "{}"))
     except ValueError:
         return {}
+    document = {kubelet_defaults.PERIOD: "0s", **document}
     return {name: value for name, value in patch.items() if name in document or _is_within({name: value}, document)}
 
 
@@ -155,7 +165,9 @@ def for_joins(export: Export, host: str, state: HostState) -> None:
     for name, text in state["patches"].items():
         if text is None:
             fields.withhold(export, f"The patch {name}", [host])
-        elif name != patches.OF_NODE and fields.is_valid(export, "cluster_patches", {name: text}, [host]):
+        elif name not in (patches.OF_NODE, patches.DEFAULTS) and fields.is_valid(
+            export, "cluster_patches", {name: text}, [host]
+        ):
             kept[name] = text
     flags = {}
     for name, value in state["kubelet_flags"].items():

@@ -40,6 +40,7 @@ from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
 from ..._state.unfinished import cordoned
 from ..._subjects.control_plane import etcd_hosts
+from ..._subjects.control_plane.kubelets import Decision as Kubelets
 from ..._subjects.control_plane.ownership import Decision as Ownership
 from ..._subjects.control_plane.settings import Decision as ChangedSettings
 from ..._subjects.hosts import open_firewalls
@@ -135,6 +136,7 @@ class Plan:
         cordoned: names of joining nodes that an interrupted run left cordoned.
         unlisted: the addresses of control planes outside of the inventory, by node name.
         settings: the settings of existing nodes that change.
+        kubelets: the defaults of new nodes, and the hosts that keep their swap.
         ownership: the settings that the run takes back or leaves to others.
         records: the ConfigMap with its record ``during`` and ``after`` the changes. Empty if it stays as it is.
         move: what has another control plane endpoint.
@@ -176,6 +178,7 @@ class Plan:
     cordoned: list[str] = field(default_factory=list)
     unlisted: dict[str, str] = field(default_factory=dict)
     settings: ChangedSettings = field(default_factory=ChangedSettings)
+    kubelets: Kubelets = field(default_factory=Kubelets)
     ownership: Ownership = field(default_factory=Ownership)
     records: dict[str, Any] = field(default_factory=dict)
     move: Move = field(default_factory=Move)

@@ -616,8 +616,8 @@ def _inventory(run: Run) -> ErrorsAndWarnings:
 
 def _fixed_settings(run: Run) -> ErrorsAndWarnings:
     details, recorded = run.wanted.details, run.source.settings
-    cluster_name = {"clusterName": details.name} if details.name else {}
-    configuration = {**details.applied["cluster_configuration"], **cluster_name}
+    named = {"clusterName": details.name or None, "imageRepository": details.image_repository or None}
+    configuration = {**details.applied["cluster_configuration"], **named}
     return settings.fixed(details.dns_domain, recorded), settings.unapplied(configuration, recorded)
 
 

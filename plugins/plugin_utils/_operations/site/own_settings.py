@@ -12,12 +12,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.records import described
 
-from ..._subjects.control_plane import former_kubelet_flags, former_patches, ownership
+from ..._subjects.control_plane import additions, former_kubelet_flags, former_patches, ownership
 from . import build, checks
 
 
 def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
-    """Decide which settings the run takes back.
+    """Decide which settings the run takes back, and which patches and flags of the kubelet it adds.
 
     Also return the ConfigMap with the record ``during`` and ``after`` the changes, unless it stays as it is.
     """
@@ -38,12 +38,18 @@ def decide(run: checks.Run) -> tuple[ownership.Decision, dict[str, Document]]:
         exposes_metrics=bool(run.wanted.needs.exposes_metrics),
     )
     joining = {*build.joining(run.plan), *run.doing(phases.INITIALISE, phases.RESUME)}
-    written = str(record.get("patches", "")).split()
-    decision.patches = former_patches.decide(details.patches, nodes, joining, written, details.removed_settings)
-    written = str(record.get("kubelet flags", "")).split()
-    decision.kubelet_flags = former_kubelet_flags.decide(
-        details.kubelet_flags, nodes, joining, written, details.removed_settings
-    )
+    decision.added = added = additions.decide(details, nodes)
+    decision.errors += added.errors
+
+    files = {host: details.patches.get(host, {}) for host in joining}
+    files |= {host: {name: details.patches[host][name] for name in names} for host, names in added.patches.items()}
+    known = str(record.get("patches", "")).split()
+    decision.patches = former_patches.decide(details.patches, nodes, files, known, details.removed_settings)
+
+    flags = {host: [*own, *details.init_kubelet_flags.get(host, ())] for host, own in details.kubelet_flags.items()}
+    written = {host: flags.get(host, []) for host in joining} | added.kubelet_flags
+    known = str(record.get("kubelet flags", "")).split()
+    decision.kubelet_flags = former_kubelet_flags.decide(flags, nodes, written, known, details.removed_settings)
 
     digests = {"patches": decision.patches.record, "kubelet flags": decision.kubelet_flags.record}
     digest_fields = {kind: " ".join(kind_digests) for kind, kind_digests in digests.items() if kind_digests}
@@ -61,6 +67,7 @@ def lines(plan: build.Plan, unwanted: Collection[str]) -> Iterator[str]:
     kept_for_joins = sorted(plan.ownership.patches.kept | plan.ownership.kubelet_flags.kept)
     if kept := [name for name in (*plan.ownership.foreign, *kept_for_joins) if name not in changing]:
         yield f"Not in the inventory, and kept: {', '.join(kept)}"
+    yield from plan.ownership.added.lines()
     # The differences name a volume by its path.
     if without_effect := [name for name in unwanted if name not in changing and " volume " not in name]:
         yield f"In cluster_removed_settings, but nothing to remove in this run: {', '.join(without_effect)}"

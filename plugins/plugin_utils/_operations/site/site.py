@@ -29,11 +29,11 @@ from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
 from ..._subjects.charts import preset_conflicts
-from ..._subjects.control_plane import certificates, settings
+from ..._subjects.control_plane import additions, certificates, settings
 from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls
 from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
-from . import build, checks, kubespray, own_settings, profile_steps
+from . import build, checks, kubelet_steps, kubespray, own_settings, profile_steps
 from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
@@ -77,6 +77,8 @@ def make(
     plan.has_kubespray_folder = kubespray.has_its_folder(run.source)
     plan.ownership, plan.records = own_settings.decide(run)
     plan.refusals += plan.ownership.errors
+    plan.warnings += plan.ownership.added.warnings
+    plan.kubelets = kubelet_steps.decide(run)
     plan.settings = settings.Decision() if keeps_settings else _changed_settings(run)
     # A repair does not continue a change of the mode.
     movable = {} if wanted.details.recovers and not plan.settings.kube_proxy else build.joined(plan, run.nodes)
@@ -207,6 +209,8 @@ def _with_failures(refusals: Iterable[Problem], failed: Sequence[Problem]) -> li
 def _changed_settings(run: checks.Run) -> settings.Decision:
     wanted, details = run.wanted, run.wanted.details
     nodes = build.joined(run.plan, run.nodes) | kubespray.moved(run.of_kubespray)
+    for host, names in run.plan.ownership.added.patches.items():
+        nodes[host] = additions.as_patched(nodes[host], {name: details.patches[host][name] for name in names})
     endpoints = wanted.foreign_etcd.get("endpoints") or run.plan.etcd.endpoints
     complete = wanted.scope >= wanted.control_plane
     recorded = {} if run.is_between_versions else run.source.settings  # then the settings wait for site.yml
@@ -220,6 +224,8 @@ def _changed_settings(run: checks.Run) -> settings.Decision:
         complete=complete,
         of_nodes=details.kubelets,
         removed=run.plan.ownership.with_removed(run.effective.removed),
+        added=run.plan.ownership.added,
+        repairs=details.recovers,
         files={file.path: entry(file)["digest"] for file in wanted.profile.all_files()},
     )
 
@@ -326,6 +332,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         )
     lines += [f"Renewal: {change} ({some(hosts)})" for change, hosts in by_value(plan.renewal_changes).items()]
     lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
+    lines += plan.kubelets.lines()
     lines += own_settings.lines(plan, wanted.details.removed_settings)
     changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
     return "\n".join([*lines, *report(plan.warnings), *changes])
@@ -398,6 +405,7 @@ def _host_result(
         "runtime_version": runtime_version,
         **_kubelet_result(wanted, step, host, observations),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
+        **kubelet_steps.result(plan, host),
         "removed_patches": plan.ownership.patches.removed.get(host, []),
         "removed_kubelet_flags": plan.ownership.kubelet_flags.removed.get(host, []),
         "settings_parts": plan.settings.parts(host),

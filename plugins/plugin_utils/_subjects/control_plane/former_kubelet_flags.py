@@ -19,15 +19,18 @@ from .former_patches import Decision
 def decide(
     wanted: Mapping[str, Collection[tuple[str, str]]],
     nodes: Mapping[str, Observation],
-    joining: Collection[str],
+    written: Mapping[str, Collection[tuple[str, str]]],
     record: Collection[str],
     unwanted: Collection[str],
 ) -> Decision:
-    """``wanted`` has the names and values by host, and ``unwanted`` is ``cluster_removed_settings``."""
+    """``wanted`` has the names and values by host, and ``written`` those that this run writes.
+
+    ``unwanted`` is ``cluster_removed_settings``.
+    """
     new = (
         _digest(host, flag, value)
-        for host in joining
-        for flag, value in wanted.get(host, ())
+        for host, flags in written.items()
+        for flag, value in flags
         if value and not has_secret(f"{flag}={value}")  # an exported inventory lacks those, and must not remove them
     )
     decision = Decision(record=sorted({*record, *new}))

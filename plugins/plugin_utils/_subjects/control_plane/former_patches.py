@@ -20,7 +20,7 @@ from ..._state.observation import Observation
 
 @dataclass
 class Decision:
-    """``removed`` has names by host. ``record`` has the digests of what joins have written."""
+    """``removed`` has names by host. ``record`` has the digests of what runs have written."""
 
     removed: dict[str, list[str]] = field(default_factory=dict)
     kept: set[str] = field(default_factory=set)
@@ -30,12 +30,15 @@ class Decision:
 def decide(
     wanted: Mapping[str, Mapping[str, Any]],
     nodes: Mapping[str, Observation],
-    joining: Collection[str],
+    written: Mapping[str, Mapping[str, Any]],
     record: Collection[str],
     unwanted: Collection[str],
 ) -> Decision:
-    """``wanted`` is ``cluster_patches`` by host, and ``unwanted`` is ``cluster_removed_settings``."""
-    new = {(name, patches.text_of(content)) for host in joining for name, content in wanted.get(host, {}).items()}
+    """``wanted`` is ``cluster_patches`` by host, and ``written`` the part of it that this run writes.
+
+    ``unwanted`` is ``cluster_removed_settings``.
+    """
+    new = {(name, patches.text_of(content)) for files in written.values() for name, content in files.items()}
     # An exported inventory lacks a patch that looks like a secret, and must not remove it.
     decision = Decision(
         record=sorted({*record, *(digest(name, text.encode()) for name, text in new if not has_secret(text))})
@@ -45,7 +48,7 @@ def decide(
         for name in sorted(node.patch_files.keys() - named.keys()):
             if not node.control_plane and not name.startswith(patches.KUBELET):
                 continue  # it has no effect on a worker
-            is_own = node.patch_files[name]["digest"] in record and not _may_have_moved(name, named, node)
+            is_own = node.patch_files[name]["digest"] in record
             if (is_own or f"patch {name}" in unwanted) and _is_removable(name, node):
                 decision.removed.setdefault(host, []).append(name)
             else:
@@ -53,22 +56,9 @@ def decide(
     return decision
 
 
-def _target(name: str) -> str:
-    return next(target for target in patches.TARGETS if name.startswith(target))
-
-
-def _may_have_moved(name: str, named: Mapping[str, Any], node: Observation) -> bool:
-    """A new or changed patch reaches a host only when it joins."""
-    return any(
-        node.patch_files.get(other, {}).get("digest") != digest(other, patches.text_of(content).encode())
-        for other, content in named.items()
-        if other.startswith(_target(name))
-    )
-
-
 def _is_removable(name: str, node: Observation) -> bool:
     """Return whether the program can do without this patch."""
-    target, patch = _target(name), node.patch_files[name]
+    target, patch = patches.target_of(name), node.patch_files[name]
     if target == patches.KUBELET:
         return not any(setting_names.is_essential(f"kubelet {key}") or key == "resolvConf" for key in patch["sets"])
     if any(setting_names.is_essential(f"{target} --{flag}") for flag in patch["sets"]):

@@ -22,7 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._takeover.secrecy impor
 
 from ..._input import setting_names
 from ..._input.wanted import APPLIED
-from . import former_patches, metrics, settings
+from . import additions, former_patches, metrics, settings
 
 Variables = Mapping[str, Any]
 Record = dict[str, list[Variables]]
@@ -47,6 +47,7 @@ class Decision:
     after: Record = field(default_factory=dict)
     patches: former_patches.Decision = field(default_factory=former_patches.Decision)
     kubelet_flags: former_patches.Decision = field(default_factory=former_patches.Decision)
+    added: additions.Additions = field(default_factory=additions.Additions)
     errors: list[Problem] = field(default_factory=list)
 
     def with_removed(self, others: settings.Removed) -> settings.Removed:

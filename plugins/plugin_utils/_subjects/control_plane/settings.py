@@ -39,7 +39,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 
 from ..._input.documents import ManifestLoader
 from ..._state.observation import Observation
-from . import audit_policy
+from . import audit_policy, kubelet_defaults, kubelet_patches
+from .additions import Additions
 
 Document = dict[str, Any]
 
@@ -133,6 +134,7 @@ class Decision:
         members: hosts whose stacked etcd member changes.
         undone: by host, the changes by hand that kubeadm would undo in this run.
         kubelets: the new configuration of the kubelet, by host.
+        kubelet_defaults: by host, the new content of the patch with its defaults.
         recorded: by host or ConfigMap, fields that the kubelets already have, and that are recorded for upgrades.
         kube_proxy: the new configuration of kube-proxy; empty if it does not change.
         objects: parts of ConfigMaps to apply in the cluster.
@@ -145,6 +147,7 @@ class Decision:
     members: list[str] = field(default_factory=list)
     undone: dict[str, list[Difference]] = field(default_factory=dict)
     kubelets: dict[str, str] = field(default_factory=dict)
+    kubelet_defaults: dict[str, Document] = field(default_factory=dict)
     recorded: dict[str, list[str]] = field(default_factory=dict)
     kube_proxy: str = ""
     objects: list[Document] = field(default_factory=list)
@@ -197,6 +200,8 @@ def decide(
     of_nodes: Mapping[str, Mapping[str, Any]] | None = None,
     removed: Removed | None = None,
     files: Mapping[str, str] | None = None,
+    added: Additions | None = None,
+    repairs: bool = False,
 ) -> Decision:
     """Compare the inventory with the cluster and its nodes.
 
@@ -211,12 +216,16 @@ def decide(
         of_nodes: ``cluster_node_kubelet_configuration`` by host.
         removed: see there.
         files: by path, the digests of the files that the inventory has for the control planes.
+        added: see there.
+        repairs: the run gives no kubelet a default that it lacks.
     """
-    made, removed = Decision(), removed or Removed()
+    made, removed, added = Decision(), removed or Removed(), added or Additions()
     configuration, kubelet = variables["cluster_configuration"], variables["cluster_kubelet_configuration"]
-    _control_planes(made, configuration, recorded, nodes, etcd_endpoints, removed, files or {}, complete=complete)
+    _control_planes(
+        made, configuration, recorded, nodes, etcd_endpoints, removed, added, files or {}, complete=complete
+    )
     made.refusals += _other_version(version, made.cluster) or rejected_flags(version, nodes.values())
-    _kubelets(made, kubelet, version, recorded, nodes, patches, of_nodes or {}, removed)
+    _kubelets(made, kubelet, version, recorded, nodes, patches, of_nodes or {}, removed, added, repairs=repairs)
     if complete:  # its pods restart on all nodes
         _kube_proxy(made, variables["cluster_kube_proxy_configuration"], recorded, removed.kube_proxy)
     return made
@@ -229,6 +238,7 @@ def _control_planes(
     nodes: Mapping[str, Observation],
     etcd_endpoints: list[str],
     removed: Removed,
+    added: Additions,
     files: Mapping[str, str],
     *,
     complete: bool,
@@ -236,7 +246,7 @@ def _control_planes(
     before, named = load(recorded.get("cluster", "")), _sections(configuration)
     etcd = etcd_fields(configuration) if find(before, "etcd.local") else {}
     if not before or not (
-        named or etcd or removed.patches or any((*removed.flags.values(), *removed.volumes.values()))
+        named or etcd or removed.patches or added.patches or any((*removed.flags.values(), *removed.volumes.values()))
     ):
         return
     after = with_sections(removed.applied(before), configuration)
@@ -266,6 +276,7 @@ def _control_planes(
         surplus = {one.setting for one in added_by_hand(after, look.control_plane)} if taken else set()
         own += [one for one in taken if " --" not in one.setting or one.setting in surplus]
         own += removed.patches_of(host, *SECTIONS, COREDNS).values()
+        own += added.patches_of(host, look, *SECTIONS, COREDNS).values()
         if look.control_plane and not own:
             paths = (path for path, digest in files.items() if look.security.files.get(path) != digest)
             paths = (path for path in paths if not audit_policy.is_former(look, path))
@@ -280,7 +291,7 @@ def _control_planes(
         member = (look.etcd.flags, look.etcd.folder, look.etcd.patched)
         surplus = {one.setting for one in etcd_by_hand(after, *member)}
         dropped = [one for one in removed.of_etcd(look.etcd.flags) if one in of_etcd or one.setting in surplus]
-        dropped += removed.patches_of(host, "etcd").values()
+        dropped += (removed.patches_of(host, "etcd") | added.patches_of(host, look, "etcd")).values()
         if made.add(host, wanted := etcd_differences(etcd, *member) + dropped):
             made.members.append(host)
             settled = {one.setting for one in wanted}
@@ -434,6 +445,9 @@ def _kubelets(
     patches: Mapping[str, Mapping[str, Any]],
     of_nodes: Mapping[str, Mapping[str, Any]],
     removed: Removed,
+    added: Additions,
+    *,
+    repairs: bool,
 ) -> None:
     if not recorded:
         return
@@ -450,18 +464,34 @@ def _kubelets(
         made.objects.append(_config_map(versions.kubelet_config_map(version), {"kubelet": dump(shared)}))
     for host, look in sorted(nodes.items()):
         text, own, kept = look.kubelet.get("configuration", ""), of_nodes.get(host, {}), look.kubelet.get("patch", "")
-        files = removed.patches_of(host, KUBELET)
-        former_flags = [Difference(f"kubelet --{name}", "set", NONE) for name in removed.kubelet_flags.get(host, ())]
-        if not text or not (named or own or kept or removed.kubelet or files or former_flags) or damage(text):
+        new_files, former_defaults = added.patches_of(host, look, KUBELET), kubelet_defaults.recorded(look)
+        files = removed.patches_of(host, KUBELET) | new_files
+        new_flags = [Difference(f"kubelet --{name}", "set", NONE) for name in removed.kubelet_flags.get(host, ())]
+        new_flags += added.differences.get(host, ())
+        if not text or damage(text):
+            made.refusals += _unreadable(host, [*new_files.values(), *added.differences.get(host, ())])
+            continue
+        if not (named or own or kept or removed.kubelet or files or new_flags) and former_defaults is None:
             continue
         present, former = load(text), json.loads(kept or "{}")
         # A patch of kubeadm has precedence on its host.
-        patched = _patched(patches.get(host, {}))
+        patched = kubelet_patches.fields(patches.get(host, {}))
         # A field that the node no longer has for itself gets the value of all nodes again.
-        reverted = {name for file in files for name in look.patch_files[file]["sets"]} - {*patched, *_NOT_APPLIED}
-        reverted |= {*former}
-        after = {name: value for name, value in present.items() if name not in reverted}
-        after |= {name: shared[name] for name in sorted(reverted) if name in shared}
+        reverted = {name for file in files for name in look.patch_files.get(file, {}).get("sets", ())}
+        reverted |= kubelet_patches.fields({name: patches[host][name] for name in new_files})
+        # A patch can set one entry of a mapping, and the inventory another one.
+        reverted |= {
+            name for name in patched if isinstance(shared.get(name), Mapping) and shared[name] != before.get(name)
+        }
+        reverted = reverted - {*_NOT_APPLIED} | {*former}
+        try:
+            inherited = kubelet_patches.applied(shared, patches[host]) if reverted & patched else shared
+        except kubelet_patches.DoesNotApply as error:
+            made.refusals.append(_failing_patch(host, *error.args))
+            continue
+        after = kubelet_defaults.without_recorded(present, look)
+        after = {name: value for name, value in after.items() if name not in reverted}
+        after |= {name: inherited[name] for name in sorted(reverted) if name in inherited}
         # No pod would start after a restart with a driver that somebody has changed only in this file.
         running_driver = look.kubelet.get("driver")
         if running_driver and running_driver == shared.get("cgroupDriver") and "cgroupDriver" not in patched:
@@ -469,17 +499,29 @@ def _kubelets(
         unpatched = [name for name in removed.kubelet if name.partition(".")[0] not in patched]
         after = _without(after, unpatched, "kubelet ")[0]
         after = combined(combined(after, {name: value for name, value in named.items() if name not in patched}), own)
-        found = [*files.values(), *changes(present, after, "kubelet ")]
+        if former_defaults is not None:
+            of_user = {*named, *own, *patched, *kubelet_defaults.patched_fields(look, files)}
+            flags = kubelet_defaults.flags_of(look, removed.kubelet_flags.get(host, ()))
+            flags |= dict(added.kubelet_flags.get(host, ()))
+            defaults = kubelet_defaults.of_running_node(look, kubelet_defaults.Own(after, of_user, flags), present)
+            defaults = kubelet_defaults.only_recorded(defaults, look) if repairs else defaults
+            after, reverted = combined(after, defaults), reverted | {*former_defaults}
+            if defaults != former_defaults:
+                made.kubelet_defaults[host], made.kubelets[host] = defaults, text
+        found = changes(present, after, "kubelet ")
         dropped = (one for one in kubelet_changes(after, present, sorted(reverted)) if one.found == NONE)
         found += [Difference(f"kubelet {one.setting}", one.wanted, NONE) for one in dropped]
         of_node = {one.setting for one in (*found, *_without(own, unpatched, "kubelet ")[1])}
-        found += [one for one in _without(present, unpatched, "kubelet ")[1] if one.setting not in of_node]
+        of_cluster = _without(kubelet_defaults.without_recorded(present, look), unpatched, "kubelet ")[1]
+        found += [one for one in of_cluster if one.setting not in of_node]
         wanted = dump(after) if found else text
-        found += former_flags
+        found = [*files.values(), *found, *new_flags]
         if former != own and not found and former.keys() <= own.keys():
             made.recorded[host], made.kubelets[host] = [name for name in own if former.get(name) != own[name]], text
         elif former != own and not found:
             found.append(Difference("kubelet settings that upgrades keep", _brief([*former]), _brief([*own])))
+        if host in made.kubelet_defaults and not found:
+            found.append(Difference("kubelet defaults", show(former_defaults), show(made.kubelet_defaults[host])))
         if look.kubelet.get("restarts"):
             found.append(Difference("kubelet", "started before its configuration changed", "a restart"))
         if made.add(host, found):
@@ -507,15 +549,18 @@ def kubelet_changes(found: Mapping[str, Any], other: Mapping[str, Any], names: I
     return [one for one in changes(found, fields) if one.wanted not in ("0", "0s", "''", NONE)]
 
 
-def _patched(patches: Mapping[str, Any]) -> set[str]:
-    """The fields of the kubelet's configuration that these patches of kubeadm set."""
-    found: set[str] = set()
-    for name, content in patches.items():
-        if name.startswith("kubeletconfiguration"):
-            bodies = yaml.load_all(content, Loader=ManifestLoader) if isinstance(content, str) else [content]
-            for body in filter(None, bodies):
-                found.update(body if isinstance(body, Mapping) else (entry["path"].split("/")[1] for entry in body))
-    return found
+def _unreadable(host: str, wanted: Iterable[Difference]) -> list[Problem]:
+    """Refuse to change a kubelet whose configuration the run does not see."""
+    found = "a configuration that is missing, is damaged, or has staticPodURLHeader"
+    action = "Correct it, or make the change by hand. A header can have a password, so no run reads such a file."
+    return [Problem(host, one.setting, found, "one that the run can read", action, "FixedSetting") for one in wanted]
+
+
+def _failing_patch(host: str, name: str, path: str) -> Problem:
+    found, action = f"an operation on {path} that fails", "Correct it. kubeadm would fail with it, too."
+    return Problem(
+        host, f"cluster_patches[{name}]", found, f"one that fits {KUBELET_CONFIG}", action, "InvalidVariable"
+    )
 
 
 def _kube_proxy(

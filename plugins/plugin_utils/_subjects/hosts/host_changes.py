@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import RESOLVER
 
@@ -76,10 +77,19 @@ def _firewall(wanted: Wanted, host: str, look: Observation) -> list[Problem]:
 
 def _swap(wanted: Wanted, host: str, look: Observation) -> Iterator[Problem]:
     devices = look.machine.get("swap", ())
-    if devices and not wanted.needs.swap:
+    if devices and not wanted.needs.swap and not _runs_with_swap(look):
         action = "Run `swapoff --all` on this host. site.yml keeps swap off after a reboot."
         expected = "none, because the kubelet does not start with swap"
         yield Problem(host, "swap", ", ".join(devices), expected, action, "Swap")
+
+
+def _runs_with_swap(look: Observation) -> bool:
+    if look.kubelet.get("values", {}).get("fail-swap-on") == "false":
+        return True
+    try:
+        return yaml_text.load(look.kubelet.get("configuration"), "kubelet").get("failSwapOn") is False
+    except yaml_text.Malformed:
+        return False
 
 
 def _resolver(host: str, look: Observation) -> Iterator[Problem]:

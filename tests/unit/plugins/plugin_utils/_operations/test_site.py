@@ -64,7 +64,8 @@ def test_changed_settings_and_labels_have_their_lines_and_groups() -> None:
     )
     wanted = cluster.wanted(details=details)
     made = site.make(wanted, seen)
-    assert {host for host, groups in made.groups.items() if "plan_kubelet_settings" in groups} == {"cp1", "w1"}
+    assert {host for host, groups in made.groups.items() if "plan_kubelet_settings" in groups} == {"cp1", "w1", "w2"}
+    assert made.settings.kubelets["w2"] == "maxPods: 110"  # it only gets the file of its patch
     assert {host for host, groups in made.groups.items() if "plan_labels" in groups} == {"w1"}
     assert "kubelet maxPods: 110 → 50" in site.text(wanted, made)
     assert "zone=a (w1)" in site.text(wanted, made)
@@ -176,6 +177,8 @@ def test_return_value_for_a_host() -> None:
         "node_ip": "",
         "resolv_conf": "",
         "kubelet_configuration": "",
+        "added_patches": [],
+        "added_kubelet_flags": [],
         "removed_patches": [],
         "removed_kubelet_flags": [],
         "settings_parts": [],

@@ -9,9 +9,9 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane
 
 
 def later_run(flag="max-pods", value="50", joined="w1", inventory=(), unwanted=()):
-    record = former_kubelet_flags.decide({joined: [(flag, "50")]}, {}, [joined], [], []).record
+    record = former_kubelet_flags.decide({joined: [(flag, "50")]}, {}, {joined: [(flag, "50")]}, [], []).record
     node = Observation("w1", "", kubelet={"flags": f'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.1 --{flag}={value}"\n'})
-    made = former_kubelet_flags.decide({"w1": inventory}, {"w1": node}, [], record, unwanted)
+    made = former_kubelet_flags.decide({"w1": inventory}, {"w1": node}, {}, record, unwanted)
     return made.removed, made.kept
 
 

@@ -11,11 +11,11 @@ NAME, TEXT = "kube-apiserver.yaml", "metadata: {}"
 
 
 def later_run(name=NAME, on_host=TEXT, flags=(), inventory=(), unwanted=(), is_stacked=True):
-    record = former_patches.decide({"cp1": {name: TEXT}}, {}, ["cp1"], [], []).record
+    record = former_patches.decide({"cp1": {name: TEXT}}, {}, {"cp1": {name: TEXT}}, [], []).record
     files = {name: {**describe(name, on_host.encode()), "sets": flags}}
     etcd = EtcdLook(flags={"name": "cp1"} if is_stacked else {})
     node = Observation("cp1", "", control_plane={"arguments": {}}, etcd=etcd, patch_files=files)
-    return former_patches.decide({"cp1": dict(inventory)}, {"cp1": node}, [], record, unwanted)
+    return former_patches.decide({"cp1": dict(inventory)}, {"cp1": node}, {}, record, unwanted)
 
 
 def listed(name, text):
@@ -23,7 +23,15 @@ def listed(name, text):
 
 
 @pytest.mark.parametrize(
-    "case", [{}, listed(NAME, "by: hand"), {"name": "etcd.yaml"}, {"name": "corednsdeployment.yaml"}], ids=str
+    "case",
+    [
+        {},
+        {"inventory": {"kube-apiserver-renamed.yaml": TEXT}},
+        listed(NAME, "by: hand"),
+        {"name": "etcd.yaml"},
+        {"name": "corednsdeployment.yaml"},
+    ],
+    ids=str,
 )
 def test_patch_is_removed(case):
     assert later_run(**case).removed == {"cp1": [case.get("name", NAME)]}
@@ -41,7 +49,6 @@ def test_patch_is_removed(case):
         listed("corednsdeployment.yaml", "spec: {template: {spec: {containers: [{name: coredns, image: own}]}}}"),
         {"name": "kubeproxydaemonset.yaml"},
         {"flags": ["encryption-provider-config"]},
-        {"inventory": {"kube-apiserver-renamed.yaml": TEXT}},
     ],
     ids=str,
 )
