@@ -38,6 +38,7 @@ action_groups:
     - etcd_maintenance
     - etcd_member
     - etcd_member_info
+    - etcd_protection
     - etcd_restore
     - etcd_snapshot
     - etcd_static_pod
@@ -174,6 +175,7 @@ plugin_routing:
     etcd_maintenance: *with_yaml
     etcd_member: *with_yaml
     etcd_member_info: *with_yaml
+    etcd_protection: *with_yaml
     etcd_restore: *with_yaml
     etcd_snapshot: *with_yaml
     etcd_static_pod: *with_yaml

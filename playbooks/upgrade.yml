@@ -316,6 +316,16 @@
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
         exclusive: true
 
+- name: Keep etcd from beginning a new cluster after a loss of its data
+  hosts: upgrade_etcd_protection
+  gather_facts: false
+  serial: 1
+  max_fail_percentage: 0
+  tasks:
+    - name: Protect the etcd member
+      kubeadm.ha.etcd_protection:
+        restart: true
+
 - name: Encrypt the Secrets of a cluster that stores them as plain text
   ansible.builtin.import_playbook: phases/upgrade_encryption.yml
 

@@ -37,11 +37,7 @@
       ansible.builtin.command: pkill --signal KILL --exact etcd|kube-apiserver
       changed_when: true
 
-    - name: Wait until the API server runs again, with an empty cluster
-      ansible.builtin.uri:
-        url: https://{{ cluster_control_plane_endpoint }}/readyz
-        ca_path: /etc/kubernetes/pki/ca.crt
-      register: ready
-      until: ready is succeeded
-      retries: 60
-      delay: 2
+    - name: Wait until etcd has tried to start, which leaves an empty database
+      ansible.builtin.wait_for:
+        path: /var/lib/etcd/member/snap/db
+        timeout: 120

@@ -164,3 +164,14 @@
         state: schedulable
         owner: site
       delegate_to: "{{ cluster_plan_made.api_host }}"
+
+# After the joins, the other members and API servers serve during the restart.
+- name: Keep etcd from beginning a new cluster after a loss of its data
+  hosts: plan_etcd_restart:plan_etcd_watch
+  gather_facts: false
+  serial: 1
+  max_fail_percentage: 0
+  tasks:
+    - name: Protect the etcd member
+      kubeadm.ha.etcd_protection:
+        restart: "{{ 'plan_etcd_restart' in group_names }}"

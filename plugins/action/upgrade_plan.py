@@ -38,6 +38,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import rules
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import (
     encryption,
+    etcd_protection,
     kubelets,
     network_policies,
 )
@@ -140,6 +141,7 @@ def _protections(
     wanted = replace(state.wanted, details=inventory.details(task_vars["groups"]))
     state = State(in_force.settled(wanted, state.seen), state.seen)
     offers = [
+        etcd_protection.offer(state),
         encryption.offer(state, made),
         network_policies.offer(inventory, state, made),
         *kubelets.offers(state, made, made.kubelets),

@@ -119,7 +119,7 @@ class Maintenance:
         alarms = [(str(one["alarm"]), str(one["memberID"])) for one in found]
         if any(kind == maintenance.CORRUPT for kind, _member in alarms):
             return State((), alarms)  # etcd may answer no other request
-        members = maintenance.despite_alarm(self._cluster.members())
+        members = maintenance.despite_alarm(self._cluster.examined())
         return State(members, alarms, {one.id: self._cluster.quota(one) for one in members if one.healthy})
 
     def plan(self) -> tuple[State, list[Member], list[Problem]]:
@@ -166,6 +166,7 @@ class Maintenance:
 
         # During the alarm, no member is healthy, so this finds no problem.
         self._cluster.wait(lambda members: maintenance.busy_problem(member, members))
+        refuse([maintenance.busy_problem(member, self._cluster.examined())])
         own = EtcdCluster([*member.client_urls], self._context, timeout=self._timeout)
         own.ask("/maintenance/defragment", {})
         self._cluster.wait(own_problem)

@@ -49,7 +49,7 @@ members:
     - All members, each with C(id), C(name), C(peer_urls), C(client_urls), C(learner), C(healthy), C(leader),
       C(version), C(index) and C(error).
     - C(id) is a decimal string. C(name) is empty before the first start. C(index) is the last log entry. C(error) is
-      the reason why the member is not healthy.
+      the reason why the member is not healthy. Other keys are for this collection's own use.
   returned: success
   type: list
   elements: dict

@@ -114,7 +114,9 @@ def take(options: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """
     dest, timeout = options["dest"], float(options["timeout_seconds"])
     context = etcd.client_context(options["ca_file"], options["cert_file"], options["key_file"])
-    source = stream.choose(etcd.on_this_host(options["endpoints"]), context, timeout, quorum=options["quorum"])
+    source = stream.choose(
+        etcd.on_this_host(options["endpoints"]), context, timeout, quorum=options["quorum"], hashes=True
+    )
     refuse(stream.space_problems(dest, source.database_bytes))
     result = {"path": dest, "endpoint": source.endpoint, "quorum": source.quorum, "revision": source.revision}
     if check_mode:

@@ -208,7 +208,7 @@ def keep(module: AnsibleModule, pod: StaticPod, cluster: EtcdCluster, patience: 
     if not pod.differs(first_start):
         return None
     if module.check_mode:
-        refuse([membership.restart_problem(pod.place.name, members)])
+        refuse([membership.restart_problem(pod.place.name, cluster.examined())])
     else:
         full = space.FLAG in pod.diff[0]["after"] and space.is_full(cluster)
         if full:
@@ -218,7 +218,7 @@ def keep(module: AnsibleModule, pod: StaticPod, cluster: EtcdCluster, patience: 
             cluster,
             module.run_command,
             patience,
-            lambda: pod.write(first_start),
+            lambda: pod.write({**first_start, "initial-cluster-state": etcd_pod.EXISTING}),
             pod.put_back,
             full=full,
         )

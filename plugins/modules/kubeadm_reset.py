@@ -106,6 +106,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import openin
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     cilium_bpf,
     container_runtimes,
+    etcd_protection,
     iptables,
     kube_vip,
     leftovers,
@@ -214,6 +215,7 @@ class Reset:
 
     def _services(self) -> Iterator[Change]:
         """These services would restore what the reset removes, so they stop first."""
+        yield from etcd_protection.removal(self._module.run_command)
         yield from renewal.removal(self._module.run_command)
         yield from backup.removal(self._module.run_command)
         for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):

@@ -66,6 +66,7 @@ BY_FILE = {
     "tests/variants/test_manifests.py": ("cluster_manifests",),
     "tests/operations/test_pod_range.py": ("pod_bridge",),
     "tests/operations/test_quorum.py": ("kubelet_restart",),
+    "tests/faults/test_etcd_data.py": ("etcd_protection",),
     "tests/operations/test_recover.py": ("control_plane_pods", "etcd_wipe"),
     "tests/operations/test_reset.py": ("kubeadm_reset", "reset.yml", "reset_plan"),
     "tests/operations/test_rotate_ca.py": ("cluster_ca", "cluster_ca_published"),

@@ -13,7 +13,7 @@ import base64
 import ssl
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
 from .._common import constants, pod_manifest, repeated
 from .._common.files import read_text
@@ -21,6 +21,8 @@ from .._common.https_json import Document, JsonClient, RequestFailed
 from .._common.problems import CLUSTER, Problem
 
 PKI = "/etc/kubernetes/pki/etcd"
+# The prefix of API servers' keys (kube-apiserver's --etcd-prefix).
+PREFIX = "/registry"
 # etcd 3.4 and later serve /v3, 3.3 serves /v3beta, and 3.2 serves /v3alpha (etcd's api_grpc_gateway document).
 PREFIXES = ("/v3", "/v3beta", "/v3alpha")
 FIRST_WITH_LEARNERS = (3, 4)
@@ -51,6 +53,11 @@ TRANSIENT = (
 # Those of them with the status of a server error although etcd changed nothing.
 REFUSALS = ("unhealthy cluster", "no leader")
 
+# The error of a member that has begun a cluster of its own, and has then been contacted by the former one.
+UNLISTED_LEADER = "a leader that is not in its list of members"
+
+_LISTS = ("peer_urls", "client_urls", "unreached")
+
 
 @dataclass(frozen=True)
 class Member:
@@ -61,6 +68,13 @@ class Member:
         error: why it is not healthy, or empty.
         file_bytes: size of its database file.
         used_bytes: the part of the file that has data.
+
+    Only ``examination`` sets the others:
+        data_group: a number that it shares with the members that have the same data; 0 if it was not compared.
+        revision: of its data.
+        hashed: hashes were compared, and not only revisions.
+        has_objects: its data has objects of kubeadm. It is only read if the members differ.
+        unreached: ids of the healthy voters to which it has no connection.
     """
 
     id: str
@@ -75,6 +89,11 @@ class Member:
     error: str = ""
     file_bytes: int = 0
     used_bytes: int = 0
+    data_group: int = 0
+    revision: int = 0
+    hashed: bool = False
+    has_objects: bool = False
+    unreached: tuple[str, ...] = ()
 
     @property
     def started(self) -> bool:
@@ -87,10 +106,10 @@ class Member:
     @classmethod
     def from_dict(cls, values: Document) -> Member:
         """From ``as_dict``, after it was part of a module's result."""
-        return cls(**{**values, "peer_urls": tuple(values["peer_urls"]), "client_urls": tuple(values["client_urls"])})
+        return cls(**{**values, **{name: tuple(values[name]) for name in _LISTS if name in values}})
 
     def as_dict(self) -> Document:
-        return {**asdict(self), "peer_urls": list(self.peer_urls), "client_urls": list(self.client_urls)}
+        return {**asdict(self), **{name: list(getattr(self, name)) for name in _LISTS}}
 
 
 def quorum(voters: int) -> int:
@@ -239,6 +258,8 @@ def members(endpoint: str, context: ssl.SSLContext, timeout: float = 3.0, *, sur
         raise RequestFailed(
             f"{endpoint}: found another answer, expected a list of etcd members [EtcdUnreachable]. Check the endpoint."
         ) from error
+    if len(found) == 1 and found[0].healthy and not found[0].leader:
+        return [replace(found[0], healthy=False, error=UNLISTED_LEADER)]
     return sorted(found, key=lambda member: (member.name, member.id))
 
 

@@ -19,7 +19,7 @@ from .._common import wait
 from .._common.https_json import Document, JsonClient, RequestFailed
 from .._common.problems import Problem, Refusal, refuse
 from . import client as etcd
-from . import membership
+from . import examination, links, membership
 from .client import Member
 from .lock import Lock, LockLost
 from .membership import Change
@@ -121,6 +121,14 @@ class EtcdCluster:
             if membership.quorum_problem(known, ""):
                 return known
         raise failure
+
+    def examined(self) -> list[Member]:
+        """The same with their data and their links, for the decision on a restart or a change.
+
+        Raises:
+            RequestFailed: see ``members``.
+        """
+        return examination.examine(self.members(), self._context, self._timeout)
 
     def move_leader_from(self, name: str) -> None:
         """If this member leads, let another healthy voter lead. That spares the cluster an election when it stops.
@@ -286,6 +294,10 @@ class EtcdCluster:
             return _Judgement(None, problem, self._silence)
         needed = decide(members)
         problem = membership.problem(needed, members, host, least_voters=least_voters) if needed else None
+        if needed and not problem:
+            members = examination.examine(members, self._context, self._timeout)
+            if problem := membership.problem(needed, members, host, least_voters=least_voters):
+                return _Judgement(needed, problem, self._silence if problem.code == links.CODE else 0.0)
         if needed is None or problem is None:
             return _Judgement(needed)
         if membership.passes(needed, members):

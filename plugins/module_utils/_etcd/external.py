@@ -18,15 +18,13 @@ from .._common import versions
 from .._common.problems import CLUSTER, Problem
 from .._kubeadm.values import arguments, find
 from .._pki import files as pki
-from .client import alarm_problem, hexadecimal, quorum
+from .client import PREFIX, Member, alarm_problem, hexadecimal, quorum
 
 # The variables for the client files, with their defaults. The defaults are the paths for etcd hosts of this inventory.
 FILE_VARIABLES = dict(
     zip(("cluster_etcd_ca_file", "cluster_etcd_certificate_file", "cluster_etcd_key_file"), pki.ETCD_CLIENT_FILES)
 )
 FILES = ("ca_file", "cert_file", "key_file")
-# The prefix of API servers' keys (kube-apiserver's --etcd-prefix).
-PREFIX = "/registry"
 
 _OWNED_ARGUMENTS = frozenset({"etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"})
 
@@ -116,11 +114,13 @@ class Look:
         missing: client files that do not exist.
         unfit: path and reason if etcd would reject the files, or empty.
         answers: by endpoint.
+        examined: the result of ``probe.examined``; empty if it was not asked for.
     """
 
     missing: tuple[str, ...] = ()
     unfit: tuple[str, ...] = ()
     answers: Mapping[str, Answer] = field(default_factory=dict)
+    examined: tuple[Member, ...] = ()
 
     @classmethod
     def from_result(cls, result: Mapping[str, Any] | None) -> Look | None:
@@ -128,7 +128,21 @@ class Look:
         if not result:
             return None
         answers = {endpoint: Answer.from_dict(answer) for endpoint, answer in result["answers"].items()}
-        return cls(tuple(result["missing"]), tuple(result["unfit"] or ()), answers)
+        examined = tuple(map(Member.from_dict, result.get("examined", ())))
+        return cls(tuple(result["missing"]), tuple(result["unfit"] or ()), answers, examined)
+
+    @property
+    def members(self) -> list[Member]:
+        """The members of etcd. Those that do not answer this host are not healthy."""
+        answers = {answer.member: answer for answer in self.answers.values() if answer.answered}
+        examined = {member.id: member for member in self.examined}
+        found = []
+        for member_id, name, urls in max((answer.members for answer in answers.values()), key=len, default=()):
+            answer = answers.get(member_id)
+            member = examined.get(member_id) or Member(member_id, name, (), (), bool(answer and answer.learner))
+            healthy = answer is not None and answer.able and not answer.alarms
+            found.append(replace(member, client_urls=urls, healthy=healthy))
+        return found
 
     def of(self, endpoints: Collection[str]) -> Look:
         """The same with these endpoints only."""

@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 
 from .._common.https_json import url
 from .._common.problems import Problem
+from . import agreement, links
 from .client import Member, hexadecimal, quorum
 
 # The share of the leader's log that a learner must have before etcd promotes it (readyPercent in its server.go).
@@ -174,9 +175,9 @@ def problem(change: Change, members: Collection[Member], host: str, *, least_vot
         host: the host of the problem.
         least_voters: how many voters must remain after a removal.
     """
-    lost = quorum_problem(members, host)
-    if lost:
-        return lost
+    obstacle = quorum_problem(members, host) or _data_problem(change, members)
+    if obstacle:
+        return obstacle
     if isinstance(change, Add):
         return _addition_problem(change, members, host)
     if isinstance(change, Promote):
@@ -184,6 +185,14 @@ def problem(change: Change, members: Collection[Member], host: str, *, least_vot
     if isinstance(change, Remove):
         return _removal_problem(change, members, host, least_voters)
     return _move_problem(change, members, host)
+
+
+def _data_problem(change: Change, members: Collection[Member]) -> Problem | None:
+    """While members differ, the only safe change is the removal of one that is not among the majority."""
+    majority = {member.id for member in agreement.majority(members)}
+    if isinstance(change, Remove) and majority and change.member.id not in majority:
+        return None
+    return next(iter(agreement.problems(members)), None)
 
 
 def has_quorum(members: Iterable[Member]) -> bool:
@@ -209,7 +218,7 @@ def quorum_problem(members: Iterable[Member], host: str) -> Problem | None:
 
 
 def restart_problem(name: str, members: Iterable[Member], *, unavoidable: bool = False) -> Problem | None:
-    """Why a restart of this member would interrupt etcd, or None.
+    """Why a restart of this member would interrupt etcd, or leave it to members that differ. None if it is safe.
 
     A single member or an unhealthy one may always restart.
 
@@ -222,6 +231,8 @@ def restart_problem(name: str, members: Iterable[Member], *, unavoidable: bool =
     others = [member for member in all_voters if member.name != name]
     if len(all_voters) == 1 or not any(member.name == name and member.healthy for member in all_voters):
         return None
+    if differing := agreement.problems(all_voters):
+        return differing[0]
     if unavoidable and len(all_voters) == 2 and healthy(others) == 1:
         return None
     return _absence_problem("during the restart", others, name)
@@ -309,7 +320,8 @@ def _removal_problem(change: Remove, members: Collection[Member], host: str, lea
             action="Add another member first, or lower least_voters if a smaller cluster is enough.",
             code="EtcdVoters",
         )
-    return _too_few(f"after {change.done}", healthy(others), len(others), host)
+    when, count = f"after {change.done}", len(others)
+    return _too_few(when, healthy(others), count, host) or links.quorum_problem(others, quorum(count), when, host)
 
 
 def _move_problem(change: Move, members: Collection[Member], host: str) -> Problem | None:
@@ -352,7 +364,7 @@ def _absence_problem(when: str, others: Collection[Member], host: str) -> Proble
     problem = _too_few(when, healthy(others), len(others) + 1, host)
     if problem and healthy(others) == len(others):
         return replace(problem, action="Two members always need each other. Add a third member first.")
-    return problem
+    return problem or links.quorum_problem(others, quorum(len(others) + 1), when, host)
 
 
 def _too_few(when: str, agreeing: int, count: int, host: str) -> Problem | None:

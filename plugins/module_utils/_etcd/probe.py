@@ -15,12 +15,24 @@ import socket
 import ssl
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 from .._common.https_json import Document, JsonClient, RequestFailed, certificate_of, unverified_context
 from .._pki import x509
 from . import client as etcd
-from .external import CLIENT_REFUSED, NO_CONNECTION, NO_ETCD, NO_TLS, OTHER_CA, OTHER_NAME, SERVER_CERTIFICATE, Answer
+from . import examination
+from .external import (
+    CLIENT_REFUSED,
+    NO_CONNECTION,
+    NO_ETCD,
+    NO_TLS,
+    OTHER_CA,
+    OTHER_NAME,
+    SERVER_CERTIFICATE,
+    Answer,
+    Look,
+)
 
 # OpenSSL's errors for unknown or wrong signers, and for names that do not match (X509_V_ERR_… in x509_vfy.h).
 _SIGNERS = frozenset({2, 7, 18, 19, 20, 21, 24, 30})
@@ -58,6 +70,18 @@ def look(
         answers = threads.map(lambda endpoint: ask(endpoint, shown, prefix, timeout), endpoints)
         by_endpoint = dict(zip(endpoints, (answer.as_dict() for answer in answers)))
     return {"missing": missing, "unfit": unfit, "answers": by_endpoint}
+
+
+def examined(found: Document, files: Sequence[str], prefix: str, timeout: float, *, hashes: bool) -> list[Document]:
+    """The members behind the answers of ``look``, with their data and their links; see ``examination.examine``."""
+    view = Look.from_result(found) or Look()
+    if not view.members:
+        return []
+    # This host may not reach the URLs that the members advertise. An alarm does not keep them from answering.
+    urls = {answer.member: (endpoint,) for endpoint, answer in view.answers.items() if answer.able}
+    listed = [replace(one, healthy=one.id in urls, client_urls=urls.get(one.id, ())) for one in view.members]
+    members = examination.examine(listed, etcd.client_context(*files), timeout, prefix=prefix, hashes=hashes)
+    return [member.as_dict() for member in members]
 
 
 def unfitness(ca_file: str, cert_file: str, key_file: str) -> list[str] | None:

@@ -108,6 +108,11 @@ def first_start_of(flags: Mapping[str, str]) -> dict[str, str]:
     return {name: flags[name] for name in _FIRST_START if name in flags}
 
 
+def begins_new_cluster(flags: Mapping[str, str]) -> bool:
+    """Whether a member with these flags begins a new cluster if it finds no data."""
+    return "initial-cluster" in flags and flags.get("initial-cluster-state") != EXISTING
+
+
 def moved(place: Place, flags: Mapping[str, str]) -> list[Problem]:
     """Changes of address or data directory, which a member with data cannot get from its manifest alone."""
     return [

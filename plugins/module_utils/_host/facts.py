@@ -39,6 +39,7 @@ from . import (
     certificates,
     cluster_facts,
     endpoint_use,
+    etcd_protection,
     kubespray_proxy,
     local_proxy,
     local_proxy_servers,
@@ -76,7 +77,7 @@ def collect(
         etcd_client_port: the client port of this member.
         etcd_prefix: the prefix of the API servers' keys, which are counted there; None to count none.
         external_etcd: what to read from an external etcd; see ``external.question``.
-        rolling: also read ``budgets``, which can stop the drain of a node.
+        rolling: also read ``budgets``, which can stop the drain of a node, and compare the hashes of etcd.
 
     Returns:
         - ``address``: the address from which this host connects to the endpoint.
@@ -108,7 +109,9 @@ def collect(
     keys = look_at_certificates(tuple(asked[name] for name in FILES if name in asked))
     servers = etcd_endpoints.of_manifest(read_text(constants.POD_MANIFESTS[0]))
     found = own_node.kubeadm_files(etcd_data_dir)
-    own_etcd = own_node.etcd_state(timeout, etcd_client_port, etcd_prefix) if constants.ETCD_MANIFEST in found else None
+    own_etcd = None
+    if constants.ETCD_MANIFEST in found:
+        own_etcd = own_node.examined_etcd(timeout, etcd_client_port, etcd_prefix, hashes=rolling)
     return {
         "address": _address(endpoint),
         "package_manager": package_manager(),
@@ -131,7 +134,7 @@ def collect(
         "back_ends": back_ends(read_text(constants.HAPROXY) or ""),
         "proxy_servers": sorted(local_proxy_servers.load()) if local_proxy.installed() else [],
         "etcd_servers": servers,
-        "external_etcd": _external_etcd(asked, servers, timeout) if asked else None,
+        "external_etcd": _external_etcd(asked, servers, timeout, hashes=rolling) if asked else None,
         "missing_routes": pod_routes.missing(),
         "stray_manifests": static_pods.strays(),
         "self_hosted": constants.ADMIN_CONF in found and self_hosted.found(timeout),
@@ -140,10 +143,12 @@ def collect(
     }
 
 
-def _external_etcd(asked: dict[str, Any], servers: list[str], timeout: float) -> dict[str, Any]:
+def _external_etcd(asked: dict[str, Any], servers: list[str], timeout: float, *, hashes: bool) -> dict[str, Any]:
     """Query the wanted endpoints, and those that the API server uses now."""
     endpoints = sorted({*asked["endpoints"], *servers})
-    return etcd_probe.look(endpoints, *(asked[name] for name in FILES), asked["prefix"], timeout)
+    files = [asked[name] for name in FILES]
+    found = etcd_probe.look(endpoints, *files, asked["prefix"], timeout)
+    return {**found, "examined": etcd_probe.examined(found, files, asked["prefix"], timeout, hashes=hashes)}
 
 
 def package_manager() -> str:
@@ -404,6 +409,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         - ``log_cut``: see ``log_is_cut``.
         - ``damaged``: see ``is_damaged``.
         - ``process``: its process exists.
+        - ``unprotected``: see ``etcd_protection.is_missing``.
         - ``service_manager``: the kubelet runs it without a cluster.
         - ``ca_in_the_making``: kubeadm was interrupted while it created etcd's CA or certificates.
         - ``restore``: see ``restore_record``.
@@ -425,6 +431,7 @@ def etcd_files(data_dir: str = constants.ETCD_DATA_DIR, *, silent: bool = False)
         "log_cut": silent and log_is_cut(),
         "damaged": silent and is_damaged(),
         "process": silent and any(static_pods.is_trusted(pid, "etcd") for pid, _flags in static_pods.processes("etcd")),
+        "unprotected": etcd_protection.is_missing(manifest),
         "service_manager": os.path.exists(constants.SERVICE_MANAGER),
         "ca_in_the_making": os.path.exists(pki.ETCD_IN_THE_MAKING),
         "restore": restore_record.read(),

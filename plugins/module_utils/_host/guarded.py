@@ -55,7 +55,8 @@ def turn(
     The steps before the body are:
 
     1. Take the lock in etcd, so that no other host restarts anything at the same time.
-    2. If an etcd member stops, check that the other members keep the quorum, and let one of them lead.
+    2. If an etcd member stops, check that all members have the same data, and that the others reach each other and
+       keep the quorum. Let one of them lead.
     3. If the API server stops, check that another one is ready.
     4. If either stops, move the virtual IP of kube-vip to another host.
 
@@ -74,7 +75,7 @@ def turn(
             run holds the lock. The caller must make sure that the hosts restart one at a time.
 
     Raises:
-        Refusal: the other members have no quorum, no other API server is ready, or another run holds the lock.
+        Refusal: step 2 or 3 fails, or another run holds the lock.
         RequestFailed: etcd does not answer.
         OSError: a certificate or key cannot be read.
     """
@@ -100,7 +101,7 @@ def turn(
 
     with holding_lock:
         if stops_member:
-            members = cluster.members()
+            members = cluster.examined()
             refuse([quorum_problem(members)])
             for member in members:
                 if member.name == stops_member:

@@ -13,6 +13,7 @@ from .._common import constants, https_json, versions, yaml_text
 from .._common.files import read_text
 from .._common.https_json import Document, RequestFailed
 from .._etcd import client as etcd
+from .._etcd import examination
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import files as pki
@@ -100,6 +101,16 @@ def etcd_state(timeout: float, port: int = constants.ETCD_CLIENT_PORT, prefix: s
             counted = etcd.call(endpoint, context, "/kv/range", timeout, etcd.count_below(prefix))
             state["keys"] = int(counted.get("count", 0))
     return {**state, "answers": True}
+
+
+def examined_etcd(timeout: float, port: int, prefix: str | None, *, hashes: bool) -> dict[str, Any]:
+    """Return ``etcd_state`` with the data and the links of each member; see ``examination.examine``."""
+    state = etcd_state(timeout, port, prefix)
+    if not state["answers"]:
+        return state
+    listed = [etcd.Member.from_dict(member) for member in state["members"]]
+    members = examination.examine(listed, etcd.local_context(), timeout, prefix=prefix or etcd.PREFIX, hashes=hashes)
+    return {**state, "members": [member.as_dict() for member in members]}
 
 
 def cluster_configuration(api: kube_api.KubeApi) -> str:

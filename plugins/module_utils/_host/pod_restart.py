@@ -16,9 +16,9 @@ from collections.abc import Callable, Iterator, Sequence
 from .._common import constants, wait, yaml_text
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
-from .._common.problems import Problem, Refusal
+from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
-from .._etcd import maintenance, space
+from .._etcd import maintenance, membership, space
 from .._etcd.cluster import EtcdCluster
 from .._kubernetes import client as kube_api
 from . import guarded, kube_vip, static_pods, stopped_pods, systemd
@@ -222,10 +222,16 @@ def own_member(host: str, patience: float) -> tuple[str, EtcdCluster]:
 
 
 def hand_over_etcd_leadership(host: str) -> None:
-    """For a restart outside of ``guarded.turn``; see ``EtcdCluster.spare_election``."""
+    """Prepare a restart outside of ``guarded.turn``: check that etcd can spare the member, and let another one lead.
+
+    Raises:
+        Refusal: see ``membership.restart_problem``.
+    """
     if os.path.exists(constants.ETCD_MANIFEST):
-        with contextlib.suppress(OSError, RequestFailed):  # the election then takes its place
-            name, cluster = own_member(host, _PROMPT_SECONDS)
+        with contextlib.suppress(OSError, RequestFailed):  # a member that does not answer may always restart
+            name, cluster = own_member(host, _GRACE_SECONDS)
+            cluster.wait(lambda members: membership.restart_problem(name, members, unavoidable=True))
+            refuse([membership.restart_problem(name, cluster.examined(), unavoidable=True)])
             cluster.move_leader_from(name)
 
 

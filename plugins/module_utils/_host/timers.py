@@ -49,13 +49,17 @@ def periods(schedule: str, after: float, variable: str) -> list[int]:
 
 
 def removal(run: systemd.Runner, name: str, program: str, folder: str) -> Iterator[Change]:
-    for unit in (f"{name}.timer", f"{name}.service"):
-        if os.path.exists(f"{UNITS}/{unit}"):
-            yield Change(unit, "there", "removed", partial(_remove_unit, run, unit))
+    yield from removal_of_units(run, f"{name}.timer", f"{name}.service")
     if os.path.exists(program):
         yield Change(program, "there", "removed", partial(os.unlink, program))
     if os.path.exists(folder):  # last, because it shows the next run that something is left
         yield Change(folder, "there", "removed", partial(shutil.rmtree, folder))
+
+
+def removal_of_units(run: systemd.Runner, *units: str) -> Iterator[Change]:
+    for unit in units:
+        if os.path.exists(f"{UNITS}/{unit}"):
+            yield Change(unit, "there", "removed", partial(_remove_unit, run, unit))
 
 
 def _remove_unit(run: systemd.Runner, unit: str) -> None:

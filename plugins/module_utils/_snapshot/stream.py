@@ -5,6 +5,7 @@
 
 A snapshot contains the data of this member. A member without contact to the others may miss changes. Therefore the
 member first has to answer a read that needs the quorum. After that, it has all changes up to the revision of the read.
+Its data must also be that of the other members, which the quorum does not show.
 Source: Snapshot in etcd's server/etcdserver/api/v3rpc/maintenance.go.
 """
 
@@ -16,11 +17,12 @@ import os
 import socket
 import ssl
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from .._common.files import partial
 from .._common.https_json import Document, RequestFailed
-from .._common.problems import Problem
+from .._common.problems import Problem, Refusal
+from .._etcd import agreement, examination
 from .._etcd import client as etcd
 from .database import CHECKSUM_BYTES, checked
 
@@ -29,6 +31,7 @@ LEAST_FREE_BYTES = 64 << 20
 _MEGABYTE = 1 << 20
 # etcd cancels a read after 5 s and two election timeouts, which are 1 s by default.
 _LONGEST_ANSWER_SECONDS = 10.0
+_STATUS_SECONDS = 5.0
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,7 @@ class Source:
         version: of this etcd.
         revision: the snapshot contains at least this revision.
         quorum: whether the revision was read with the quorum.
+        warnings: the problems of the members that have other data.
     """
 
     endpoint: str
@@ -48,27 +52,41 @@ class Source:
     version: str
     revision: int
     quorum: bool
+    warnings: tuple[Problem, ...] = ()
 
 
-def choose(endpoints: Sequence[str], context: ssl.SSLContext, timeout: float, *, quorum: bool = True) -> Source:
-    """The first member that answers a read with the quorum.
+def choose(
+    endpoints: Sequence[str],
+    context: ssl.SSLContext,
+    timeout: float,
+    *,
+    quorum: bool = True,
+    prefix: str = etcd.PREFIX,
+    hashes: bool = False,
+) -> Source:
+    """The first member that answers a read with the quorum. If the members differ, one of the majority.
 
     Args:
         endpoints: client URLs.
         context: a client of etcd.
         timeout: seconds for one answer, at most 10.
-        quorum: without it, and if there is no quorum, the member with the latest revision is taken.
+        quorum: without it, and if there is no quorum or no majority, the member with the latest revision is taken.
+        prefix, hashes: see ``examination.examine``.
 
     Raises:
+        Refusal: the members differ, and no majority has the cluster's data.
         RequestFailed: there is none. The message has the reason for each endpoint.
     """
     timeout = min(timeout, _LONGEST_ANSWER_SECONDS)
     failures = []
     for endpoint in endpoints:
         try:
-            return _source(endpoint, context, timeout, quorum=True)
+            return _of_majority(endpoint, context, timeout, prefix=prefix, hashes=hashes)
         except RequestFailed as error:
             failures.append(str(error))
+        except Refusal:
+            if quorum:
+                raise
     alone = []
     for endpoint in () if quorum else endpoints:
         with contextlib.suppress(RequestFailed):
@@ -80,6 +98,21 @@ def choose(endpoints: Sequence[str], context: ssl.SSLContext, timeout: float, *,
         f"etcd: found no member to take a snapshot from ({'; '.join(failures) or 'no endpoint'}), expected {wanted} "
         "[EtcdUnreachable]. Start more members."
     )
+
+
+def _of_majority(endpoint: str, context: ssl.SSLContext, timeout: float, *, prefix: str, hashes: bool) -> Source:
+    source = _source(endpoint, context, timeout, quorum=True)
+    listed = etcd.members(endpoint, context, min(timeout, _STATUS_SECONDS))
+    if any(member.error == etcd.UNLISTED_LEADER for member in listed):
+        found, action = etcd.UNLISTED_LEADER, "Run recover.yml, which replaces this member."
+        raise Refusal([Problem(listed[0].name, "etcd member", found, "the cluster's data", action, agreement.CODE)])
+    members = examination.examine(listed, context, timeout, prefix=prefix, hashes=hashes)
+    differing = agreement.problems(members)
+    if agreement.is_undecided(members):
+        raise Refusal(differing)
+    if differing:
+        source = _source(agreement.majority(members)[0].client_urls[0], context, timeout, quorum=True)
+    return replace(source, warnings=tuple(differing))
 
 
 def _source(endpoint: str, context: ssl.SSLContext, timeout: float, *, quorum: bool) -> Source:

@@ -134,7 +134,9 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
     control_plane = observe(host, options.get("etcd_ca_keys"))
     context = etcd.client_context(*control_plane.server.client)
-    source = stream.choose(control_plane.server.endpoints, context, timeout)
+    source = stream.choose(
+        control_plane.server.endpoints, context, timeout, prefix=control_plane.server.prefix, hashes=True
+    )
 
     def stored(key: str) -> bytes:
         request = {"key": etcd.encoded(control_plane.server.prefix.rstrip("/") + key), "serializable": True}
@@ -159,7 +161,8 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         "revision": source.revision,
     }
     if check_mode:
-        return result, control_plane.warnings
+        # Only here, because the timer records the warnings of a snapshot as faults of that file.
+        return result, [*control_plane.warnings, *source.warnings]
     config = stored(KUBEADM_CONFIG)
     manifest = {
         "cluster_id": control_plane.cluster_id,

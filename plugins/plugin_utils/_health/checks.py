@@ -14,6 +14,7 @@ To add a check:
    - ``connectivity``: pods can be created and evicted, and requests pass through the networks.
    - ``pod_checks``, ``pod_networks``: why pods do not start or do not reach each other.
    - ``capacity``: what is left of etcd's quorum, of space, and of the lifetime of certificates; also clocks.
+   - ``etcd_members``: whether the members of etcd have the same data, and reach each other.
    - ``drift``: what differs from the manifests and from kubeadm's configuration.
    - ``restarts``, ``next_upgrade``: what works now, but would fail after a restart or an upgrade.
    - ``security``: the security profile, the files of the control planes, and encryption at rest.
@@ -31,7 +32,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from .._state import unfinished
+from .._state import etcd_views, unfinished
 from . import (
     capacity,
     certificate_timer,
@@ -39,6 +40,7 @@ from . import (
     connectivity,
     coredns,
     drift,
+    etcd_members,
     liveness,
     manifests,
     next_upgrade,
@@ -86,6 +88,9 @@ ALL: Sequence[Check] = (
     pod_checks.token_keys,
     capacity.zones,
     capacity.etcd,
+    etcd_members.data,
+    etcd_members.connections,
+    etcd_members.protection,
     capacity.etcd_space,
     capacity.load_balancers,
     capacity.certificates,
@@ -180,6 +185,8 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
         for finding in findings
         if finding.problem.code == "EtcdMemberUnhealthy" and finding.problem.host not in state.answered
     ]
+    of_etcd = etcd_views.differing_data(state.answered) + etcd_views.broken_links(state.answered, hosts)
+    obstacles += [Finding(FAIL, problem) for problem in of_etcd]
     # A renewal is also the repair of a kube-vip whose certificate has expired.
     obstacles += [Finding(WARN, finding.problem) for finding in standby.before_api_server_restarts(state, hosts)]
     # The kubelet is restarted, too, if it is slow to start a pod.

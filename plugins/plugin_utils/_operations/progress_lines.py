@@ -40,6 +40,7 @@ AWAITED = {
     "etcd_restore": "the restored etcd, and its API server",
     "etcd_snapshot": "etcd's database",
     "etcd_static_pod": "the image, and a healthy member",
+    "etcd_protection": "the quorum, and the restarted member",
     "etcd_wipe": "the pods of the control plane to stop",
     "export_info": "answers of the kubelet and of the API server",
     "held_packages": _PACKAGES,

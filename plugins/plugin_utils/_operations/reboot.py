@@ -17,7 +17,7 @@ from .._health import checks as health
 from .._health.finding import State
 from .._health.restart_advice import without_harm
 from .._input.wanted import Wanted
-from .._state import conflicts
+from .._state import conflicts, etcd_views
 from .._state.findings import FAIL, WARN, each
 from .._state.observation import Observation
 from . import drain_order, rolling
@@ -109,7 +109,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     if wanted.virtual_ip and not wanted.virtual_ip.in_pods and len(wanted.virtual_ip_hosts) > 1:
         made.hands_over = sorted(made.hosts.keys() & wanted.virtual_ip_hosts)
     if made.hosts.keys() & (wanted.control_plane | wanted.etcd) - wanted.workers:
-        made.refusals += rolling.unhealthy_members(state, starting)
+        made.refusals += rolling.unhealthy_members(state, starting) + etcd_views.broken_links(looks, made.hosts)
         made.refusals += rolling.missing_control_planes(made, state)
     return made
 

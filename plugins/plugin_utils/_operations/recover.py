@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
     POD_MANIFESTS,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import agreement, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, hexadecimal, quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -28,7 +28,7 @@ from .._health import capacity, formats, liveness, restarts
 from .._health import checks as health
 from .._health.finding import State, as_record
 from .._input.wanted import Wanted
-from .._state import conflicts, split_brain
+from .._state import conflicts, etcd_views, split_brain
 from .._state.findings import FAIL, PASS, UNKNOWN, Finding
 from .._state.observation import EtcdLook, Observation
 from .._state.unfinished import CA_ROTATION
@@ -42,6 +42,7 @@ DEAD = "dead"
 REINSTALLED = "reinstalled"
 INTERRUPTED_JOIN = "interrupted join"
 DATA_LOST = "data lost"
+OTHER_DATA = "other data"
 REMOVED_BEFORE = "removed before"
 NOT_IN_INVENTORY = "not in the inventory"
 UNREACHABLE = "unreachable"
@@ -238,6 +239,7 @@ class _Diagnosis:
     Attributes:
         made: the result.
         lone_members: see ``conflicts.lone_members``.
+        outvoted: see ``etcd_views.outvoted_hosts``.
         nodes: the cluster's nodes by name.
         members: the etcd members.
         leaving: members to remove, by ID.
@@ -250,6 +252,7 @@ class _Diagnosis:
     ask: Ask
     made: Recovery
     lone_members: set[str] = field(default_factory=set)
+    outvoted: set[str] = field(default_factory=set)
     nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     members: tuple[Member, ...] = ()
     leaving: dict[str, Member] = field(default_factory=dict)
@@ -320,10 +323,11 @@ def diagnose(
     authorities = conflicts.authorities(nodes, seen)
     made.ca = next(iter(authorities), None) if len(authorities) == 1 else None
     looks = {host: look for host in member_hosts(wanted) if (look := seen.get(host))}
-    lone_members = conflicts.lone_members(looks)
-    made.api_host = build.choose_api_host(nodes, wanted.control_plane - lone_members)
-    made.etcd_host = next(iter(etcd_hosts.with_quorum(looks)), None)
-    diagnosis = _Diagnosis(wanted, seen, ask, made, lone_members)
+    lone_members, outvoted = conflicts.lone_members(looks), etcd_views.outvoted_hosts(looks)
+    apart = lone_members | outvoted
+    made.api_host = build.choose_api_host(nodes, wanted.control_plane - apart)
+    made.etcd_host = next((host for host in etcd_hosts.with_quorum(looks) if host not in apart), None)
+    diagnosis = _Diagnosis(wanted, seen, ask, made, lone_members, outvoted)
     lost_quorum = not made.etcd_host and any(map(etcd_hosts.was_formed, looks.values()))
     _check_ca_rotation(diagnosis)
     if lost_quorum and len(authorities) == 2 and conflicts.unfinished_ca(nodes):
@@ -335,6 +339,12 @@ def diagnose(
     if not ask.rebuilds and (split := split_brain.problems({**nodes, **looks})):
         action = "Switch off the hosts whose data you do not want, and run again. Reset them before they return."
         made.refusals += [replace(one, action=action) if one.code == "EtcdClusterMismatch" else one for one in split]
+        return made
+    if agreement.is_undecided(etcd_views.members(looks)):
+        made.refusals += etcd_views.differing_data(looks)
+        return made
+    if wanted.external_etcd and outvoted and made.etcd_host:
+        _replace_external_members(diagnosis, looks[made.etcd_host].members)
         return made
     is_down = lost_quorum or not made.api_host
     if made.api_host and not is_down:
@@ -351,7 +361,7 @@ def diagnose(
     if lost_quorum:
         _restore(diagnosis)
         return made
-    emptied = sorted(host for host, look in nodes.items() if look.api_emptied and host not in lone_members)
+    emptied = sorted(host for host, look in nodes.items() if look.api_emptied and host not in apart)
     if emptied:
         _restore_empty_etcd(diagnosis, emptied)
         return made
@@ -557,6 +567,8 @@ def _check_member(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
             diagnosis.remove(member)
             remedy = "The run removes this member, and the host joins again. No data is lost, because it was no voter."
         diagnosis.report(INTERRUPTED_JOIN, host, evidence, remedy)
+    elif host in diagnosis.outvoted and host not in diagnosis.lone_members:
+        _replace_outvoted(diagnosis, host)
     elif _has_lost_data(diagnosis, host, look):
         diagnosis.remove(member)
         if own.data or ETCD_MANIFEST in look.files:
@@ -567,6 +579,35 @@ def _check_member(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
         evidence = f"{_state_of_member(member)}, but the host has its data"
         remedy = "See the log of its container (`crictl ps -a --name etcd`, `crictl logs`), the disk and the clock."
         diagnosis.report(UNHEALTHY, host, evidence, remedy, repaired=False)
+
+
+def _replace_outvoted(diagnosis: _Diagnosis, host: str) -> None:
+    diagnosis.remove(diagnosis.member(host))
+    diagnosis.wiped.add(host)
+    looks = {name: look for name, look in diagnosis.seen.items() if look}
+    problem = next(one for one in etcd_views.differing_data(looks) if one.host == host)
+    evidence = f"its etcd member has {problem.found}, and not {problem.expected}"
+    diagnosis.report(
+        OTHER_DATA, host, evidence, "The run removes this member, keeps its data, and the host joins again."
+    )
+
+
+def _replace_external_members(diagnosis: _Diagnosis, members: Sequence[Member]) -> None:
+    """Replace outvoted members on etcd hosts. Each API server has used them, so that none can show the cluster."""
+    made, wanted, seen = diagnosis.made, diagnosis.wanted, diagnosis.seen
+    diagnosis.members = tuple(members)
+    made.skipped_hosts |= {host for host, look in seen.items() if look is None}
+    for host in sorted(wanted.etcd):
+        if host in diagnosis.outvoted:
+            _replace_outvoted(diagnosis, host)
+        elif look := seen.get(host):
+            _check_member(diagnosis, host, look)
+        else:
+            _check_silent(diagnosis, host)
+    _plan_actions(diagnosis)
+    serving = sorted(host for host in wanted.control_plane if (look := seen.get(host)) and look.has_run)
+    made.actions[:0] = [Action(STOP, host, "its cache has objects of that member", host) for host in serving]
+    made.actions[-1:-1] = [Action(START, host, host, host) for host in serving]
 
 
 def _data_of(own: EtcdLook) -> str:
@@ -720,7 +761,7 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
         left = membership.after([change], left)
     etcd_host, api_host = made.etcd_host or "", made.api_host or ""
     serving = sorted(diagnosis.wiped & diagnosis.wanted.control_plane)
-    made.actions += [Action(STOP, host, "its etcd member has lost its data", host) for host in serving]
+    made.actions += [Action(STOP, host, "its etcd member lacks the cluster's data", host) for host in serving]
     if etcd_host and (leaving or diagnosis.nodes_out or diagnosis.wiped):
         made.actions.append(Action(SNAPSHOT, etcd_host, etcd_host, etcd_host))
     for member in leaving:
@@ -743,7 +784,8 @@ def _plan_build(
     made, dead = diagnosis.made, frozenset(diagnosis.made.skipped_hosts)
     groups = ("control_plane", "workers", "load_balancers", "etcd", "scope")
     wanted = replace(diagnosis.wanted, **{group: getattr(diagnosis.wanted, group) - dead for group in groups})
-    wanted = replace(wanted, details=replace(wanted.details, recovers=True))
+    dead_names = wanted.details.dead | {*map(diagnosis.name, dead)}
+    wanted = replace(wanted, details=replace(wanted.details, recovers=True, dead=dead_names))
     seen = {host: _repaired(diagnosis, host, look) for host, look in diagnosis.seen.items() if host not in dead}
     made.after = site.make(wanted, seen, looked_for_seconds, expired=expired, expiring=expiring)
     # That plan has no dead hosts, so it would advise to remove their nodes. The diagnosis names unlisted nodes itself.
@@ -784,8 +826,10 @@ def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Obs
         # The kubelet of an etcd host keeps running, and uses its ports.
         etcd = EtcdLook(service_manager=look.etcd.service_manager)
         return replace(look, files=kept, etcd=etcd, members=(), api_answers=False, nodes={})
+    external = look.external_etcd and replace(look.external_etcd, examined=())
     return replace(
         look,
+        external_etcd=external,
         members=tuple(member for member in look.members if member.id not in diagnosis.leaving),
         nodes={name: node for name, node in look.nodes.items() if name not in diagnosis.nodes_out},
     )
@@ -812,7 +856,7 @@ def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence
         action = "Start it. Or remove it from the cluster with recover.yml, and from the inventory."
         made.refusals.append(Problem(host, "connection", "no answer", "an answer", action, conflicts.UNREACHABLE))
     stays = diagnosis.member(first) if seen.get(first) else None
-    if stays is None or stays.learner or not stays.healthy:
+    if stays is None or stays.learner or not stays.healthy or first in diagnosis.outvoted:
         expected = f"a host with a healthy member, such as {made.etcd_host}"
         made.refusals.append(Problem(CLUSTER, "recover_survivor", first, expected, "Correct it.", "InvalidVariable"))
         return
@@ -821,7 +865,10 @@ def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence
         return
     made.restores = made.etcd_host = first
     made.skipped_hosts |= {host for host, look in seen.items() if look is None}
-    others = sorted((one for one in members if one.id != stays.id), key=lambda one: (one.healthy, one.leader, one.name))
+    others = sorted(
+        (one for one in members if one.id != stays.id),
+        key=lambda one: (one.healthy, one.data_group == stays.data_group, one.leader, one.name),
+    )
     made.actions += [Action(STOP, host, "no client may write meanwhile", host) for host in sorted(wanted.control_plane)]
     made.actions.append(Action(SNAPSHOT, first, first, first))
     made.actions += [Action(REMOVE_MEMBER, one.id, membership.title(one), first) for one in others]
@@ -840,7 +887,7 @@ def _restore(diagnosis: _Diagnosis) -> None:
     voters = len(membership.voters(listed)) or len(member_hosts(wanted))
     made.survivors = sorted(
         (_survivor(wanted, host, look) for host, look in looks.items() if look.etcd.formed),
-        key=lambda one: (-one.index, not one.answers, one.host),
+        key=lambda one: (-one.index, not one.answers, looks[one.host].etcd.lost, one.host),
     )
     silent = sorted(host for host in member_hosts(wanted) if diagnosis.seen.get(host) is None)
     empty = sorted(host for host, look in looks.items() if not look.etcd.formed)
@@ -883,7 +930,10 @@ def _restore_empty_etcd(diagnosis: _Diagnosis, control_planes: Sequence[str]) ->
         confirm = f"-e recover_apply=true -e recover_confirm={made.cluster_id}"
         remedy = f"Restore a snapshot: {confirm} -e recover_snapshot=FILE -e recover_private_key=FILE."
     else:
-        remedy = "Switch off the hosts whose etcd member has lost its data, and run again."
+        lacking = sorted(etcd_hosts.with_quorum({host: look for host in hosts if (look := diagnosis.seen.get(host))}))
+        remedy = f"Switch off the hosts whose etcd member has lost its data ({', '.join(lacking)}), and run again."
+        if others := sorted(hosts - {*lacking}):
+            remedy += f" Only {', '.join(others)} can still have the data."
     confirmed = hosts == {made.etcd_host} and ask.snapshot and diagnosis.confirmed
     diagnosis.report(DATA_LOST, "etcd", evidence, remedy, repaired=confirmed)
     if not confirmed:
@@ -920,6 +970,8 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
     """The host on which to restore etcd; None without the user's confirmation, or if a restore is not possible."""
     made, ask = diagnosis.made, diagnosis.ask
     hosts = [one.host for one in made.survivors]
+    # A member that has tried to start without its data has left an empty database.
+    able = [host for host in hosts if (look := diagnosis.seen[host]) and not look.etcd.without_log]
     problem: Problem | None = None
     if not diagnosis.confirmed:
         found, expected = ask.confirm or "nothing", f"{made.cluster_id}, the ID of this cluster"
@@ -933,8 +985,8 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
         problem = Problem(CLUSTER, "recover_survivor", ask.survivor, expected, "Set one of them.", "InvalidVariable")
     elif not ask.rebuilds and (moved := _moved_data(diagnosis, ask.survivor or hosts[0])):
         problem = moved
-    elif not ask.snapshot and len(hosts) >= quorum(voters):
-        found = f"data of {len(hosts)} of {voters} voters, on {', '.join(hosts)}"
+    elif not ask.snapshot and len(able) >= quorum(voters):
+        found = f"data of {len(able)} of {voters} voters, on {', '.join(able)}"
         action = "You do not need a restore. Start these members: see their kubelet, containers, disk and clock."
         problem = Problem(CLUSTER, "etcd quorum", found, "data of too few voters", action, "EtcdQuorum")
     elif not ask.rebuilds:

@@ -213,16 +213,7 @@ def members_of(look: Observation, *, external_etcd: bool) -> list[Member]:
     """The etcd members that a control plane sees. Members that do not answer it are not healthy."""
     if not external_etcd:
         return list(look.members)
-    answers = list(look.external_etcd.answers.values()) if look.external_etcd else []
-    listed = max((answer.members for answer in answers if answer.answered), key=len, default=())
-    by_id = {answer.member: answer for answer in answers if answer.answered}
-    found = []
-    for member_id, name, urls in listed:
-        answer = by_id.get(member_id)
-        healthy = answer is not None and answer.able and not answer.alarms
-        learner = answer is not None and answer.learner
-        found.append(Member(member_id, name, (), urls, learner, healthy=healthy))
-    return found
+    return look.external_etcd.members if look.external_etcd else []
 
 
 def _source(api_host: str, looks: Mapping[str, Observation | None]) -> Observation:

@@ -18,7 +18,7 @@ from .._health import connectivity
 from .._health.finding import State
 from .._input.machine_needs import Needs
 from .._input.wanted import Wanted
-from .._state import conflicts, split_brain
+from .._state import conflicts, etcd_views, split_brain
 from .._state.findings import FAIL, Finding, each
 from .._state.observation import Observation
 from .._state.unfinished import cordoned, left_cordoned
@@ -82,7 +82,11 @@ def begin(made: Rolling, state: State) -> Observation | None:
         for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.answered.keys())
     ]
     able = [host for host, look in state.control_planes.items() if look.node_name in look.nodes]
-    emptied = split_brain.problems(state.answered) or conflicts.empty_etcd(state.answered)
+    emptied = (
+        split_brain.problems(state.answered)
+        or etcd_views.differing_data(state.answered)
+        or conflicts.empty_etcd(state.answered)
+    )
     if emptied or not able:
         made.refusals += emptied or [conflicts.no_api_server(wanted.control_plane)]
         return None

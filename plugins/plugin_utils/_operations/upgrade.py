@@ -34,7 +34,7 @@ from .._health import drift, restarts, standby
 from .._health.finding import State
 from .._input import installation, runtimes
 from .._input.wanted import Wanted
-from .._state import conflicts
+from .._state import conflicts, etcd_views
 from .._state.findings import FAIL, WARN, Finding, each
 from .._state.observation import Observation
 from .._subjects.bundle import downloads, software
@@ -317,7 +317,7 @@ def _check_etcd(made: Upgrade, state: State) -> list[Problem]:
         )
         made.warnings += warnings
         return refusals
-    return rolling.unhealthy_members(state)
+    return rolling.unhealthy_members(state) + etcd_views.broken_links(looks, wanted.scope)
 
 
 def _plan_old_members(

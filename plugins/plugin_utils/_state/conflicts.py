@@ -28,7 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from .._input import advice as advise
 from .._input.machine_needs import OWN_ADDRESS
 from .._input.wanted import Wanted
-from . import split_brain
+from . import etcd_views, split_brain
 from .node_registration import KEEP_ADDRESS, has_own_name, lost_address, restore_name
 from .observation import Observation
 
@@ -276,7 +276,7 @@ def lone_members(looks: Mapping[str, Observation]) -> set[str]:
 def showing_cluster(looks: Mapping[str, Observation]) -> dict[str, Observation]:
     """The hosts whose API server shows the cluster. One with an etcd of its own would show an empty or a former one."""
     able = {host: look for host, look in sorted(looks.items()) if look.api_answers and not look.api_emptied}
-    apart = lone_members(looks) | split_brain.stale(looks)
+    apart = lone_members(looks) | split_brain.stale(looks) | etcd_views.outvoted_hosts(looks)
     return {host: look for host, look in able.items() if host not in apart}
 
 

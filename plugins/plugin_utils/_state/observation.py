@@ -45,6 +45,7 @@ class EtcdLook:
         log_cut: the member's last log message says that its write-ahead log is shorter than the leader's record of it.
         damaged: the member does not answer, and its last log says that it cannot read its data.
         process: the member does not answer, but its process exists.
+        unprotected: after a loss of its data, the member would begin a new cluster.
         service_manager: the kubelet is configured to run static pods without a cluster.
         ca_in_the_making: kubeadm was interrupted while it created etcd's CA, or certificates for this host.
         restore: see ``restore_record``.
@@ -68,6 +69,7 @@ class EtcdLook:
     log_cut: bool = False
     damaged: bool = False
     process: bool = False
+    unprotected: bool = False
     service_manager: bool = False
     ca_in_the_making: bool = False
     restore: Mapping[str, Any] = field(default_factory=dict)
@@ -95,7 +97,7 @@ class EtcdLook:
             **{name: etcd[name] if etcd else None for name in ("answers", "leader", "keys")},
             "cluster_id": (etcd and etcd["cluster_id"]) or (data and data["cluster_id"]),
             "data": bool(data),
-            **{name: files.get(name) for name in ("restore", "snapshots")},
+            **{name: files.get(name) for name in ("restore", "snapshots", "unprotected")},
             "formed": data and data["formed"],
             "member_id": data and data["member_id"],
             "data_cluster": data and data["initial_cluster"],

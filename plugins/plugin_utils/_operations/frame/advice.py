@@ -30,7 +30,7 @@ _VARIABLE = re.compile(r"(?:-e|with) ([a-z]+_\w+)=([^\s,]*[^\s,.])")
 _INPUT_ERROR = re.compile(r".*Variables?|MissingHosts|TasksLeftOut|UndefinedName|UnusedGroup|PlanNotApproved")
 # With these codes, recover.yml comes first.
 _BROKEN_CLUSTER = re.compile(
-    r"Unreachable|NoAPIServer|ControlPlaneNodesReady|Etcd(Quorum|Unreachable|MemberUnhealthy|DataLost)"
+    r"Unreachable|NoAPIServer|ControlPlaneNodesReady|Etcd(Quorum|Unreachable|MemberUnhealthy|DataLost|DataDiffers)"
 )
 # The advice for these codes comes last. A dead worker stops nothing, and can return. A reboot needs a cluster without
 # other faults.

@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 
 from ..._subjects.manifest_steps import COMPARE
 from .. import recover
-from ..site import build
+from ..site import build, etcd_protection
 from .approval import Step
 
 PlanResult = Mapping[str, Any]
@@ -41,6 +41,7 @@ _HOST_ACTIONS = {
     "plan_former_endpoint": "stop serving the former endpoint",
     "plan_former_proxy": "remove the node's proxy",
     "plan_labels": "change labels or taints",
+    **etcd_protection.ACTIONS,
 }
 _CLUSTER_ACTIONS = {
     "plan_cluster_endpoint": "change the endpoint",

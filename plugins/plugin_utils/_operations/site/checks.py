@@ -32,7 +32,7 @@ from ..._health.finding import State
 from ..._input import calico, installation, pod_network, runtimes, subnets, variables
 from ..._input.profile_parts import ENCRYPTION
 from ..._input.wanted import Wanted
-from ..._state import conflicts, node_registration, split_brain
+from ..._state import conflicts, etcd_views, node_registration, split_brain
 from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 from ..._state.unfinished import cordoned, left_cordoned
@@ -125,7 +125,8 @@ def _identities(run: Run) -> ErrorsAndWarnings:
 
 def _one_etcd(run: Run) -> ErrorsAndWarnings:
     split = [] if run.wanted.external_etcd else conflicts.split_etcd(run.nodes, run.wanted.control_plane)
-    return split_brain.problems(run.with_kubelet) or split or conflicts.empty_etcd(run.nodes), []
+    differing = etcd_views.differing_data(run.with_kubelet)
+    return split_brain.problems(run.with_kubelet) or split or differing or conflicts.empty_etcd(run.nodes), []
 
 
 def _one_cluster(run: Run) -> ErrorsAndWarnings:
@@ -283,8 +284,9 @@ def _endpoint(run: Run) -> ErrorsAndWarnings:
     moving = run.plan.move.nodes if run.plan.move.runs else ()
     errors, warnings = endpoint.without_api_server(run.wanted, nodes, [*joining, *moving])
     warnings += endpoint.left_out(run.wanted, joining)
-    if run.plan.unlisted and run.wanted.load_balancers & run.wanted.scope:
-        warnings.append(endpoint.unlisted(run.plan.unlisted))
+    unlisted = run.plan.unlisted.keys() - run.wanted.details.dead
+    if unlisted and run.wanted.load_balancers & run.wanted.scope:
+        warnings.append(endpoint.unlisted(unlisted))
     return errors, warnings
 
 
@@ -640,6 +642,8 @@ def _changed_settings(run: Run) -> ErrorsAndWarnings:
 
 def _restarts_of_members(run: Run) -> ErrorsAndWarnings:
     """Warn if the guard of the quorum would stop the run. It decides later, so a member can still recover in time."""
+    if broken := etcd_views.broken_links(run.with_kubelet, run.plan.settings.members):
+        return broken, []
     members = maintenance.despite_alarm(list(run.source.members))
     blocked = [
         host

@@ -33,7 +33,7 @@ from ..._subjects.control_plane import additions, certificates, settings
 from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls
 from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
-from . import build, checks, kubelet_steps, kubespray, own_settings, profile_steps
+from . import build, checks, etcd_protection, kubelet_steps, kubespray, own_settings, profile_steps
 from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
@@ -269,6 +269,7 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation
         "plan_kube_vip" if in_pods else "plan_virtual_ip": wanted.virtual_ip and host in plan.virtual_ip_hosts,
         **dict.fromkeys(plan.settings.groups(host), True),
         **plan.move.groups(host),
+        **etcd_protection.groups(wanted, step, observation),
         "plan_cluster_proxy_mode": step.role == build.CONTROL_PLANE and plan.proxy_mode.configuration,
         "plan_proxy_mode": host in plan.proxy_mode.hosts,
         "plan_join": joins,
@@ -323,7 +324,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     host_width = max((len(hosts) for hosts, _row in rows), default=0)
     step_width = max((len(str(step)) for step in plan.steps.values()), default=0)
     lines += [f"  {hosts:<{host_width}}  {step:<{step_width}}  {reason}" for hosts, (step, reason) in rows]
-    lines += open_firewalls.lines(plan.firewalls)
+    lines += open_firewalls.lines(plan.firewalls) + etcd_protection.lines(plan.groups)
     if plan.security_lines:
         lines += ["Security:", *plan.security_lines]
     if timers := sorted(host for host, names in plan.groups.items() if "plan_backup" in names):

@@ -373,7 +373,9 @@ def _extend(decision: Decision, wanted: Wanted, looks: Mapping[str, Observation]
     urls = {url for member in members for url in member.client_urls}
     unpublished = {host for host, member in own.items() if member and not member.started}
     decision.endpoints = sorted(urls | {decision.places[host].client_url for host in unpublished | set(adding)})
-    unlisted = {one.id for one in members} - {one.id for one in own.values() if one}
+    unlisted = {one.id for one in members if one.name not in wanted.details.dead} - {
+        one.id for one in own.values() if one
+    }
     # Without the address of every host, one of them may be such a member.
     if unlisted and own.keys() >= wanted.etcd:
         found = ", ".join(sorted(membership.title(one) for one in members if one.id in unlisted))

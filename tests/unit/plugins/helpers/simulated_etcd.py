@@ -74,6 +74,8 @@ class SimulatedEtcd:
         with (
             mock.patch.object(etcd, "members", self.members),
             mock.patch.object(etcd, "call", self.call),
+            # These members have no data. tests/etcd compares that of real ones.
+            mock.patch.object(etcd_cluster.examination, "examine", lambda members, *_others: members),
             mock.patch.object(etcd_cluster, "time", clock),
             mock.patch.object(etcd_lock, "time", clock),
             mock.patch.object(etcd_lock, "_now", lambda: self.now),

@@ -379,6 +379,7 @@ def test_files_of_etcd_are_read_while_it_does_not_answer(tmp_path: Path, monkeyp
         "patched": [],
         "kubernetes": "",
         "data": None,
+        "unprotected": False,
         **dict.fromkeys(searched, False),
     }
     (tmp_path / "ETCD_MANIFEST").write_text(MANIFEST.replace("/srv/etcd", str(tmp_path)), encoding="utf-8")

@@ -85,6 +85,7 @@ def test_api_server_stops_before_etcd_and_is_ready_after_it(monkeypatch: pytest.
     members = [Member("1", "cp1", (), (), False, healthy=True)]
     granted = {"ID": "1", "TTL": "60", "succeeded": True}
     cluster = SimpleNamespace(members=lambda: members, wait=lambda _problem: None, ask=lambda *_: granted)
+    cluster.examined = cluster.members
     cluster.spare_election = lambda member: steps.append(f"hand over from {member.name}")
     monkeypatch.setattr(pod_restart, "own_member", lambda *_: ("cp1", cluster))
     pod_restart.restart("etcd", "cp1", lambda _command: None, 1.0)

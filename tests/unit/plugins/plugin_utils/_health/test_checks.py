@@ -26,7 +26,7 @@ PLANES = ("cp1", "cp2", "cp3")
 ENDPOINT = "192.0.2.10:6443"
 WANTED = Wanted(Version(34, 3), ENDPOINT, frozenset(PLANES), workers=frozenset({"w1"}))
 NODES = {name: {"ready": True, "control_plane": name in PLANES, "kubelet": "v1.34.3"} for name in (*PLANES, "w1")}
-MEMBERS = tuple(Member(name, name, (name,), (name,), learner=False, healthy=True) for name in PLANES)
+MEMBERS = tuple(Member(name, name, (name,), (name,), learner=False, healthy=True, hashed=True) for name in PLANES)
 PROBES = {"service": {"10.96.0.1": ""}, "dns": {"10.96.0.10": ""}, "pod": {"10.244.0.2 on cp1": ""}}
 HOST = Host(
     {"kubelet": Program("", "", [])}, {"kubelet.conf": f"https://{ENDPOINT}"}, [], [], PROBES, "", {}, [], [], [], []

@@ -83,7 +83,7 @@ def returned(
 
 @pytest.mark.parametrize("action", [phases.INITIALISE, phases.RESUME])
 def test_groups_of_the_first_control_plane(action: str) -> None:
-    assert returned(action)["groups"] == ["plan_initialise"]
+    assert returned(action)["groups"] == ["plan_etcd_restart", "plan_initialise"]
 
 
 @pytest.mark.parametrize("action", [phases.JOIN, phases.REJOIN, phases.FINISH])
@@ -227,7 +227,8 @@ def test_group_for_the_virtual_address(in_pods: bool, group: str) -> None:
 @pytest.mark.parametrize("action", [phases.START, phases.ADD, phases.NOTHING])
 def test_etcd_host_is_in_no_group_for_joins(action: str) -> None:
     found = returned(action, build.ETCD_MEMBER)
-    assert (found["action"], found["role"], found["groups"]) == (action, "etcd member", [])
+    groups = ["plan_etcd_restart"] if action == phases.START else []
+    assert (found["action"], found["role"], found["groups"]) == (action, "etcd member", groups)
 
 
 def test_return_value_for_etcd() -> None:
