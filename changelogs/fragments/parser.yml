@@ -7,3 +7,10 @@ bugfixes:
   - The current context of a kubeconfig selects its cluster and its user. ``admin.conf`` can name its certificates by path.
   - The kubelet's environment files are read with all quotes and continued lines that systemd accepts.
   - A zone of ``cluster_coredns`` that shares its server block with other zones no longer gets a second block.
+  - >-
+    ``site.yml`` and ``recover.yml`` keep resources, environment variables and other changes by hand when they write a
+    static pod again.
+breaking_changes:
+  - >-
+    ``upgrade.yml`` refuses to undo any change by hand in a static pod of a control plane. It only warned of most. Add the
+    printed patch to ``cluster_patches``, or ``ChangedByHand`` to ``cluster_kubeadm_ignore_preflight_errors``.

@@ -10,12 +10,13 @@ recorded all its names and addresses for this node. Other requests stay pending.
 from __future__ import annotations
 
 import base64
+import functools
 import http.client
 import ipaddress
 import json
 import os
-import re
 import ssl
+import subprocess
 import sys
 import time
 from collections.abc import Mapping
@@ -65,10 +66,17 @@ def _name(text: str) -> x509.GeneralName:
         return x509.DNSName(text)
 
 
+@functools.lru_cache(maxsize=1)
+def connection_of(path: str, _changed_at: int) -> dict[str, str]:
+    """Let kubectl read the current cluster and user of a kubeconfig, because the host may have no PyYAML."""
+    command = ["kubectl", f"--kubeconfig={path}", "config", "view", "--minify", "--flatten", "--output=json"]
+    config = json.loads(subprocess.check_output(command, env={"PATH": f"{os.environ['PATH']}:/opt/bin"}, timeout=60))
+    return {**config["clusters"][0]["cluster"], **config["users"][0]["user"]}
+
+
 def call(method: str, path: str, body: Mapping[str, Any] | None = None) -> http.client.HTTPResponse:
-    """This reads the kubeconfig each time, because its certificate is renewed."""
-    with open(KUBECONFIG, encoding="utf-8") as file:
-        values = dict(re.findall(r"([a-z-]+): +['\"]?([^\s'\"]+)", file.read()))
+    """This reads the kubeconfig again after each change, because its certificate is renewed."""
+    values = connection_of(KUBECONFIG, os.stat(KUBECONFIG).st_mtime_ns)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_verify_locations(cadata=base64.b64decode(values["certificate-authority-data"]).decode())
     with open(os.memfd_create("client"), "wb", buffering=0) as memory:
@@ -111,7 +119,7 @@ def main() -> None:
                 event = json.loads(line)
                 if event["type"] == "ADDED" and not event["object"].get("status", {}).get("conditions"):
                     say(judge(event["object"]))
-        except (OSError, ValueError, KeyError, http.client.HTTPException) as error:
+        except (OSError, ValueError, KeyError, subprocess.SubprocessError, http.client.HTTPException) as error:
             say(f"waiting: {error}")
         time.sleep(1)
 

@@ -12,6 +12,7 @@ version_added: 1.0.0
 description:
   - Lets kubeadm write the manifests of the API server, the controller manager and the scheduler again, one after the
     other. Applies the patches in C(/etc/kubernetes/patches).
+  - Keeps what a person has set in a manifest, except for flags and mounts that O(cluster) lacks.
   - Replaces the API server's certificate if it lacks names of C(apiServer.certSANs). Its present names stay.
   - Writes O(files) first. Waits until each changed pod is healthy. Otherwise, restores its old manifest and the old
     files, and fails.
@@ -120,6 +121,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     facts,
     guarded,
     init_phase,
+    manifest_rewrite,
     pod_restart,
     stacked_etcd,
     static_pods,
@@ -241,9 +243,13 @@ class ControlPlane:
 
         def write() -> bool:
             with patches.staged(self._module.params["removed_patches"], _added_patches(self._module, pod)) as folder:
-                self._run(["control-plane", pod[len("kube-") :]], self._cluster, folder)
+                cluster = kubeadm_config.dump([self._cluster])
+                settled = manifest_rewrite.settled_by_plan(pod, self._cluster, facts.control_plane())
+                after = manifest_rewrite.for_configuration(self._kubeadm, self._host, pod, cluster, folder, settled)
+            if after != before:
+                write_atomic(path, after.encode(), 0o600)
             # The kubelet restarts no pod whose manifest only has another form.
-            return yaml_text.read(path) != yaml_text.load(before, path)
+            return yaml_text.load(after, path) != yaml_text.load(before, path)
 
         def works(since: float) -> bool:
             return stopped_pods.runs(pod) and not static_pods.started_before(pod, since) and pod_restart.answers(pod)
@@ -259,9 +265,9 @@ class ControlPlane:
             self._apply(_patch_changes(self._module, pod))  # also if the next pod fails
         return changed
 
-    def _run(self, phase: list[str], cluster: dict[str, Any], folder: str = "") -> None:
-        config = init_phase.configuration(self._kubeadm, self._host, kubeadm_config.dump([cluster]), folder)
-        init_phase.run(self._kubeadm, phase, config, folder)
+    def _run(self, phase: list[str], cluster: dict[str, Any]) -> None:
+        config = init_phase.configuration(self._kubeadm, self._host, kubeadm_config.dump([cluster]))
+        init_phase.run(self._kubeadm, phase, config)
 
 
 def _removed_patches(module: AnsibleModule, *targets: str) -> list[str]:

@@ -108,7 +108,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, images, pod_restart, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    etcd_first_start,
+    images,
+    manifest_rewrite,
+    pod_restart,
+    static_pods,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 
@@ -138,13 +144,17 @@ class StaticPod:
         return True
 
     def write(self, first_start: dict[str, str]) -> None:
-        """Let kubeadm write the manifest.
+        """Let kubeadm write the manifest. What a person has set in it stays.
 
         Raises:
             KubeadmFailed: see ``Kubeadm.run``.
         """
         text = self._text(first_start)
-        self._kubeadm.run(["init", "phase", "etcd", "local"], config=text)
+        if self.flags:
+            manifest = manifest_rewrite.for_etcd_host(self._kubeadm, self.manifest, self._configuration, text)
+            write_atomic(ETCD_MANIFEST, manifest.encode(), 0o600)
+        else:
+            self._kubeadm.run(["init", "phase", "etcd", "local"], config=text)
         write_atomic(constants.ETCD_CONFIGURATION, text.encode(), 0o600)
 
     def put_back(self) -> None:

@@ -69,7 +69,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, static_pods, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    manifest_rewrite,
+    own_node,
+    static_pods,
+    stopped_pods,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore, restore_steps
 
@@ -131,7 +136,7 @@ def wipe(options: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     for pod in stopped_pods.found_aside(PODS):
         # It is on another file system, so it is copied first.
         shutil.copy2(stopped_pods.aside(pod), f"{work}/{pod}.yaml")
-        os.unlink(stopped_pods.aside(pod))
+        manifest_rewrite.remember(pod)
     stopped_pods.tidy()
     return {**result, "kept": restore.keep(work, data)}
 

@@ -106,6 +106,7 @@ import glob
 import os
 import time
 from collections.abc import Iterable
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -119,7 +120,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_ca, own_node, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+    cluster_ca,
+    manifest_rewrite,
+    own_node,
+    stopped_pods,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -354,7 +360,8 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
                 )
             # Complete manifests stay, because an administrator may have changed them.
             if not all(map(read_text, constants.POD_MANIFESTS)):
-                kubeadm.run([*phases.CONTROL_PLANE, *own_arguments], config=config, secrets=secrets)
+                write = partial(kubeadm.run, [*phases.CONTROL_PLANE, *own_arguments], config=config, secrets=secrets)
+                manifest_rewrite.write_for_join(kubeadm, constants.CONTROL_PLANE_PODS, write)
             cluster_ca.keep_signing()
             speed_up_bootstrap(options["node_name"], module)
             run(phases.skipped_in_second_part(kubeadm_version))
@@ -388,7 +395,8 @@ def start_etcd(
     }
     init, *_others = kubeadm_config.render_init(kubeadm_config.Description(node=node), kubeadm_version)
     arguments = kubeadm_config.arguments(node, kubeadm_version)
-    kubeadm.run(["init", "phase", "etcd", "local", *arguments], config=kubeadm_config.dump([init, cluster]))
+    command, config = ["init", "phase", "etcd", "local", *arguments], kubeadm_config.dump([init, cluster])
+    manifest_rewrite.write_for_join(kubeadm, [stopped_pods.ETCD], partial(kubeadm.run, command, config=config))
 
 
 def main() -> None:

@@ -45,6 +45,11 @@ options:
         description: Whether the service reads a changed file without a restart.
         type: bool
         default: false
+      keep_additions:
+        description: The file is a static pod. The fields and entries that a person has added to it stay.
+        type: bool
+        default: false
+        version_added: 2.0.0
       validate:
         description: A command that checks the new file. C(%s) is its path.
         type: list
@@ -132,8 +137,11 @@ from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN, read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service, ServiceFailed, runs
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import hand_edits
 
 
 def listens(place: str) -> bool:
@@ -214,6 +222,7 @@ def main() -> None:
                     "content": {"type": "str", "required": True},
                     "mode": {"type": "str", "default": "0644"},
                     "watched": {"type": "bool", "default": False},
+                    "keep_additions": {"type": "bool", "default": False},
                     "validate": {"type": "list", "elements": "str"},
                 },
             },
@@ -239,6 +248,8 @@ def main() -> None:
         for path, content in options["secrets"].items():
             service.write_secret(path, content)
         for item in options["files"]:
+            if item["keep_additions"] and (present := read_text(item["path"]) or "").startswith(WRITTEN):
+                item["content"] = hand_edits.with_additions(present, item["content"])
             service.write(
                 item["path"],
                 item["content"],
@@ -261,7 +272,7 @@ def main() -> None:
             lacking = lack(*evidence, patience=10)
             if lacking:
                 service.fail(f"{lacking.text} after {', '.join(service.actions)}")
-    except ServiceFailed as error:
+    except (ServiceFailed, Refusal) as error:
         module.fail_json(msg=str(error))
     except ValueError as error:
         module.fail_json(msg=f"listens_on: {error}")

@@ -12,7 +12,7 @@ import json
 import os
 import shutil
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from .._common import constants, wait, yaml_text
@@ -25,7 +25,7 @@ from .._kubeadm import config as kubeadm_config
 from .._kubeadm import control_plane, patches
 from .._kubeadm.command import Kubeadm
 from .._kubeadm.values import arguments
-from . import facts, init_phase, pod_restart, static_pods, stopped_pods, systemd
+from . import facts, manifest_rewrite, pod_restart, static_pods, stopped_pods, systemd
 
 _COPY = "member.incomplete"
 
@@ -100,12 +100,14 @@ def apply(
         _check_folder(host, old_folder, new_folder)
     text, backup_name = kubeadm_config.dump([dict(cluster)]), f"member-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
 
-    def switch(source: str, target: str, write: Callable[[], None]) -> None:
+    def switch(source: str, target: str, manifest: str) -> None:
         with _moved(run, host, source, target, backup_name) if moves else contextlib.nullcontext():
-            write()
+            write_atomic(constants.ETCD_MANIFEST, manifest.encode(), 0o600)
 
     with patched(text, static_pods.image_of(old_manifest), removed_patches, added_patches) as folder:
-        config = init_phase.configuration(kubeadm, host, text, folder)
+        by_hand = control_plane.etcd_by_hand(cluster, member["flags"], old_folder, member["patched"])
+        settled = manifest_rewrite.settled_flags("etcd", [*changes, *by_hand])
+        new_manifest = manifest_rewrite.for_configuration(kubeadm, host, "etcd", text, folder, settled)
         name, members = pod_restart.own_member(host, timeout_seconds)
         is_full = any(space.FLAG in change.setting for change in changes) and space.is_full(members)
         try:
@@ -114,12 +116,8 @@ def apply(
                 members,
                 run,
                 timeout_seconds,
-                lambda: switch(
-                    old_folder, new_folder, lambda: init_phase.run(kubeadm, ["etcd", "local"], config, folder)
-                ),
-                lambda: switch(
-                    new_folder, old_folder, lambda: write_atomic(constants.ETCD_MANIFEST, old_manifest.encode(), 0o600)
-                ),
+                lambda: switch(old_folder, new_folder, new_manifest),
+                lambda: switch(new_folder, old_folder, old_manifest),
                 unavoidable=True,
                 full=is_full,
             )

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from .._common import versions
 from .._common.changes import difference
+from .._common.constants import MANIFESTS
 from .._common.files import secret_file
 from .._common.problems import Failure
 from .._common.proxy import without_proxy
@@ -94,6 +95,7 @@ class Kubeadm:
 
     def __init__(self, module: AnsibleModule, lock: int | None = None, path: str = "kubeadm") -> None:
         self._module = module
+        self._wrapper: list[str] = []
         self._inherited = () if lock is None else (lock,)
         self.path = module.get_bin_path(path, opt_dirs=["/usr/local/bin", "/opt/bin"]) or path
 
@@ -126,6 +128,16 @@ class Kubeadm:
         with secret_file(config) as (path, descriptor):
             return self._run([*argv, f"--config={path}"], (descriptor, *self._inherited), secrets)
 
+    @contextlib.contextmanager
+    def manifests_in(self, folder: str) -> Iterator[None]:
+        """In this block, kubeadm sees this folder in the place of the manifests. Older versions have no dry run."""
+        script = 'mount --bind "$1" "$2" && shift 2 && exec "$@"'
+        self._wrapper = ["unshare", "--mount", "sh", "-c", script, "sh", folder, MANIFESTS]
+        try:
+            yield
+        finally:
+            self._wrapper = []
+
     def _run(self, argv: list[str], descriptors: tuple[int, ...], secrets: Iterable[str]) -> str:
         if not self.installed:
             raise KubeadmFailed(
@@ -135,7 +147,7 @@ class Kubeadm:
         # kubeadm calls crictl and kubelet by name. Their folder may not be in the PATH of an SSH session.
         path = ":".join([os.path.dirname(self.path), os.environ.get("PATH", ""), "/usr/sbin:/sbin"])
         code, output, error = self._module.run_command(
-            [self.path, *argv], pass_fds=descriptors, environ_update={"PATH": path, **without_proxy()}
+            [*self._wrapper, self.path, *argv], pass_fds=descriptors, environ_update={"PATH": path, **without_proxy()}
         )
         for secret in secrets:
             output, error = output.replace(secret, "********"), error.replace(secret, "********")

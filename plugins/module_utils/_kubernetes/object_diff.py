@@ -35,11 +35,12 @@ def essence(described: Document) -> Document:
     return {"metadata": {"labels": metadata.get("labels", {}), "annotations": annotations}, "spec": spec}
 
 
-def _by_key(field: str, entries: Any) -> dict[Any, Any] | None:
+def by_key(field: str, entries: Any) -> dict[Any, Any] | None:
+    """Return the entries of a list by their key; None for a list whose entries have none, and for other values."""
     if field not in _MERGED or not isinstance(entries or [], list):
         return None
-    by_key = {entry.get(_MERGED[field]): entry for entry in entries or ()}
-    return by_key if len(by_key) == len(entries or ()) else None  # CoreDNS has port 53 twice
+    named = {entry.get(_MERGED[field]): entry for entry in entries or ()}
+    return named if len(named) == len(entries or ()) else None  # CoreDNS has port 53 twice
 
 
 def _flags(arguments: Any) -> dict[str, list[str]]:
@@ -53,7 +54,7 @@ def differences(present: Any, written: Any, path: str = "", field: str = "") -> 
     """Yield the path, the present value and kubeadm's value of each difference, without values that can be secret."""
     if present == written:
         return
-    present_parts, written_parts, path_format = _by_key(field, present), _by_key(field, written), "{}[{}]"
+    present_parts, written_parts, path_format = by_key(field, present), by_key(field, written), "{}[{}]"
     if field == "command":
         present_parts, written_parts, path_format = _flags(present), _flags(written), "{} {}"
     elif isinstance(present, dict) and isinstance(written, dict):
@@ -79,7 +80,7 @@ def patch(present: Any, written: Any, field: str = "") -> Any:
         return {key: patch(present.get(key), written.get(key), key) for key in keys}
     if field not in _MERGED or not isinstance(present, list) or not written:
         return present
-    present_entries, written_entries = _by_key(field, present), _by_key(field, written)
+    present_entries, written_entries = by_key(field, present), by_key(field, written)
     if present_entries is None or written_entries is None:
         return [*present, {"$patch": "replace"}]
     # All entries are named, because new ones would otherwise come first.
@@ -101,7 +102,7 @@ def without_patch(present: Any, patched: Any, plain: Any, field: str = "") -> An
             key: without_patch(present.get(key), patched.get(key), plain.get(key), key) for key in {**present, **plain}
         }
         return {key: value for key, value in values.items() if value is not None}
-    entries = [_by_key(field, value) for value in (present, patched, plain)]
+    entries = [by_key(field, value) for value in (present, patched, plain)]
     if None in entries:  # no list with named entries
         return present
     return list(without_patch(entries[0], entries[1], entries[2]).values())

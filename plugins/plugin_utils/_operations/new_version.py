@@ -103,7 +103,7 @@ def _feature_gates(observations: Mapping[str, Observation], recorded: Mapping[st
 
 
 def surprises(state: State, rewritten: Collection[str], path: Sequence[Version]) -> Iterator[Problem]:
-    """Yield the warnings for the case that kubeadm upgrades these control planes to these versions."""
+    """Yield the problems for the case that kubeadm upgrades these control planes to these versions."""
     if not rewritten or not state.control_planes:
         return
     findings = [*next_upgrade.removed_apis.function(state), *next_upgrade.rewritten.function(state)]

@@ -12,3 +12,4 @@
         content: "{{ __virtual_ip_pod }}"
         mode: '0600'
         watched: true
+        keep_additions: true

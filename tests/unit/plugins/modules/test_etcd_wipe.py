@@ -62,8 +62,8 @@ class Host:
         return etcd_wipe.wipe(self.options(), check_mode)
 
     def files(self) -> dict[str, str]:
-        """The content of all files by their path."""
-        found = (path for path in self.root.rglob("*") if path.is_file())
+        """The content of all files by their path, without the copies of manifests for the next join."""
+        found = (path for path in self.root.rglob("*") if path.is_file() and path.parent.name != "aside-until-join")
         return {str(path.relative_to(self.root)): path.read_text() for path in found}
 
 

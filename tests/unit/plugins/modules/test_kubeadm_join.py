@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -264,6 +265,9 @@ class Steps:
     @property
     def version(self) -> versions.Version:
         return self.installed_version
+
+    def manifests_in(self, _folder: str) -> contextlib.nullcontext[None]:
+        return contextlib.nullcontext()
 
     def run(self, argv: list[str], **_more: object) -> str:
         skipped = next((one for one in argv if one.startswith("--skip-phases=")), "")

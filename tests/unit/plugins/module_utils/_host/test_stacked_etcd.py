@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     facts,
-    init_phase,
+    manifest_rewrite,
     pod_restart,
     stacked_etcd,
     stopped_pods,
@@ -33,8 +33,7 @@ class Host:
         own = {"flags": {"data-dir": str(self.old), "name": "cp1"}, "folder": str(self.old), "patched": []}
         monkeypatch.setattr(constants, "ETCD_MANIFEST", str(self.manifest))
         monkeypatch.setattr(facts, "etcd_files", lambda: own)
-        monkeypatch.setattr(init_phase, "configuration", lambda *_: "")
-        monkeypatch.setattr(init_phase, "run", lambda *_: self.write(self.new))
+        monkeypatch.setattr(manifest_rewrite, "for_configuration", lambda *_: pod_with(f"--data-dir={self.new}"))
         monkeypatch.setattr(stopped_pods, "end", lambda *_, **__: None)
         monkeypatch.setattr(stacked_etcd.space, "is_full", lambda _: self.alarm)
         monkeypatch.setattr(stacked_etcd.etcd_data, "look", lambda at: Path(at, LOG).exists() and {"member_id": "1"})
