@@ -83,6 +83,22 @@ def test_ended_pods_do_not_disturb_a_reboot_of_all_hosts(cluster):
     assert not {"ShutdownDelay", "ChangedByHand", "SettingDiffers"} & findings(succeed(cluster.run("health")))
 
 
+def test_health_names_a_kubelet_that_cannot_delay_a_shutdown(cluster):
+    limit, restart = "/etc/systemd/logind.conf.d/zz.conf", "systemctl restart systemd-logind kubelet"
+    host("w1").check_output(f"printf '[Login]\\nInhibitDelayMaxSec=5\\n' >{limit} && {restart}")
+    eventually(lambda: int(host("w1").check_output("ps -o etimes= -C kubelet")) > 11, "a kubelet that has settled")
+    assert "ShutdownDelay" in findings(cluster.run("health"))
+    host("w1").check_output(f"rm {limit} && {restart}")
+
+
+def test_swap_stays_if_the_kubelet_allows_it(cluster):
+    host("w1").check_output("echo '/swapfile none swap sw 0 0' >>/etc/fstab")
+    allowed = beside_the_lab(cluster_kubelet_configuration={"failSwapOn": False})
+    assert ("w1", "/etc/fstab") in succeed(cluster.run("site", "--check", "--diff")).subjects
+    assert ("w1", "/etc/fstab") not in succeed(cluster.run("site", "--check", "--diff", **allowed)).subjects
+    host("w1").check_output("sed -i /swapfile/d /etc/fstab")
+
+
 def test_added_flags_and_patches_are_applied(cluster):
     run = succeed(cluster.run("site", **beside_the_lab(**ADDED)))
     assert "kubelet --max-pods: none → 50 (w1)" in run.output

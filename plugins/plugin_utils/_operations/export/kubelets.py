@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 
 from ..._input import kubeadm_input
 from ..._input.profile_parts import Part
+from ..._state.observation import Observation
 from ..._subjects.control_plane import kubelet_defaults, settings
 from ..site.kubespray import OF_KUBEADM
 from . import fields
@@ -91,7 +92,7 @@ def describe(export: Export, recorded_text: str, nodes: Mapping[str, HostState],
         state = nodes[host]
         differing = {
             name: value
-            for name, value in document.items()
+            for name, value in _without_defaults(document, state).items()
             if not _is_within({name: value}, shared) and not _is_set_elsewhere(name, value, shared, state)
         }
         node_fields = _accepted_for_node(export, host, {**_patch(state, document), **differing})
@@ -106,6 +107,10 @@ def describe(export: Export, recorded_text: str, nodes: Mapping[str, HostState],
     if _has_turned_shutdown_off(nodes, by_host):
         exported[kubelet_defaults.PERIOD] = "0s"
     export.variables[_SHARED] = exported
+
+
+def _without_defaults(document: Mapping[str, Any], state: HostState) -> dict[str, Any]:
+    return kubelet_defaults.without_recorded(document, Observation("", "", kubelet=state["kubelet"]))
 
 
 def _has_turned_shutdown_off(nodes: Mapping[str, HostState], by_host: Mapping[str, Mapping[str, Any]]) -> bool:

@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import containerd, reading
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import APPLIED
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import export, hosts, writing
@@ -299,3 +300,16 @@ def test_report_names_the_releases_that_the_inventory_lacks():
     exported = made_of(seen)
     assert exported.variables["cluster_dns_cache"] is True
     assert [line.split()[3] for line in exported.lines()["supply"] if "release" in line] == ["demo/web,"]
+
+
+@pytest.mark.parametrize("times", [{}, {"shutdownGracePeriod": "45s"}], ids=["turned off", "default"])
+def test_defaults_of_kubelets_stay_defaults_and_off_stays_off(times):
+    defaults, own = {"systemReserved": {"pid": "1000"}, **times}, {"systemReserved": {"memory": "1Gi"}}
+    seen = cluster(own=[{**times, "systemReserved": {"memory": "1Gi", "pid": "1000"}}] * 2)
+    for one in seen.values():
+        one["kubelet"] |= {"defaults": json.dumps(defaults), "patch": json.dumps(own), "patched": [*defaults]}
+        one["patches"] = {patches.DEFAULTS: json.dumps(defaults)}
+    made = made_of(seen)
+    assert made.variables.get("cluster_kubelet_configuration", {}) == ({} if times else {"shutdownGracePeriod": "0s"})
+    assert made.hosts["w1"]["cluster_node_kubelet_configuration"] == own
+    assert "cluster_patches" not in written(made)
