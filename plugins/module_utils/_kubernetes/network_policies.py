@@ -35,7 +35,7 @@ def ignored(network: Mapping[str, Any]) -> list[Problem]:
             expected="none",
             action=(
                 "They block no traffic. To enforce them, set cluster_network_policy: true, and run site.yml. "
-                "Set it to false if they may have no effect, or if another program enforces them."
+                "If you accept this, or another program enforces them, false makes it only a warning."
             ),
             code="NetworkPolicyIgnored",
         )

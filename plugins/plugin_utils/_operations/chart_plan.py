@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 
 from .._input.charts import presets
 from .._input.charts.release import ABSENT, Release
@@ -85,10 +86,17 @@ def _render(
             objects = program.objects(release, str(wanted.version))
         except Refusal as refusal:
             # A chart can depend on objects of the cluster, which Helm does not see here.
-            findings += (Finding(FAIL, problem, ignorable=problem.code == helm.INVALID) for problem in refusal.problems)
+            problems = [*map(_with_way_out, refusal.problems)] if release.is_default else refusal.problems
+            findings += (Finding(FAIL, problem, ignorable=problem.code == helm.INVALID) for problem in problems)
             continue
         rendered[release.key] = objects
         if release.is_network:
             problems = chart_steps.network_conflicts(release, objects, wanted, inventory.cluster["cluster_cni_bin_dir"])
             findings += (Finding(FAIL, problem, ignorable=False) for problem in problems)
     return rendered, findings
+
+
+def _with_way_out(problem: Problem) -> Problem:
+    """Explain an error of the default release, for which the user has asked neither Helm nor a chart."""
+    advice = "Helm installs kube-router for NetworkPolicy objects. See cluster_helm_url and cluster_network_policy."
+    return replace(problem, action=f"{problem.action} {advice}")

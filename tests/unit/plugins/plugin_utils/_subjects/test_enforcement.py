@@ -10,7 +10,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import R
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import preset_checks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, default_enforcer
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, charts_and_images, default_enforcer
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts import preset_conflicts
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
@@ -96,6 +97,14 @@ def test_entry_changes_its_values_but_a_release_of_the_user_with_that_name_stays
     assert (release.key, release.values["image"]) == (KEY, "a")
     own = {"name": "kube-router", "chart": "oci://example.com/a", "version": "1.0.0"}
     assert [(one.key, one.values) for one in planned(NEW, cluster_charts=[own]).charts] == [("default/kube-router", {})]
+
+
+def test_new_cluster_without_helm_is_refused_with_the_reason(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    variables = {"cluster_helm_url": tmp_path.as_uri()}
+    wanted, plan = planned(NEW, **variables), build.Plan(api_host="cp1")
+    (error,) = charts_and_images.of_site(inventory(**variables), wanted, {"cp1": NEW}, plan, repairs=False).errors
+    assert "cluster_network_policy" in error.action
 
 
 def test_bundle_of_an_earlier_release_still_builds_a_cluster(tmp_path):
