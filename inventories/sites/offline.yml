@@ -10,6 +10,7 @@ all:
     cluster_crictl_url: https://mirror.example.com/cri-tools
     cluster_cni_plugins_url: https://mirror.example.com/cni-plugins
     cluster_helm_url: https://mirror.example.com/helm
+    cluster_containerd_url: https://mirror.example.com/containerd
     cluster_image_repository: registry.example.com/kubernetes
     cluster_registry_mirrors:
       docker.io: [https://registry.example.com/hub] # for kube-router

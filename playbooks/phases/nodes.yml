@@ -4,6 +4,16 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   gather_facts: false
   any_errors_fatal: true # no host joins until all of them are prepared
+  pre_tasks:
+    # The package of containerd comes first. After an interruption, this folder shows that the host did not bring it along.
+    - name: Create the folder for the release of containerd
+      ansible.builtin.file:
+        path: /opt/containerd-releases/{{ cluster_plan_made.hosts[inventory_hostname].runtime_version }}
+        state: directory
+        mode: "0755"
+      when:
+        - cluster_plan_made.hosts[inventory_hostname].runtime_version is truthy
+        - container_runtime_name == 'containerd' and not cluster_plan_made.hosts[inventory_hostname].has_runtime
   roles:
     - role: kubeadm.ha.preflight
       preflight_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"

@@ -37,12 +37,12 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.steps import of_site
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import kubespray, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, kubespray, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import profile_steps as steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads, manifests
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates, settings
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support, size
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support, selinux, size
 
 COLLECTION = Path(__file__).resolve().parents[2]
 RESTORED = "The data is restored, and one control plane runs. Correct this, and run the same command again."
@@ -105,6 +105,7 @@ class ActionModule(PlanAction):
             made.warnings += hooks.read(inventory, nodes, self._loader)[1]
         if alone:  # not among the checks that the health report shares, where a warning can fail the run
             made.warnings += runtime_support.warnings(wanted, seen, datetime.date.today())
+        made.security_lines += selinux.lines(_chosen_selinux(inventory, made), seen)
         Display().display(site.text(wanted, made))
         refuse(made.refusals, RESTORED if has_begun else UNCHANGED)
         if alone:
@@ -116,6 +117,15 @@ class ActionModule(PlanAction):
         if recorded.get("paused"):  # only upgrade.yml goes on with a release that may have failed
             network["paused"] = True
         return {**site.result(wanted, seen, made), "network": network}
+
+
+def _chosen_selinux(inventory: Inventory, made: build.Plan) -> dict[str, str | None]:
+    """What the inventory says about SELinux, for each node and etcd host that the run prepares."""
+    return {
+        host: inventory.value(host, "preflight_selinux") or inventory.value(host, "cluster_selinux")
+        for host in inventory.with_kubelet
+        if "plan_prepare" in made.groups.get(host, ())
+    }
 
 
 def _questions(inventory: Inventory, inventory_dir: str | None) -> dict[str, Any]:

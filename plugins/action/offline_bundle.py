@@ -20,6 +20,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, bundle_options
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
@@ -129,10 +130,10 @@ class ActionModule(action.PlanAction):
             Display().display(bundle_options.text(lacking))
         else:
             downloads = list(_downloads(supported, lacking, bundle, Registries(access, bundle), options["sources"]))
-            unavailable_images = _run_downloads(downloads, lacking, optional_images)
-            for image in unavailable_images:
-                lacking.remove(image)
-                paths_by_image[image.name].remove(image.path)
+            for left_out in _run_downloads(downloads, lacking, optional_images | _optional_containerd(inventory)):
+                lacking.remove(left_out)
+                if left_out.kind == IMAGE:
+                    paths_by_image[left_out.name].remove(left_out.path)
         pushed = self._push(paths_by_image, lacking, optional_images, access, bundle) if options["push"] else []
 
         megabytes = sum(entry["size"] for entry in bundle.files.values()) // 1_000_000
@@ -246,14 +247,20 @@ def _downloads(
 
 
 def _run_downloads(
-    downloads: Sequence[_Step], lacking: Sequence[Artifact], optional_images: Mapping[str, str]
+    downloads: Sequence[_Step], lacking: Sequence[Artifact], optional: Mapping[str, str]
 ) -> list[Artifact]:
-    """Run the downloads, and return the optional images that were not available."""
-    advice_by_step = {
-        str(artifact): optional_images[artifact.name] for artifact in lacking if artifact.name in optional_images
-    }
+    """Run the downloads, and return those that were not available. ``optional`` has their advice, by name."""
+    advice_by_step = {str(artifact): optional[artifact.name] for artifact in lacking if artifact.name in optional}
     failed_steps = _run_steps(downloads, advice_by_step)
     return [artifact for artifact in lacking if str(artifact) in failed_steps]
+
+
+def _optional_containerd(inventory: Inventory) -> dict[str, str]:
+    """Return the advice for the default release of containerd, if the mirrors of this site may lack it."""
+    version = versions.parse(inventory.cluster["cluster_kubernetes_version"])
+    wanted = [software.wanted_runtime(inventory, host, version) for host in inventory.with_kubelet]
+    advice = "Hosts without containerd get the package of their distribution. Set cluster_containerd_url to a mirror."
+    return {CONTAINERD: advice} if all(runtime.lacks_mirror or not runtime.version for runtime in wanted) else {}
 
 
 def _advice_by_optional_image(needed: needs.Needs) -> dict[str, str]:

@@ -226,6 +226,7 @@ hosts:
       new text of C(kubeadm-flags.env). C(kubelet_configuration) is the changed configuration of the kubelet, or empty.
       C(settings_parts) is for the option O(kubeadm.ha.control_plane_settings#module:parts).
       C(removed_patches) is for both modules, and C(removed_kubelet_flags) for M(kubeadm.ha.kubelet_settings).
+    - C(default_selinux) is what happens to SELinux without a variable.
     - C(runtime_version) is the version of the container runtime that the host gets, or empty if it keeps its own.
     - C(firewall) has the options for M(kubeadm.ha.host_firewall). It is empty if the firewall stays as it is.
     - C(images) is for the option O(kubeadm.ha.bundle_images#module:files).

@@ -17,6 +17,8 @@ description:
     replaces.
   - Runtimes that other tools have added to containerd's file stay, and so does C(enable_cdi). The original file is kept
     as C(/etc/containerd/config.toml.orig).
+  - containerd keeps its folders and its snapshotter, unless the options set others. It also keeps the mirrors, the
+    logins and C(enable_selinux) of the original file.
   - Fails if the host is a node that uses another runtime.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -31,7 +33,7 @@ options:
     default: containerd
   version:
     description:
-      - The release that the service must run, such as V(2.3.4). For CRI-O, it can be a minor version. Drain a node
+      - The release that the service must run, such as V(2.3.7). For CRI-O, it can be a minor version. Drain a node
         before you change it.
       - containerd's programs must be in C(/opt/containerd-releases/VERSION/bin). The module selects them in a drop-in
         of the unit, and links C(containerd) and C(ctr) in C(/usr/local/bin) to them.
@@ -155,6 +157,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     container_runtimes,
     containerd_imports,
+    containerd_kept,
     own_node,
     runtime_files,
     runtime_releases,
@@ -192,7 +195,7 @@ def use_release(name: str, release: str) -> str:
         Refusal: the release has another form.
     """
     if release and not re.fullmatch(r"[0-9]+\.[0-9]+(\.[0-9]+)?", release):
-        expected = "a release such as 2.3.4"
+        expected = "a release such as 2.3.7"
         raise Refusal([Problem("this host", "version", repr(release), expected, "Correct it.", "InvalidVariable")])
     if name != CONTAINERD:
         return ""
@@ -253,29 +256,43 @@ def stale(name: str, files: list[runtime_files.RuntimeFile]) -> list[str]:
     return sorted(path for path in found - wanted if (read_text(path) or "").startswith(ours))
 
 
-def in_effect(module: AnsibleModule, path: str) -> dict[str, Any]:
-    """The settings below ``plugins`` in a file and its imports, as containerd reads them. Empty for an invalid file."""
+def dumped(module: AnsibleModule, path: str) -> dict[str, Any]:
+    """The settings in a file and its imports, as containerd reads them. Empty for an invalid file."""
     code, output, _error = module.run_command(["containerd", "--config", path, "config", "dump"])
-    return toml.load(output).get("plugins", {}) if code == 0 else {}
+    return toml.load(output) if code == 0 else {}
 
 
-def in_effect_of(module: AnsibleModule, content: str) -> dict[str, Any]:
+def dumped_content(module: AnsibleModule, content: str) -> dict[str, Any]:
     """The same for the content of a new file."""
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as candidate:
         candidate.write(content)
         candidate.flush()
-        return in_effect(module, candidate.name)
+        return dumped(module, candidate.name)
+
+
+def in_effect_of(module: AnsibleModule, content: str) -> dict[str, Any]:
+    """The settings below ``plugins`` for the content of a new file."""
+    return dumped_content(module, content).get("plugins", {})
+
+
+def dumped_original(module: AnsibleModule, found: str, now: dict[str, Any]) -> dict[str, Any]:
+    """The settings from before the first run. ``found`` is the present file, and ``now`` has its settings."""
+    if not found.startswith(runtime_files.HEADER):
+        return now
+    has_copy = os.path.exists(runtime_files.CONTAINERD_ORIGINAL)
+    return dumped(module, runtime_files.CONTAINERD_ORIGINAL) if has_copy else {}
 
 
 def beside_others(
     module: AnsibleModule, version: container_runtimes.RuntimeVersion, wanted: runtime_files.Wanted
 ) -> list[runtime_files.RuntimeFile]:
-    """containerd's files, with the runtimes that other tools have added."""
+    """containerd's files, with the runtimes that other tools have added, and the settings that a host keeps."""
     files = runtime_files.render(CONTAINERD, version, wanted)
     found, content = read_text(runtime_files.CONTAINERD_CONFIG), files[0].content
     if found not in (None, content):
-        now, planned = in_effect(module, runtime_files.CONTAINERD_CONFIG), in_effect_of(module, content)
-        others = containerd_imports.left_out(now, planned)
+        now, planned = dumped(module, runtime_files.CONTAINERD_CONFIG), dumped_content(module, content)
+        others = containerd_imports.left_out(now.get("plugins", {}), planned.get("plugins", {}))
+        wanted = containerd_kept.added(wanted, now=now, planned=planned, original=dumped_original(module, found, now))
         files = runtime_files.render(CONTAINERD, version, dataclasses.replace(wanted, cri_of_others=others))
         content = files[0].content
     if glob.glob(runtime_files.CONTAINERD_DROP_INS):
@@ -293,7 +310,7 @@ def beside_others(
 
 def warn_of_ignored_logins(module: AnsibleModule, content: str) -> None:
     """containerd ignores settings that it no longer knows, and has announced the end of this one."""
-    effective = in_effect(module, runtime_files.CONTAINERD_CONFIG)
+    effective = dumped(module, runtime_files.CONTAINERD_CONFIG).get("plugins", {})
     ignored = containerd_imports.ignored_logins(toml.load(content)["plugins"], effective)
     if effective and ignored:
         module.warn(

@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 import os
+import shutil
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPException
 from urllib.error import HTTPError
 from urllib.request import Request, build_opener
 
-from . import platforms
+from . import platforms, runtime_releases
 
 _TIMEOUT_SECONDS = 5
 # With other statuses, the download may still work: it tries again, and can log in.
@@ -24,16 +25,23 @@ def unavailable(programs: Mapping[str, str]) -> dict[str, str]:
 
     Args:
         programs: paths, each with the URL of a file that its installation needs. Only URLs of HTTP are asked.
+            A relative path stands for a program of this name in any of the usual folders.
 
     Returns:
         By path, the server and the reason.
     """
-    lacking = {path: url for path, url in programs.items() if url.startswith("http") and not os.path.exists(path)}
+    lacking = {path: url for path, url in programs.items() if url.startswith("http") and not _exists(path)}
     lacking = {path: platforms.for_this_host(url) for path, url in lacking.items()}
     urls = {*lacking.values()}
     with ThreadPoolExecutor() as pool:
         failures = dict(zip(urls, pool.map(_failure, urls)))
     return {path: f"{url} ({failures[url]})" for path, url in lacking.items() if failures[url]}
+
+
+def _exists(path: str) -> bool:
+    if os.path.isabs(path):
+        return os.path.exists(path)
+    return shutil.which(os.path.basename(path), path=runtime_releases.PATH) is not None
 
 
 def _failure(url: str) -> str:

@@ -71,6 +71,8 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         - ``cni``: names of the CNI configuration files.
         - ``runtimes``: installed programs of container runtimes.
         - ``runtime_releases``: see ``runtime_releases.running``.
+        - ``containerd_archives``: see ``runtime_releases.has_archives``.
+        - ``selinux_enforces``: SELinux is enforcing, now or after a reboot.
         - ``hosts_of_cloud_init``: cloud-init writes /etc/hosts at each boot.
         - ``unmanaged``: those of HAProxy and keepalived that run with a file that this collection did not write.
         - ``swap``: devices and files in use as swap.
@@ -102,6 +104,8 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "cni": _cni_configurations(),
         "runtimes": [one.command for one in RUNTIMES.values() if shutil.which(one.command, path=_PATH)],
         "runtime_releases": runtime_releases.running(),
+        "containerd_archives": runtime_releases.has_archives(),
+        "selinux_enforces": _selinux_enforces(),
         "hosts_of_cloud_init": _CLOUD_INIT_HOSTS in (read_text("/etc/hosts") or ""),
         "unmanaged": [name for name in _REPLACED if is_unmanaged(name) and systemd.runs(name)],
         "swap": settings.active_swaps(read_text("/proc/swaps") or ""),
@@ -112,6 +116,11 @@ def lacking_cpu_flags(cpuinfo: str) -> list[str]:
     """Return the flags of x86-64-v2 that the processor lacks. Only x86 processors have the line ``flags``."""
     flags = re.search(r"(?m)^flags\s*:(.*)", cpuinfo)
     return sorted(_X86_64_V2 - {*flags[1].split()}) if flags else []
+
+
+def _selinux_enforces() -> bool:
+    config = read_text("/etc/selinux/config") or ""
+    return (read_text("/sys/fs/selinux/enforce") or "").strip() == "1" or settings.permissive_selinux(config) != config
 
 
 def system() -> str:

@@ -72,7 +72,7 @@ _IMAGE_SETTINGS = frozenset(
 # Tables of a registry that can contain passwords.
 _SECRET_TABLES = frozenset({"auth", "auths", "headers"})
 # Settings that were in the table containerd before version 3.
-_SNAPSHOT_SETTINGS = frozenset({"snapshotter", "disable_snapshot_annotations", "discard_unpacked_layers"})
+SNAPSHOT_SETTINGS = frozenset({"snapshotter", "disable_snapshot_annotations", "discard_unpacked_layers"})
 # Tables that are below plugins in version 4 (serviceMigrate in containerd's config.go).
 _TABLES_BEFORE_4 = {
     "grpc": "io.containerd.server.v1.grpc",
@@ -271,7 +271,7 @@ def _version_3(cri: Mapping[str, Any], version: RuntimeVersion) -> Settings:
     images = {"pinned_images": {"sandbox": cri.pop("sandbox_image")}}
     images = merged(images, {name: cri.pop(name) for name in list(cri) if name in _IMAGE_SETTINGS})
     containerd = cri.get("containerd", {})
-    images.update({name: containerd.pop(name) for name in list(containerd) if name in _SNAPSHOT_SETTINGS})
+    images.update({name: containerd.pop(name) for name in list(containerd) if name in SNAPSHOT_SETTINGS})
     server = {name: cri.pop(name) for name in list(cri) if name in _SERVER_SETTINGS}
     for runtime in containerd.get("runtimes", {}).values():
         if "sandbox_mode" in runtime:

@@ -10,6 +10,7 @@ starts the shim of another release. The package stays: it brings runc and the un
 from __future__ import annotations
 
 import contextlib
+import glob
 import os
 import re
 import shutil
@@ -63,6 +64,11 @@ def link(folder: str, *, check_mode: bool) -> list[str]:
                 os.unlink(path)
             os.symlink(targets[path], path)
     return wrong
+
+
+def has_archives() -> bool:
+    """Return whether a run has installed a release from upstream's archive, or has begun to."""
+    return bool(glob.glob(os.path.dirname(FOLDER.format("*"))))
 
 
 def running() -> dict[str, str]:

@@ -19,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtime
     CONTAINERD,
     CRIO,
     DOCKER,
+    RuntimeVersion,
     parse_version,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.containerd_imports import CRI_V1
@@ -26,17 +27,23 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_releases 
 
 VERSION = "cluster_container_runtime_version"
 _ROLE_SOURCES = ("container_runtime_packages", "container_runtime_repository")
-_USER_SOURCES = ("cluster_containerd_repository", "cluster_bundle", *_ROLE_SOURCES)
+_USER_SOURCES = ("cluster_containerd_repository", *_ROLE_SOURCES)
+_MIRRORS = ("cluster_release_url", "cluster_package_repository")
+URL = "cluster_containerd_url"
 VARIABLES = (
     VERSION,
+    URL,
     "cluster_container_runtime",
     "cluster_containerd_settings",
     "cluster_crio_repository",
     *_USER_SOURCES,
+    *_MIRRORS,
 )
 
-DEFAULT_CONTAINERD = "2.3.4"
-"""It replaces containerd 1 from Kubernetes 1.38 on. 2.3 is a release with long-term support."""
+DISTRIBUTION = "distribution"
+"""The value of ``VERSION`` with which a host gets the package of its distribution."""
+DEFAULT_CONTAINERD = "2.3.7"
+"""For hosts without containerd. From Kubernetes 1.38 on, it also replaces containerd 1. 2.3 has long-term support."""
 
 
 @dataclass(frozen=True)
@@ -46,48 +53,80 @@ class Runtime:
     Attributes:
         name: a key of ``container_runtimes.RUNTIMES``.
         version: a release, or a minor version of CRI-O; empty for any.
-        is_set: the user has set the version. Otherwise it follows from that of Kubernetes.
+        is_set: the user has set the version. Otherwise it is a default.
+        replaces_1: the default release of containerd is also for hosts with containerd 1.
+        lacks_mirror: Kubernetes comes from a mirror, and containerd has none. So its server may be out of reach.
+        obstacle: why a host without containerd cannot get the default release.
     """
 
     name: str = CONTAINERD
     version: str = ""
     is_set: bool = False
+    replaces_1: bool = False
+    lacks_mirror: bool = False
+    obstacle: str = ""
 
     @classmethod
     def from_variables(cls, values: Mapping[str, Any], kubernetes: Version) -> Runtime:
         """Read those of ``VARIABLES`` that a host has. CRI-O follows Kubernetes if its repository does."""
         name, minor = values.get("cluster_container_runtime", CONTAINERD), f"1.{kubernetes.minor}"
-        if VERSION in values:
+        if values.get(VERSION, DISTRIBUTION) != DISTRIBUTION:
             return cls(name, values[VERSION], is_set=True)
-        if name == CONTAINERD and kubernetes.minor >= 38 and not values.keys() & _USER_SOURCES:
-            return cls(name, DEFAULT_CONTAINERD)
+        if name == CONTAINERD and VERSION not in values and not values.keys() & _USER_SOURCES:
+            return cls._default_containerd(values, kubernetes)
         repository_follows = f"/v{minor}/" in values.get("cluster_crio_repository", f"/v{minor}/")
         if name == CRIO and repository_follows and not values.keys() & _ROLE_SOURCES:
             return cls(name, minor)
         return cls(name)
 
+    @classmethod
+    def _default_containerd(cls, values: Mapping[str, Any], kubernetes: Version) -> Runtime:
+        if kubernetes.minor >= 38:
+            return cls(version=DEFAULT_CONTAINERD, replaces_1=True)
+        version = parse_version(DEFAULT_CONTAINERD)
+        if container_runtimes.incompatible("", CONTAINERD, version, kubernetes):
+            return cls(obstacle=f"Kubernetes {kubernetes} does not work with it")
+        if _unread_settings(version, values):
+            return cls(obstacle="cluster_containerd_settings has settings of another version")
+        return cls(version=DEFAULT_CONTAINERD, lacks_mirror=URL not in values and any(map(values.get, _MIRRORS)))
+
+    @property
+    def is_default_containerd(self) -> bool:
+        return self.name == CONTAINERD and bool(self.version) and not self.is_set
+
     def reported(self, release: str) -> str:
         """Return a release in the form in which a node reports it."""
         return f"{'cri-o' if self.name == CRIO else self.name}://{release}"
 
-    def differs(self, installed: str) -> bool:
-        """Return whether upgrade.yml replaces the installed release, which is empty if it is unknown."""
+    def differs(self, installed: str, *, has_archives: bool = False) -> bool:
+        """Return whether upgrade.yml replaces the installed release, which is empty if it is unknown.
+
+        No package manager updates a containerd from upstream's archives. So it follows the default's patch release.
+        """
         if not self.version or fits(installed, self.version):
             return False
         if self.is_set:
             return True
         if not installed:
             return False
-        if self.name == CONTAINERD:
-            return parse_version(installed) < (2, 0)
-        return parse_version(installed) < parse_version(self.version)
+        if self.name != CONTAINERD:
+            return parse_version(installed) < parse_version(self.version)
+        if has_archives and parse_version(installed) == parse_version(self.version):
+            return _numbers(installed) < _numbers(self.version)
+        return self.replaces_1 and parse_version(installed) < (2, 0)
 
-    def for_site(self, installed: str, *, is_member: bool) -> str:
+    def for_site(self, installed: str, *, is_member: bool, has_archives: bool = False) -> str:
         """Return the version that site.yml gives to the role. An empty text keeps what the host has."""
-        if self.name == CONTAINERD and not self.is_set and installed:
-            return self.version if self.differs(installed) and not is_member else ""
+        if self.is_default_containerd and installed:
+            # An interrupted run may have installed the package, and not yet the archive.
+            is_behind = has_archives and _numbers(installed) < _numbers(self.version)
+            return self.version if (is_behind or self.differs(installed)) and not is_member else ""
         may_install = not is_member and (self.is_set or not installed)
         return self.version if may_install or fits(installed, self.version) else ""
+
+
+def _numbers(release: str) -> list[int]:
+    return [int(part) for part in release.split(".")]
 
 
 def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -> list[Problem]:
@@ -100,14 +139,18 @@ def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -
         expected = f"none, because {wanted.name} comes from the repositories of the host"
         return [Problem(host, VERSION, wanted.version, expected, "Remove it for this host.", "ConflictingVariables")]
     if wanted.name == CONTAINERD:
-        settings = values.get("cluster_containerd_settings", {})
-        unread = runtime_files.unread_settings(version, settings) if _are_tables(settings) else []
+        unread = _unread_settings(version, values)
         return container_runtimes.incompatible(host, CONTAINERD, version, kubernetes) + unread
     if repository is None and "container_runtime_repository" not in values and version != (1, kubernetes.minor):
         expected = f"a release of CRI-O 1.{kubernetes.minor}, as in the repository for Kubernetes {kubernetes}"
         action = "Correct it, remove it, or set cluster_crio_repository."
         return [Problem(host, VERSION, wanted.version, expected, action, "ConflictingVariables")]
     return []
+
+
+def _unread_settings(version: RuntimeVersion, values: Mapping[str, Any]) -> list[Problem]:
+    settings = values.get("cluster_containerd_settings", {})
+    return runtime_files.unread_settings(version, settings) if _are_tables(settings) else []
 
 
 def _are_tables(settings: Mapping[str, Any]) -> bool:

@@ -62,8 +62,8 @@ _BUNDLE = Type(
     action="Write one, such as {{ inventory_dir }}/../bundle.",
 )
 _RUNTIME_RELEASE = Type(
-    "a release such as 2.3.4",
-    like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}")),
+    "a release such as 2.3.7, or distribution",
+    like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}|distribution")),
     action="Write three numbers, without a v.",
 )
 _LISTENS = Type("an IP address without a port, or *", value_formats.is_bind_address)

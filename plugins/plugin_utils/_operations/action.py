@@ -47,6 +47,7 @@ from .._input.inventory import GROUPS, Inventory
 from .._input.wanted import Details, Wanted
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
+from .._subjects.bundle import downloads
 from . import run_notes
 
 UNCHANGED = "Nothing was changed."
@@ -192,10 +193,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         needs=machine_needs.Needs.of(cluster, external_etcd=external),
         scope=frozenset(options["scope"]),
         installations=inventory.installations,
-        runtimes={
-            host: runtimes.Runtime.from_variables(inventory.values(host, runtimes.VARIABLES), version)
-            for host in inventory.with_kubelet
-        },
+        runtimes=downloads.runtimes_of(inventory, version),
         virtual_ip=virtual_ip.of(cluster),
         profile=inventory.profile,
         charts=tuple(release for release in inventory.charts if not release.is_default),

@@ -152,7 +152,7 @@ def _plan_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observatio
     for host in sorted(wanted.scope & looks.keys()):
         runtime, look = wanted.runtime_of(host), looks[host]
         found = look.release_of(runtime)
-        if runtime.differs(found):
+        if runtime.differs(found, has_archives=look.machine.get("containerd_archives", False)):
             made.runtimes[host] = found or "unknown"
             made.refusals += runtimes.check_change(host, runtime, found)
             path = software.containerd_path(runtime.version)

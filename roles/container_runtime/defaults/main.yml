@@ -1,6 +1,6 @@
 ---
 container_runtime_name: "{{ cluster_container_runtime | default('containerd', true) }}"
-container_runtime_version: "{{ cluster_container_runtime_version | default('', true) }}"
+container_runtime_version: "{{ cluster_container_runtime_version | default('', true) | replace('distribution', '') }}"
 container_runtime_kubernetes_version: "{{ cluster_kubernetes_version }}"
 container_runtime_package_manager: auto
 container_runtime_packages: "{{ container_runtime_name | kubeadm.ha.runtime_packages(__container_runtime_format) }}"

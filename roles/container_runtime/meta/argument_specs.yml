@@ -20,7 +20,7 @@ argument_specs:
           - docker
       container_runtime_version:
         description:
-          - The release of containerd or CRI-O, such as V(2.3.4). For CRI-O, it can be a minor version. If it is empty,
+          - The release of containerd or CRI-O, such as V(2.3.7). For CRI-O, it can be a minor version. If it is empty,
             the host keeps the one that it has.
           - The role downloads containerd from C(cluster_containerd_url), with the checksum in C(cluster_checksums) or
             on that server. It does not drain a node before it changes the release.

@@ -20,7 +20,7 @@ preflight_sysctls: >-
   | combine({'net.ipv6.conf.all.forwarding': 1, 'net.ipv6.conf.default.forwarding': 1}
   if ':' in cluster_pod_subnet | default('', true) else {}) }}
 preflight_iptables: "{{ cluster_iptables | default('legacy' if cluster_kubernetes_version is version('1.22', '<') else 'keep', true) }}"
-preflight_selinux: "{{ cluster_selinux | default('permissive', true) }}"
+preflight_selinux: "{{ cluster_selinux | default(__preflight_plan.default_selinux | default('permissive'), true) }}"
 preflight_hosts_entries: "{{ cluster_hosts_entries | default(false, true) | bool }}"
 preflight_hosts: {}
 preflight_hosts_complete: true

@@ -63,7 +63,7 @@ argument_specs:
       preflight_selinux:
         description:
           - The new mode of an enforcing SELinux. V(keep) does not change it.
-          - Defaults to C(cluster_selinux), or else to V(permissive).
+          - Defaults to C(cluster_selinux), or else to V(permissive). C(site.yml) then changes only new hosts.
         type: str
         choices:
           - permissive

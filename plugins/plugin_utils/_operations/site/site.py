@@ -28,9 +28,10 @@ from ..._input import pod_network, variables, virtual_ip
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
 from ..._state.observation import Observation
+from ..._subjects.bundle import downloads
 from ..._subjects.charts import preset_conflicts
 from ..._subjects.control_plane import additions, certificates, settings
-from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls
+from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls, selinux
 from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
 from . import build, checks, etcd_protection, kubelet_steps, kubespray, own_settings, profile_steps
@@ -316,6 +317,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
         lines += [
             f"This run takes over nodes that kubeadm.ha did not create: {listed(plan.taken_over)}",
             "  It installs missing packages, and configures the kernel and the container runtime.",
+            "  containerd keeps its data, its snapshotter and its mirrors.",
             "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
         ]
     lines += kubespray.lines(plan.of_kubespray, plan.unused_proxies, pki.cluster_id(plan.ca))
@@ -384,11 +386,7 @@ def result(wanted: Wanted, observations: Mapping[str, Observation | None], plan:
 def _host_result(
     wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan, host: str
 ) -> dict[str, Any]:
-    step, observation, runtime = plan.steps[host], observations[host], wanted.runtime_of(host)
-    runtime_version = ""
-    if observation:
-        is_member = observation.is_member or observation.is_reused
-        runtime_version = runtime.for_site(observation.release_of(runtime), is_member=is_member)
+    step, observation = plan.steps[host], observations[host]
     return {
         "action": step.action,
         "plan": str(step),
@@ -403,7 +401,8 @@ def _host_result(
         "kernel_packages": list(observation.machine.get("kernel_packages", ())) if observation else [],
         "upstream_runtime": host_software.needs_upstream(observation, wanted.details.packaged_runtimes.get(host)),
         "has_runtime": host_software.has_runtime(observation, wanted.details.runtimes.get(host, CONTAINERD)),
-        "runtime_version": runtime_version,
+        "runtime_version": downloads.runtime_version(wanted, host, observation) if observation else "",
+        "default_selinux": selinux.default_for(observation),
         **_kubelet_result(wanted, step, host, observations),
         "kubelet_configuration": plan.settings.kubelets.get(host, ""),
         **kubelet_steps.result(plan, host),

@@ -55,13 +55,17 @@ def _packages_setting(inventory: Inventory, host: str, name: str) -> Any:
     return setting(inventory, host, f"kubernetes_packages_{name}", f"cluster_{name}")
 
 
+def wanted_runtime(inventory: Inventory, host: str, version: Version) -> runtimes.Runtime:
+    return runtimes.Runtime.from_variables(inventory.values(host, runtimes.VARIABLES), version)
+
+
 def programs(inventory: Inventory, host: str, architecture: str, version: Version) -> dict[str, Artifact]:
     """Return the programs of a host, by the path of a file that each one installs."""
     downloads: dict[str, Artifact] = {}
     if host not in inventory.with_kubelet:
         return downloads
     checksums = _packages_setting(inventory, host, "checksums")
-    runtime_version = runtimes.Runtime.from_variables(inventory.values(host, runtimes.VARIABLES), version).version
+    runtime_version = wanted_runtime(inventory, host, version).version
     if runtime_version and inventory.runtime(host) == CONTAINERD:
         server = inventory.value(host, "cluster_containerd_url") or variables.DEFAULTS["cluster_containerd_url"]
         url = f"{server}/v{runtime_version}/containerd-static-{runtime_version}-linux-{architecture}.tar.gz"

@@ -30,6 +30,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     without_secrets,
 )
 
+from ..._input.runtimes import DEFAULT_CONTAINERD
 from . import artifacts, tools
 from .artifacts import PROGRAM, Artifact
 
@@ -112,6 +113,11 @@ class Store:
         """Return the versions of Kubernetes whose kubeadm the store has, the newest first."""
         candidates = (versions.find(path.split("/")[1]) for path in self.files if path.endswith("/kubeadm"))
         return sorted({version for version in candidates if version}, reverse=True)
+
+    @property
+    def has_default_containerd(self) -> bool:
+        """Whether it has this release for any architecture."""
+        return any(f"/containerd-static-{DEFAULT_CONTAINERD}-" in path for path in self.files)
 
     def place(self, path: str) -> str:
         """Return the location on the controller for a path of the index."""

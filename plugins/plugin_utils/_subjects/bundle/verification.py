@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 
-from ..._input import installation
+from ..._input import installation, runtimes
 from ..._input.inventory import Inventory
 from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 from ..hosts import host_software, machine_checks
 from . import software, tools
-from .artifacts import IMAGE, PACKAGE, Artifact, Platform, Reference
+from .artifacts import IMAGE, PACKAGE, PROGRAM, Artifact, Platform, Reference
 from .needs import Needs
 from .store import MISSING, Store
 
@@ -92,7 +92,10 @@ def check(
 
         errors += filter(None, map(store.lacks, lacking))
         if host in changing:
-            errors += filter(None, map(store.lacks, _software_to_install(needs.hosts[host], observation)))
+            to_install = _software_to_install(needs.hosts[host], observation)
+            if not store.has_default_containerd and not _has_chosen_runtime(inventory, host):
+                to_install = [one for one in to_install if (one.kind, one.name) != (PROGRAM, CONTAINERD)]
+            errors += filter(None, map(store.lacks, to_install))
 
         supply.images[host] = [image.path for image in images if image.path in store.files]
         supply.lasting[host] = [image.path for image in lasting]
@@ -111,6 +114,10 @@ def check(
     for status, names in ((FAIL, needs.always_pulled), (WARN, needs.pulled_later)):
         supply.findings += [Finding(status, problem) for problem in _pulled(inventory, names)]
     return supply
+
+
+def _has_chosen_runtime(inventory: Inventory, host: str) -> bool:
+    return inventory.value(host, runtimes.VERSION) is not None
 
 
 def _software_to_install(artifacts: Collection[Artifact], observation: Observation) -> list[Artifact]:

@@ -283,5 +283,5 @@ def test_each_runtime_is_in_every_list(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", RUNTIMES)
-def test_reboot_does_not_update_a_runtime(name: str) -> None:
-    assert not any(map(reboot.is_ours, RUNTIMES[name].packages.values()))
+def test_reboot_updates_no_other_runtime_than_containerd(name: str) -> None:
+    assert {*map(reboot.is_ours, RUNTIMES[name].packages.values())} == {name == "containerd"}

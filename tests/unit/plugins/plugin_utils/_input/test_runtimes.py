@@ -30,6 +30,7 @@ from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._subjects.te
 KUBERNETES = versions.parse("1.36.2")
 CRIO = {"cluster_container_runtime": "crio"}
 TWO = {VERSION: "2.3.4"}
+DEFAULT = runtimes.DEFAULT_CONTAINERD
 
 
 def plan(
@@ -174,11 +175,11 @@ def test_plan_role_and_module_mean_the_same_files() -> None:
 @pytest.mark.parametrize(
     ("values", "found", "new_host", "upgrades"),
     [
-        ({}, "", "2.3.4", False),
-        ({}, "1.7.24", "2.3.4", True),
+        ({}, "", DEFAULT, False),
+        ({}, "1.7.24", DEFAULT, True),
         ({}, "2.1.9", "", False),
         ({}, "2.3.4", "", False),
-        ({"cluster_bundle": "bundle"}, "1.7.24", "", False),
+        ({VERSION: "distribution"}, "1.7.24", "", False),
         ({"cluster_containerd_repository": "https://m/"}, "", "", False),
     ],
 )
@@ -191,7 +192,7 @@ def test_from_1_38_the_default_replaces_only_containerd_1(values, found, new_hos
 
 def test_site_does_not_need_the_default_release_for_a_host_with_containerd_2():
     cluster, target = Cluster.of("1.38.0"), versions.parse("1.38.0")
-    lacking = {"/opt/containerd-releases/2.3.4/bin/containerd": "http://m"}
+    lacking = {f"/opt/containerd-releases/{DEFAULT}/bin/containerd": "http://m"}
     looks = {
         host: Observation(host, "", unavailable=lacking, machine={"runtime_releases": {"containerd": release}})
         for host, release in {"w1": "2.2.1", "w2": "1.7.24"}.items()

@@ -173,6 +173,7 @@ def test_return_value_for_a_host() -> None:
         "kernel_packages": [],
         "upstream_runtime": False,
         "has_runtime": False,
+        "default_selinux": "permissive",
         "runtime_version": "",
         "node_ip": "",
         "resolv_conf": "",

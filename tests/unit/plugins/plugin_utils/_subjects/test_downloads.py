@@ -69,7 +69,7 @@ def test_binaries_come_from_the_servers_of_the_inventory() -> None:
     assert found["cp1"]["/opt/bin/kubeadm"] == "http://m/release/v1.31.2/bin/linux/{architecture}/kubeadm.sha256"
     assert found["cp1"]["/opt/cni/bin/bridge"].startswith("https://github.com/")
     assert found["lb1"] == {}
-    assert needed("programs", cluster_install_method="existing")["cp1"] == {}
+    assert [*needed("programs", cluster_install_method="existing")["cp1"]] == ["bin/containerd"]
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,8 @@ def test_binaries_come_from_the_servers_of_the_inventory() -> None:
 def test_plan_asks_for_the_files_that_the_role_downloads(variables: dict, suffix: str) -> None:
     value = evaluator("kubernetes_packages", cluster_kubernetes_version="1.31.2", omit=None, **variables)
     urls = value("{{ (__kubernetes_packages_binaries[:1] + __kubernetes_packages_archives) | map(attribute='url') }}")
-    assert [*needed("programs", **variables)["cp1"].values()] == [url + suffix for url in urls]
+    programs = needed("programs", cluster_container_runtime_version="distribution", **variables)
+    assert [*programs["cp1"].values()] == [url + suffix for url in urls]
 
 
 def test_plan_asks_the_repository_of_docker_that_the_role_uses() -> None:
