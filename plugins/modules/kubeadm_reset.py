@@ -101,7 +101,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     read_text,
     write_atomic,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import require_yaml
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.yaml_text import Malformed
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     cilium_bpf,
@@ -651,6 +653,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    require_yaml(module)
     wanted, ids = module.params["cluster_id"], []
     if not wanted and not module.check_mode:
         module.fail_json(
@@ -669,7 +672,7 @@ def main() -> None:
             changes = reset.changes()
             if changes and not module.check_mode:
                 changes = bring_about(reset, changes)
-    except (ChangeFailed, KubeadmFailed, ValueError, OSError) as error:
+    except (ChangeFailed, KubeadmFailed, Malformed, ValueError, OSError) as error:
         module.fail_json(msg=str(error), cluster_ids=ids)
     module.exit_json(
         changed=bool(changes),

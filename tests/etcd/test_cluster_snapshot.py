@@ -143,7 +143,7 @@ def test_age_and_tar_unpack_a_snapshot_that_etcdctl_accepts(
 ) -> None:
     result = take(control_plane, key)
     assert result["missing"] == []
-    assert result["name"].startswith(f"the-{control_plane.cluster_id}-")  # the cluster name in kubeadm's configuration
+    assert result["name"].startswith(f"the_lab-{control_plane.cluster_id}-")  # the name in kubeadm's configuration
     assert os.stat(result["path"]).st_mode & 0o777 == 0o600
     assert CANARY.encode() not in Path(result["path"]).read_bytes()
 
@@ -154,7 +154,7 @@ def test_age_and_tar_unpack_a_snapshot_that_etcdctl_accepts(
 
     manifest = json.loads((folder / "manifest.json").read_text())
     assert manifest == result["manifest"]
-    assert (manifest["cluster_name"], manifest["kubernetes_version"]) == ("the", "v1.20.2")
+    assert (manifest["cluster_name"], manifest["kubernetes_version"]) == ("the lab", "v1.20.2")
     assert database.verify(str(folder / "etcd.db"), control_plane.cluster_id) == []
     origin = control_plane.folder / "pki/ca.key"
     assert (folder / str(origin).lstrip("/")).read_text() == origin.read_text()

@@ -64,7 +64,7 @@ def _refuse_if_unclear(host: str, subject: str, added: Mapping[str, Any]) -> Non
     for name, content in added.items():
         texts = [patches.text_of(content), read_text(f"{patches.FOLDER}/{name}") or ""]
         has_fixed_flag = any(f"--{flag}" in text for flag in FIXED_FOR_ETCD for text in texts)
-        if has_fixed_flag or patch_files.describe(name, "".join(texts).encode())["sets_image_or_storage"]:
+        if has_fixed_flag or patch_files.describe(name, "\n---\n".join(texts).encode())["sets_image_or_storage"]:
             action = f"Put it into {patches.FOLDER} by hand, or upgrade to 1.{rewrites.FIRST_MINOR} first."
             found = "an image, a volume, a folder or an address"
             raise Refusal([Problem(host, subject, found, "a patch without them", action, "FixedSetting")])

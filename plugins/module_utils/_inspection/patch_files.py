@@ -5,17 +5,20 @@
 
 from __future__ import annotations
 
+import contextlib
 import glob
+import json
 import os
 import re
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+from .._common import yaml_text
 from .._kubeadm import patches
 from .._security import files
 
-_IMAGE_OR_STORAGE = re.compile(rb"\bimage(PullSecrets)?\b|\bvolume(s|Mounts)\b|ETCD_|--[a-z-]+-dir\b")
+_IMAGE_OR_STORAGE = re.compile(r"\bimage(PullSecrets)?\b|\bvolume(s|Mounts)\b|ETCD_|--[a-z-]+-dir\b")
 
 
 @lru_cache  # the plan asks for the same patch of each host
@@ -25,7 +28,10 @@ def digest(name: str, content: bytes) -> str:
 
 def describe(name: str, content: bytes) -> dict[str, Any]:
     """Return the ``digest`` of a patch, and whether it names an image, a volume, a folder or a variable of etcd."""
-    return {"digest": digest(name, content), "sets_image_or_storage": bool(_IMAGE_OR_STORAGE.search(content))}
+    text = content.decode(errors="replace")
+    with contextlib.suppress(yaml_text.Malformed):  # then each word counts
+        text = json.dumps(yaml_text.load_all(text, name))
+    return {"digest": digest(name, content), "sets_image_or_storage": bool(_IMAGE_OR_STORAGE.search(text))}
 
 
 def observe() -> dict[str, dict[str, Any]]:
