@@ -34,6 +34,7 @@ action_groups:
     - encryption_keys
     - encryption_plan
     - etcd_authority
+    - etcd_former_data
     - etcd_image
     - etcd_maintenance
     - etcd_member
@@ -94,6 +95,7 @@ action_groups:
     - rehearse_restore
     - remove_node_plan
     - reset_plan
+    - rollback_snapshot
     - self_hosting
     - service_config
     - snapshot_etcd_key
@@ -171,6 +173,7 @@ plugin_routing:
     coredns_settings: *with_yaml
     encryption_keys: *with_yaml
     etcd_authority: *with_yaml
+    etcd_former_data: *with_yaml
     etcd_image: *with_yaml
     etcd_maintenance: *with_yaml
     etcd_member: *with_yaml

@@ -58,6 +58,9 @@
 - name: Restart pods with stale addresses
   ansible.builtin.import_playbook: phases/recover_pod_addresses.yml
 
+- name: Encrypt the former data of etcd
+  ansible.builtin.import_playbook: phases/recover_encrypt.yml
+
 - name: Check what the repair has left
   ansible.builtin.import_playbook: phases/recover_check.yml
 

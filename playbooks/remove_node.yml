@@ -4,6 +4,27 @@
   vars:
     __operation: remove_node
 
+# First, because a run that is repeated may no longer contact the host.
+- name: Copy the backups that the cluster still needs to a host that stays
+  hosts: remove_node_hand_over
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  any_errors_fatal: true
+  max_fail_percentage: 0
+  tasks:
+    - name: Install the encryption library
+      kubeadm.ha.host_packages:
+        name: python3-cryptography
+      loop: ["{{ inventory_hostname }}", "{{ remove_node_made.heir }}"]
+      delegate_to: "{{ item }}"
+      when: remove_node_made.rollback_snapshots is truthy
+
+    - name: Copy the snapshots for a rollback
+      ansible.builtin.include_tasks: tasks/move_rollback_snapshot.yml
+      loop: "{{ remove_node_made.rollback_snapshots }}"
+      loop_control:
+        loop_var: __path
+
 - name: Move the virtual IP to a control plane that stays
   hosts: remove_node_reset # a single host, so an error ends the run
   gather_facts: false
@@ -140,7 +161,6 @@
     - role: kubeadm.ha.reset
       reset_cluster_id: "{{ remove_node_made.cluster_id }}"
       reset_load_balancer: "{{ remove_node_made.balances }}"
-      reset_keep_snapshots: true # the cluster goes on, and may need one for a rollback
 
 # The Node object still records the hook, so that the next run repeats it.
 - name: Run the user's tasks after the host has left

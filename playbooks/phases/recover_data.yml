@@ -59,11 +59,11 @@
   max_fail_percentage: 0
   tasks:
     - name: Take a snapshot of etcd
-      kubeadm.ha.etcd_snapshot:
-        dest: "{{ recover_made.snapshot }}"
-        endpoints: ["{{ recover_made.places[inventory_hostname].client_url }}"]
-      register: __recover_saved
-      failed_when: false # the API is down now, and the data directories are kept in any case
+      ansible.builtin.import_role:
+        name: kubeadm.ha.recover
+        tasks_from: _save
+      vars:
+        __recover_needs_snapshot: false # the API is down now, and the data directories are kept in any case
 
 - name: Clear the hosts that are built again
   hosts: restore_cleared

@@ -22,7 +22,7 @@
     __snapshot_latest_of: "{{ (recover_confirm | default('', true) | string).partition('-')[0] }}"
   when: recover_snapshot | default('') == 'latest' and recover_private_key | default('') is truthy
 
-- name: Get the encrypted snapshot that an upgrade has left on a host
+- name: Get the encrypted snapshot that an upgrade or a repair has left on a host
   ansible.builtin.include_tasks: ../tasks/fetch_upgrade_snapshot.yml
   when:
     - recover_private_key | default('') is truthy

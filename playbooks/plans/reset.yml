@@ -17,3 +17,4 @@
     reset_plan_outside: "{{ cluster_plan_control_plane + cluster_plan_etcd }}"
     reset_plan_load_balancers: "{{ cluster_plan_load_balancers }}"
     __reset_plan_keep_snapshots: "{{ reset_keep_snapshots | default(false) }}"
+    __reset_plan_nodes: "{{ cluster_plan_control_plane + cluster_plan_workers + cluster_plan_etcd }}"

@@ -2,13 +2,19 @@
 - name: Bring the snapshot to the controller, which has the private key
   run_once: true
   vars:
-    __stored: >-
-      {{ cluster_plan_control_plane | map('extract', hostvars, '__cluster_plan_observation')
-      | map(attribute='etcd_files.snapshots', default=[]) }}
-    __holders: "{{ cluster_plan_control_plane | zip(__stored) | selectattr('1', 'contains', recover_snapshot) | map('first') }}"
+    __holders: "{{ __stored.results | selectattr('stat.exists', 'defined') | selectattr('stat.exists') | map(attribute='item') }}"
     __folder: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) | expanduser | realpath }}"
     __copy: "{{ __folder }}/.latest/upgrade-{{ recover_snapshot | basename | split('-') | first }}/{{ recover_snapshot | basename }}"
   block:
+    - name: Look for it on the control planes that answer
+      ansible.builtin.stat:
+        path: "{{ recover_snapshot }}"
+        get_checksum: false
+      loop: "{{ cluster_plan_control_plane }}"
+      delegate_to: "{{ item }}"
+      register: __stored
+      when: hostvars[item].__cluster_plan_observation.kubeadm_files is defined
+
     - name: Refuse a snapshot that no host has
       ansible.builtin.fail:
         msg: >-

@@ -19,11 +19,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import causes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import as_record
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import snapshot_keys
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
     charts_and_images,
     recover,
     recover_outcome,
+    repair_copies,
     run_notes,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
@@ -143,6 +145,7 @@ class ActionModule(PlanAction):
         refuse(made.refusals if options["apply"] else ())
         result = answer(wanted, seen, made, ask, apply=options["apply"] and not self._task.check_mode)
         result |= _of_restore(found, inventory, wanted, seen, result)
+        result["encryption"] = _encryption(inventory, seen, made, result["snapshot"])
         faults = recover_outcome.found_by(made, waived)
         if not options["apply"]:
             leave(made.refusals or faults.problems)
@@ -158,6 +161,21 @@ def _check_repair(first_result: Mapping[str, Any], after: recover_outcome.Faults
     left = recover_outcome.left_by_repair(before, after, first_result["skipped_hosts"])
     leave(left.problems)
     return {"cases": [dataclasses.asdict(case) for case in recover_outcome.summary(before, left)]}
+
+
+def _encryption(
+    inventory: Inventory, seen: diagnosis.AllHosts, made: recover.Recovery, snapshot: str
+) -> dict[str, Any]:
+    control_planes = {host: seen.get(host) for host in sorted(inventory.groups["control_plane"])}
+    host = next(iter(control_planes))
+    key, warnings = snapshot_keys.of(
+        *(inventory.value(host, name) for name in ("cluster_backup", "snapshot_public_key"))
+    )
+    for warning in warnings:
+        Display().warning(str(warning))
+    if key and made.actions:
+        Display().display("The run encrypts the copies of etcd that it keeps, for the inventory's public keys.")
+    return repair_copies.encryption(key, snapshot, made, control_planes)
 
 
 def _of_restore(

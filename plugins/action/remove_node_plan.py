@@ -161,6 +161,8 @@ def _answer(request: remove_node.Request, made: remove_node.Removal, *, check_mo
         "backends": made.backends,
         "backends_before": made.backends_before,
         "balances": made.balances,
+        "heir": made.heir,
+        "rollback_snapshots": made.rollback_snapshots,
         "etcd_member": {"id": target.member.id, **made.etcd} if target.member else {},
         "etcd_endpoints": made.endpoints,
         "external_etcd": made.external,
@@ -187,6 +189,8 @@ def _hosts(made: remove_node.Removal) -> list[dict[str, Any]]:
         found.setdefault(host, []).append("remove_node_load_balancers")
     for host in made.followers:
         found.setdefault(host, []).append("remove_node_etcd_endpoints")
+    if made.heir:
+        found.setdefault(target.host, []).append("remove_node_hand_over")
     if made.resets:
         found.setdefault(target.host, []).append("remove_node_reset")
     elif target.host:

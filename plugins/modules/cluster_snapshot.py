@@ -45,6 +45,11 @@ options:
         becomes the file C(etc/kubernetes/pki/etcd/ca.key.age) of the snapshot. If there is none, the module warns.
     type: dict
     version_added: 1.1.0
+  stopped:
+    description: Whether to take the snapshot also after a restore has stopped the API server of this host.
+    type: bool
+    default: false
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait for each answer of etcd.
     type: int
@@ -129,6 +134,7 @@ def main() -> None:
             "dest": {"type": "path", "required": True},
             "public_key": {"type": "str", "required": True, "no_log": False},
             "etcd_ca_keys": {"type": "dict", "no_log": False},
+            "stopped": {"type": "bool", "default": False},
             "timeout_seconds": {"type": "int", "default": 30},
         },
         supports_check_mode=True,

@@ -255,7 +255,7 @@ def undo(kubeadm: Kubeadm, options: dict[str, Any]) -> None:
     found = {*glob.glob(f"{pki.FOLDER}/**", recursive=True)} - {*pki.paths((*pki.ALL, pki.NEXT_CA)), pki.SIGNING_CA}
     others = {path: _stored(path) for path in found if options["control_plane"] and os.path.isfile(path)}
     # Without a manifest of etcd, this phase empties /var/lib/etcd, where a service of the host can have its data.
-    skipped = [] if own_member else ["--skip-phases=remove-etcd-member"]
+    skipped = [] if own_member and os.path.lexists(constants.ETCD_MANIFEST) else ["--skip-phases=remove-etcd-member"]
     kubeadm.run(["reset", "--force", *skipped, *([f"--cri-socket={socket}"] if socket else [])])
     for path, content in kept.items():
         if isinstance(content, str) and not os.path.lexists(path):

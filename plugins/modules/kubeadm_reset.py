@@ -11,8 +11,8 @@ short_description: Remove a cluster from this host
 version_added: 0.1.0
 description:
   - Runs C(kubeadm reset) if necessary, and removes what it leaves behind. This is the pod network's configuration,
-    links and routes, and the cluster's iptables rules and kubeconfigs. It is also etcd's data, and the files of this
-    collection.
+    links and routes, and the cluster's iptables rules and kubeconfigs. It is also etcd's data with its copies, and
+    the files of this collection.
   - Removes kube-proxy's tables of nftables, and its sets of addresses.
   - Removes the rules that M(kubeadm.ha.host_firewall) has added. Those of a load balancer need O(load_balancer).
   - Keeps other iptables rules, CNI networks and kubeconfigs, the container runtime, and all programs. If the module
@@ -38,7 +38,9 @@ options:
     type: str
     required: true
   etcd_data_dir:
-    description: The folder of etcd's data. If etcd's manifest has another folder, the module empties both.
+    description:
+      - The folder of etcd's data. The module also uses the one in etcd's manifest.
+      - The data is deleted only if this host had a member there, or if it has the cluster's CA.
     type: path
     default: /var/lib/etcd
   load_balancer:
@@ -48,10 +50,19 @@ options:
     type: bool
     default: false
   keep_snapshots:
-    description: Whether to keep the snapshots that upgrades of this cluster have left. Other snapshots always stay.
+    description:
+      - Whether to keep the snapshots in C(/var/backups/kubeadm.ha), such as those of upgrades and repairs.
+      - The backups of C(cluster_backup) always stay.
+    type: bool
+    default: false
+    version_added: 1.2.0
+  node:
+    description:
+      - Whether the host is a node or an etcd host. With V(false), its pods, network and kubelet stay, unless it has the
+        cluster's files.
     type: bool
     default: true
-    version_added: 1.2.0
+    version_added: 2.0.0
 """
 
 EXAMPLES = r"""
@@ -96,7 +107,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     WRITTEN,
-    partial,
     read_each,
     read_text,
     write_atomic,
@@ -117,7 +127,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
     mounts,
     network_removal,
     own_node,
-    static_pods,
     systemd,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone
@@ -127,6 +136,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER, APPROVER_UNIT
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import copies
 
 BOOTSTRAP_CONF = f"{constants.KUBERNETES}/bootstrap-kubelet.conf"
 KUBE_VIP = f"{constants.MANIFESTS}/kube-vip.yaml"
@@ -153,6 +163,7 @@ BALANCERS = {
     ),
     "haproxy.service": (constants.HAPROXY,),
 }
+UNENCRYPTED = "an unencrypted copy of etcd, with all Secrets"
 NO_KUBECONFIG = "/nonexistent"
 NO_NETWORK = f"{constants.CNI_CONFIGURATIONS}/{leftovers.NO_NETWORK_FILE}"
 
@@ -168,6 +179,8 @@ class Reset:
         self._module = module
         self._kubeadm = Kubeadm(module, lock)
         self._ids = {*filter(None, [module.params["cluster_id"]]), *_own_ids(), *cluster_ids()}
+        self._is_node = module.params.get("node", True) or bool(cluster_ids()) or _is_etcd_host()
+        self._networks = {*leftovers.NETWORKS}
         self.left: list[str] = []
 
     def changes(self) -> list[Change]:
@@ -177,6 +190,9 @@ class Reset:
             ChangeFailed: a change is not possible.
         """
         self.left = []
+        if not self._is_node:
+            # Its pods, rules and interfaces are those of another program.
+            return [*self._balancers(), *self._snapshots(), *self._own_files(), *self._firewall()]
         # A file with information about other parts is deleted after these parts, so that an interrupted reset can
         # continue.
         looks: tuple[Callable[[], Iterator[Change]], ...] = (
@@ -196,8 +212,8 @@ class Reset:
             self._cni,
             self._network_files,
             self._kubeconfigs,
-            self._decrypted,
-            self._upgrade_snapshots,
+            self._snapshots,
+            self._etcd_data,
             self._folders,
             self._own_files,
             self._firewall,
@@ -392,11 +408,14 @@ class Reset:
                 yield Change(f"rules of {tool}", names, "", lambda tool=tool: self._remove_rules(tool))
 
     def _removal(self, tool: str) -> str:
-        _owned, others = self._cni_configurations()
+        owned, others = self._cni_configurations()
+        # Programs such as Nomad use the same plugins without a file. The reset may have deleted the cluster's already.
+        self._networks |= leftovers.cni_networks(owned.values())
+        saved = self._output(f"{tool}-save")
         subnets = leftovers.pod_subnets([read_text(BRIDGE_UNIT) or ""])
         return iptables.removal(
-            self._output(f"{tool}-save"),
-            foreign_networks=leftovers.cni_networks(others.values()),
+            saved,
+            foreign_networks=leftovers.cni_networks(others.values()) | (iptables.networks(saved) - self._networks),
             masquerade=next((one for one in subnets if (":" in one) == tool.startswith("ip6")), ""),
         )
 
@@ -432,7 +451,9 @@ class Reset:
                 yield Change(f"routes into {subnet}, proto {protocol}", found, "", lambda argv=argv: self._run(*argv))
 
     def _links(self) -> Iterator[Change]:
-        for link in leftovers.links(os.listdir("/sys/class/net")):
+        owned, others = self._cni_configurations()
+        foreign = leftovers.foreign_bridges(owned.values(), others.values())
+        for link in leftovers.links({*os.listdir("/sys/class/net")} - foreign):
             argv = ("ip", "link", "delete", link)
             yield Change(f"link {link}", "there", "removed", lambda argv=argv: self._forget(*argv))
 
@@ -463,29 +484,49 @@ class Reset:
             elif found & self._ids:
                 self.left.append(f"{path}: also has other clusters")
 
-    def _decrypted(self) -> Iterator[Change]:
-        """Snapshots that an interrupted restore or rehearsal has decrypted. They have all Secrets."""
-        restored = f"{constants.SNAPSHOTS}/recover.db"
-        yield from _file(restored)
-        yield from _file(partial(restored))
+    def _snapshots(self) -> Iterator[Change]:
+        for path in copies.snapshots(self._ids):
+            # Nobody asks to keep what an interrupted restore has decrypted, or half of a file.
+            is_rest = os.path.basename(path) == copies.DECRYPTED or path.endswith(".part")
+            if is_rest or not self._module.params["keep_snapshots"]:
+                yield Change(path, "there", "removed", functools.partial(mounts.remove, path))
+            elif not path.endswith(upgrade_snapshots.ENCRYPTED):
+                self.left.append(f"{path}: {UNENCRYPTED}")
         yield from _tree(f"{constants.SNAPSHOTS}-rehearsal")
 
-    def _upgrade_snapshots(self) -> Iterator[Change]:
-        for path in sorted(glob.glob(f"{constants.SNAPSHOTS}/*")):
-            if upgrade_snapshots.cluster_id_of(path) in self._ids and not self._module.params["keep_snapshots"]:
-                yield from _file(path)
-            elif path.endswith(".db") and not path.endswith("/recover.db"):
-                self.left.append(f"{path}: an unencrypted copy of etcd, with all Secrets")
+    def _etcd_data(self) -> Iterator[Change]:
+        configured = self._module.params["etcd_data_dir"]
+        of_member = copies.member_folders(configured, ASIDE[constants.ETCD_MANIFEST])
+        folders = sorted(of_member | ({os.path.normpath(configured)} if configured else set()))
+        for folder in folders:
+            yield from self._data_folder(folder, of_member=folder in of_member)
+        # The member may have had the default folder before it moved.
+        for folder in sorted({*folders, constants.ETCD_DATA_DIR}):
+            former = copies.former_data(folder)
+            for path in former:
+                yield Change(path, "there", "removed", functools.partial(mounts.remove, path))
+            for path in sorted({*glob.glob(f"{glob.escape(folder)}?*")} - {*former, *folders}):
+                if copies.has_data_of(path, self._ids):
+                    self.left.append(f"{path}: {UNENCRYPTED}. No run has made it")
+
+    def _data_folder(self, folder: str, *, of_member: bool) -> Iterator[Change]:
+        found = mounts.content(folder)
+        if users := found and _users_of(folder):
+            self.left.append(f"{folder}: in use by {some(users)}, outside of pods")
+            return
+        names = copies.in_data_folder(folder, self._ids, of_member=of_member)
+        self.left += [f"{folder}/{name}: may belong to another program" for name in found if name not in names]
+
+        def remove() -> None:
+            for name in names:
+                mounts.remove(f"{folder}/{name}")
+
+        if names:
+            yield Change(f"content of {folder}", "".join(f"{name}\n" for name in names), "", remove)
 
     def _folders(self) -> Iterator[Change]:
-        flags = static_pods.flags_of(_manifest(constants.ETCD_MANIFEST))
-        data = sorted({*filter(None, [self._module.params["etcd_data_dir"], flags.get("data-dir")])})
-        for folder in (*data, *FOLDERS, constants.KUBELET, constants.KUBERNETES):
-            found = mounts.content(folder)
-            users = _users_of(folder) if found and folder in data else []
-            if users:
-                self.left.append(f"{folder}: in use by {some(users)}, outside of pods")
-            elif found:
+        for folder in (*FOLDERS, constants.KUBELET, constants.KUBERNETES):
+            if found := mounts.content(folder):
                 names = "".join(f"{name}\n" for name in found)
                 yield Change(f"content of {folder}", names, "", lambda folder=folder: mounts.empty(folder))
 
@@ -542,6 +583,10 @@ class Reset:
             raise ChangeFailed(
                 f"{' '.join(argv)}: found exit code {code} ({text}), expected 0 [CommandFailed]. Correct the cause."
             )
+
+
+def _is_etcd_host() -> bool:
+    return (read_text(constants.SERVICE_MANAGER) or "").startswith(WRITTEN)
 
 
 def _own_ids() -> list[str]:
@@ -649,7 +694,8 @@ def main() -> None:
             "cri_socket": {"type": "str", "required": True},
             "etcd_data_dir": {"type": "path", "default": constants.ETCD_DATA_DIR},
             "load_balancer": {"type": "bool", "default": False},
-            "keep_snapshots": {"type": "bool", "default": True},
+            "keep_snapshots": {"type": "bool", "default": False},
+            "node": {"type": "bool", "default": True},
         },
         supports_check_mode=True,
     )

@@ -159,6 +159,13 @@ snapshot:
   description: The path on C(etcd_host) of the snapshot before the first change. It is empty without changes.
   returned: success
   type: str
+encryption:
+  description:
+    - The C(public_key) for the copies of etcd that the repair keeps. It is empty if the inventory has no key.
+    - It also has the C(path) and the C(host) of the encrypted snapshot, which is taken instead of RV(snapshot).
+  returned: success
+  type: dict
+  version_added: 2.0.0
 endpoints:
   description: Client URLs of the healthy members that stay.
   returned: success

@@ -122,6 +122,17 @@ balances:
   description: Whether the host to remove is also a load balancer.
   returned: when O(decide) is true
   type: bool
+heir:
+  description: The host that gets the backups of the host to remove. It is empty if there are none.
+  returned: when O(decide) is true
+  type: str
+  version_added: 2.0.0
+rollback_snapshots:
+  description: The paths of the snapshots of upgrades that RV(heir) gets.
+  returned: when O(decide) is true
+  type: list
+  elements: str
+  version_added: 2.0.0
 etcd_member:
   description: Options of M(kubeadm.ha.etcd_member) for the member to remove, or none.
   returned: when O(decide) is true

@@ -100,6 +100,12 @@ def removal(saved: str, *, foreign_networks: Collection[str] = (), masquerade: s
     return text
 
 
+def networks(saved: str) -> set[str]:
+    """The names of the CNI networks whose containers have rules."""
+    comments = (_after(words, "--comment") for table in _tables(saved) for words, _line in table.rules)
+    return {match[1] for match in map(_CONTAINER.search, comments) if match}
+
+
 def of_other_modes(saved: str, mode: str) -> str:
     """Like ``removal``, for the rules that kube-proxy does not have in this mode."""
     patterns = [one for name, one in _OF_MODES.items() if name != mode] + ([] if mode in _OF_MODES else [_OF_BOTH])

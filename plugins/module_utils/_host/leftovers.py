@@ -32,6 +32,9 @@ _LINKS = (
     "nodelocaldns",
     *(pattern for network in descriptions.ALL for pattern in network.interfaces),
 )
+_CALICO_LINK = re.compile(r"cali(?:[0-9a-f]{11}|co\w*)")
+# The names of the CNI networks of this collection, Calico, Flannel, kube-router and Cilium.
+NETWORKS = ("bridge", "k8s-pod-network", "cbr0", "mynet", "cilium")
 _RENAMED = ".cilium_bak"  # Cilium adds this to the names of all other CNI configurations
 _CNI_NAMES = re.compile(r"calico|flannel|cilium|kuberouter|multus", re.IGNORECASE)
 # A network without interfaces. Its file comes first, and all installations have its plugin.
@@ -42,7 +45,15 @@ _VIRTUAL_SERVER = re.compile(r"^(TCP|UDP|SCTP)\s+(?:([0-9A-F]{8})|(\[[0-9a-f:]+\
 
 def links(names: Iterable[str]) -> list[str]:
     """The network interfaces of a cluster."""
-    return sorted(name for name in names if any(fnmatchcase(name, pattern) for pattern in _LINKS))
+    similar = (name for name in names if any(fnmatchcase(name, pattern) for pattern in _LINKS))
+    return sorted(name for name in similar if not name.startswith("cali") or _CALICO_LINK.fullmatch(name))
+
+
+def foreign_bridges(owned: Iterable[str], others: Iterable[str]) -> set[str]:
+    """The bridges in the CNI configurations of other programs, unless the cluster's network has a bridge, too."""
+    if any(re.search(r'"type"\s*:\s*"(?:bridge|flannel)"', text) for text in owned):
+        return set()
+    return {name for text in others for name in re.findall(r'"bridge"\s*:\s*"([^"]+)"', text)}
 
 
 def cni_configurations(contents: Mapping[str, str]) -> list[str]:

@@ -68,6 +68,13 @@ def empty(folder: str) -> None:
         _remove(path, points)
 
 
+def remove(path: str) -> None:
+    """Delete a file, a link or a folder, if it exists. Mount points stay as empty folders."""
+    real = os.path.join(os.path.realpath(os.path.dirname(path)), os.path.basename(path))
+    if os.path.lexists(real):
+        _remove(real, {*below(os.path.dirname(real))})
+
+
 def _remove(path: str, points: set[str]) -> None:
     if os.path.islink(path) or not os.path.isdir(path):
         os.unlink(path)

@@ -48,7 +48,7 @@ def observe(snapshot: str | None, data_dir: str | None) -> Result:
     path = snapshot or (data_dir and f"{new_data.member_in(facts.etcd_files(data_dir)['folder'] or data_dir)}/snap/db")
     if not path or not os.path.isfile(path):
         return result
-    if upgrade_snapshots.time_of(path) and path.endswith(upgrade_snapshots.ENCRYPTED):
+    if path.endswith(upgrade_snapshots.ENCRYPTED):
         action = "Set recover_private_key to the path of its private key on the controller."
         problem = Problem("", path, "an encrypted snapshot", "its private key, too", action, "EncryptionKey")
         return result | {"problems": [astuple(problem)[1:]]}

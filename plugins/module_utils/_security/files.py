@@ -57,15 +57,15 @@ def manifests() -> dict[str, str]:
     return {pod: read_text(path) or "" for pod, path in zip(constants.CONTROL_PLANE_PODS, constants.POD_MANIFESTS)}
 
 
-def listed() -> list[dict[str, Any]]:
-    """Return the files of this control plane that a joining one needs.
+def listed(texts: dict[str, str] | None = None) -> list[dict[str, Any]]:
+    """Return the files of this control plane that a joining one needs. By default, ``texts`` is ``manifests()``.
 
     Returns:
         Each with its ``path``, ``mode`` and ``digest``. ``keep`` is true for those that a person has put here, because
         the other host may have its own version.
     """
     keep_by_path = dict.fromkeys(_small_files_in(constants.OWN_FILES), False)
-    for manifest in manifests().values():
+    for manifest in (texts or manifests()).values():
         own_volumes = static_pods.own_volumes_of(manifest).values()
         keep_by_path |= dict.fromkeys(filter(os.path.isfile, own_volumes), False)
         keep_by_path |= {path: True for path in _files_added_by_hand(manifest) if path not in keep_by_path}

@@ -80,11 +80,12 @@ def api_server(flags: Mapping[str, str], manifest: str, host: str) -> ApiServer 
     return ApiServer(endpoints, (ca, certificate, key), prefix, flags.get("encryption-provider-config", ""))
 
 
-def own_api_server(host: str) -> ApiServer:
+def own_api_server(host: str, text: str = "") -> ApiServer:
     """How the API server of this host connects to etcd.
 
     Args:
         host: for messages.
+        text: its manifest, if that is not in its place.
 
     Raises:
         Refusal: this is not a control plane with static pods, or its API server does not use TLS for etcd.
@@ -92,7 +93,7 @@ def own_api_server(host: str) -> ApiServer:
     if self_hosted.replaced():
         raise Refusal([self_hosted.problem()])
     manifest = constants.POD_MANIFESTS[0]
-    server = api_server(static_pods.flags_of(read_text(manifest) or ""), manifest, host)
+    server = api_server(static_pods.flags_of(text or read_text(manifest) or ""), manifest, host)
     if not isinstance(server, ApiServer):
         raise Refusal(server)
     return server

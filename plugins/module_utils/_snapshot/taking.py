@@ -20,6 +20,7 @@ from .._common import age, constants, yaml_text
 from .._common.files import read_each, read_text, replacing
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
+from .._host import stopped_pods
 from .._pki import files as pki
 from .._pki import x509
 from .._security import files as mounted
@@ -53,7 +54,7 @@ class ControlPlane:
     warnings: list[Problem]
 
 
-def _writer(file: BinaryIO, public_key: str) -> age.Writer:
+def writer_for(file: BinaryIO, public_key: str) -> age.Writer:
     is_pem = pem_keys.is_public(public_key)
     return age.Writer(file, public_key, pem_keys.encrypt_header if is_pem else age.encrypt_header)
 
@@ -65,23 +66,27 @@ def sealed_etcd_key(public_key: str) -> dict[str, str]:
     if not text or not key_hash:
         return {}
     sealed = io.BytesIO()
-    writer = _writer(sealed, public_key)
+    writer = writer_for(sealed, public_key)
     writer.write(text.encode())
     writer.finish()
     return {key_hash: base64.b64encode(sealed.getvalue()).decode()}
 
 
-def observe(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> ControlPlane:
+def observe(host: str, etcd_ca_keys: Mapping[str, str] | None = None, *, stopped: bool = False) -> ControlPlane:
     """Read the files of this control plane that a snapshot contains.
 
     Args:
         host: for messages.
         etcd_ca_keys: from ``sealed_etcd_key``. None if the cluster has no etcd hosts.
+        stopped: also read the manifests that a restore has moved aside.
 
     Raises:
         Refusal: this is not a control plane, or a file cannot be read.
     """
-    server = archive.own_api_server(host)
+    manifests = mounted.manifests()
+    if stopped:
+        manifests = {pod: text or read_text(stopped_pods.aside(pod)) or "" for pod, text in manifests.items()}
+    server = archive.own_api_server(host, manifests["kube-apiserver"])
     stacked = os.path.exists(constants.ETCD_MANIFEST)
     paths = archive.wanted_files(server, stacked=stacked)
     contents_by_path = read_each(paths)
@@ -100,7 +105,7 @@ def observe(host: str, etcd_ca_keys: Mapping[str, str] | None = None) -> Control
         raise Refusal([Problem(host, pki.CLUSTER_CA.public, "no certificate", "the cluster's CA", action, "MissingCA")])
     files = {
         path: (stat.S_IMODE(os.stat(path).st_mode), Path(path).read_bytes())
-        for path in (*texts, *(file["path"] for file in mounted.listed()))
+        for path in (*texts, *(file["path"] for file in mounted.listed(manifests)))
     }
     missing = [path for path in paths if path not in texts]
     if etcd_ca_keys is not None and not stacked:
@@ -132,7 +137,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         recipient = ", ".join(age.recipients(recipient))
     elif not age.IMPORT_ERROR:
         recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
-    control_plane = observe(host, options.get("etcd_ca_keys"))
+    control_plane = observe(host, options.get("etcd_ca_keys"), stopped=options.get("stopped", False))
     context = etcd.client_context(*control_plane.server.client)
     source = stream.choose(
         control_plane.server.endpoints, context, timeout, prefix=control_plane.server.prefix, hashes=True
@@ -175,7 +180,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
     everything = {"key": "AA==", "range_end": "AA==", "count_only": True, "serializable": True}
     keys = int(etcd.call(source.endpoint, context, "/kv/range", timeout, everything).get("count", 0))
     with replacing(dest, FOLDER_MODE) as file:
-        writer = _writer(file, options["public_key"])
+        writer = writer_for(file, options["public_key"])
         etcd_bytes, pieces = stream.receive(source, context, timeout)
         archive.write(writer, manifest, control_plane.files, etcd_bytes, pieces)
         writer.finish()

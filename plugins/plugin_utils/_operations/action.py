@@ -45,6 +45,7 @@ from .._input.charts import presets
 from .._input.charts.release import ABSENT
 from .._input.inventory import GROUPS, Inventory
 from .._input.wanted import Details, Wanted
+from .._state.foreign_etcd_data import without_foreign_data
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from .._subjects.bundle import downloads
@@ -225,7 +226,8 @@ def gather(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str
     """The state of each host: in scope from its registered result, and outside from the results of a delegated task."""
     seen = {host: observation(look) for host, look in registered(options, task_vars).items()}
     seen.update((look["item"], observation(look)) for look in options.get("outside_scope", ()))
-    return without_unissued_certificates(seen)
+    workers = {*options.get("workers", ())}.difference(options.get("control_plane", ()), options.get("etcd", ()))
+    return without_unissued_certificates(without_foreign_data(seen, workers))
 
 
 def registered(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:

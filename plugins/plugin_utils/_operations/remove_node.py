@@ -16,6 +16,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import upgrade_snapshots
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
@@ -142,6 +143,8 @@ class Removal:
         balances: the target is also a load balancer, which the reset stops.
         drains: drain the node.
         resets: reset the host.
+        heir: the host that gets the backups of the target before its reset; empty if there are none.
+        rollback_snapshots: the paths of the snapshots of upgrades that the heir gets.
         followers: control planes whose API servers need new etcd endpoints.
         endpoints: the remaining etcd endpoints.
         etcd: options of ``etcd_member`` with which ``api_host`` reaches etcd.
@@ -164,6 +167,8 @@ class Removal:
     drains: bool = False
     begins: bool = False  # the hook before the drain has to run
     resets: bool = False
+    heir: str = ""
+    rollback_snapshots: list[str] = field(default_factory=list)
     followers: list[str] = field(default_factory=list)
     endpoints: list[str] = field(default_factory=list)
     etcd: dict[str, Any] = field(default_factory=dict)
@@ -404,6 +409,7 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
         removal.begins = not (is_past_hook and source.nodes[target.node].get("drained"))
         removal.refusals += [open_hook(name, *one) for name, one in hooks.items()]
     _check_endpoint(removal, request, source)
+    _plan_hand_over(removal, request, looks)
     _plan_load_balancers(removal, request, source, looks)
     _plan_etcd_endpoints(removal, request, source, members)
     removal.nodes = sorted(name for name, node in source.nodes.items() if node["ready"] and name != target.node)
@@ -525,6 +531,24 @@ def _check_endpoint(removal: Removal, request: Request, source: Observation) -> 
     (removal.refusals if target.lives else removal.warnings).append(problem)
 
 
+def _plan_hand_over(removal: Removal, request: Request, looks: Mapping[str, Observation | None]) -> None:
+    """The reset deletes all snapshots of the host. The cluster goes on, and may need those for a rollback."""
+    target = removal.target
+    reached = looks.get(target.host)
+    if not removal.resets or reached is None:
+        return
+    cluster_id = pki.cluster_id(removal.ca)
+    # The oldest come first, so the newest of each version remains.
+    by_version = {upgrade_snapshots.version_of(path, cluster_id): path for path in reached.etcd.snapshots}
+    removal.rollback_snapshots = sorted(path for version, path in by_version.items() if version)
+    if not removal.rollback_snapshots:
+        return
+    # A restore reads an unencrypted snapshot on a host with a member.
+    others = [host for host in request.group("etcd") if host != target.host and looks.get(host)]
+    removal.heir = others[0] if target.role == ETCD_HOST and others else removal.api_host
+    removal.steps += [(target.host, f"copy {path} to {removal.heir}") for path in removal.rollback_snapshots]
+
+
 def _plan_load_balancers(
     removal: Removal, request: Request, source: Observation, looks: Mapping[str, Observation | None]
 ) -> None:
@@ -622,6 +646,8 @@ def _describe_steps(
             removal.warnings.append(problem)
     if reached is not None:
         removal.steps.append((target.host, "reset it" + " and its load balancer" * removal.balances))
+        if target.role != WORKER:
+            removal.steps.append((target.host, "delete its local backups, and its snapshots and copies of etcd"))
     elif target.there:
         removal.steps.append((target.title, f"do not reset it: {_why_no_reset(target)}"))
     if target.registered:

@@ -1,8 +1,8 @@
 ---
-- name: Take a snapshot of etcd
-  kubeadm.ha.etcd_snapshot:
-    dest: "{{ recover_made.snapshot }}"
-    endpoints: ["{{ recover_made.places[inventory_hostname].client_url }}"]
+- name: Save the present state
+  ansible.builtin.import_tasks: _save.yml
+  vars:
+    __recover_needs_snapshot: true
 
 - name: Remove lost members, one after the other
   kubeadm.ha.etcd_member:

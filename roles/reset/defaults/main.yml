@@ -4,7 +4,9 @@ reset_cri_socket: >-
   {{ reset_container_runtime
   | kubeadm.ha.cri_socket(reset_kubernetes_version, cluster_cri_socket | default(none, true)) }}
 # An etcd outside of the inventory may have its data in the same folder.
-reset_etcd_data_dir: "{{ '' if cluster_etcd_endpoints | default([], true) else cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
+reset_etcd_data_dir: >-
+  {{ '' if cluster_etcd_endpoints | default([], true) else
+  cluster_etcd_data_dir | default(cluster_configuration.etcd.local.dataDir | default('/var/lib/etcd', true), true) }}
 reset_load_balancer: false
 reset_keep_snapshots: false
 reset_packages: false

@@ -26,14 +26,15 @@ argument_specs:
       reset_etcd_data_dir:
         description:
           - The data directory of the host's etcd member. If it is empty, only the directory in its manifest is used.
-          - Defaults to C(cluster_etcd_data_dir) or C(/var/lib/etcd). With C(cluster_etcd_endpoints), it is empty.
+          - Defaults to C(cluster_etcd_data_dir), to C(etcd.local.dataDir) of C(cluster_configuration), or to
+            C(/var/lib/etcd). With C(cluster_etcd_endpoints), it is empty.
         type: str
       reset_load_balancer:
         description: Whether to stop HAProxy and keepalived, if this collection configured them.
         type: bool
         default: false
       reset_keep_snapshots:
-        description: Whether to keep the snapshots that upgrades have left on the host.
+        description: Whether to keep the snapshots that upgrades and repairs have left on the host.
         type: bool
         default: false
         version_added: 1.2.0
@@ -42,7 +43,7 @@ argument_specs:
         type: bool
         default: false
       reset_node:
-        description: Whether the host is a node or an etcd host. On other hosts, O(reset_packages) has no effect.
+        description: Whether the host is a node or an etcd host. Other hosts keep their pods, network and packages.
         type: bool
         default: true
       reset_install_method:

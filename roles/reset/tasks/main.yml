@@ -5,6 +5,7 @@
     cri_socket: "{{ reset_cri_socket }}"
     etcd_data_dir: "{{ reset_etcd_data_dir }}"
     load_balancer: "{{ reset_load_balancer }}"
+    node: "{{ reset_node }}"
     keep_snapshots: "{{ reset_keep_snapshots }}"
   register: reset_made
 

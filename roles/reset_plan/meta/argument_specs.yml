@@ -42,5 +42,6 @@ argument_specs:
       reset_plan_etcd_data_dir:
         description:
           - The data directory of etcd members. If it is empty, only the directory in the manifest is used.
-          - Defaults to C(cluster_etcd_data_dir) or C(/var/lib/etcd). With C(cluster_etcd_endpoints), it is empty.
+          - Defaults to C(cluster_etcd_data_dir), to C(etcd.local.dataDir) of C(cluster_configuration), or to
+            C(/var/lib/etcd). With C(cluster_etcd_endpoints), it is empty.
         type: str

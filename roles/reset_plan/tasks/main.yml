@@ -22,6 +22,7 @@
     cri_socket: "{{ reset_plan_cri_socket }}"
     etcd_data_dir: "{{ reset_plan_etcd_data_dir }}"
     load_balancer: "{{ inventory_hostname in reset_plan_load_balancers }}"
+    node: "{{ inventory_hostname in __reset_plan_nodes | default([inventory_hostname]) }}"
     keep_snapshots: "{{ __reset_plan_keep_snapshots | default(false) }}"
   check_mode: true
   changed_when: false

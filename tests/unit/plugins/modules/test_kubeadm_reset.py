@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import inspect
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,7 +14,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kube
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import rehearsal
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_reset
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import authority
 
@@ -63,27 +61,6 @@ def test_kubeconfig_without_a_ca_stays_in_a_preview(tmp_path: Path, monkeypatch:
     monkeypatch.setattr(kubeadm_reset, "read_text", {"/etc/passwd": f"root:x:0:0:root:{tmp_path}:/bin/sh"}.get)
     module = SimpleNamespace(params={"cluster_id": None}, get_bin_path=lambda *_names, **_options: None)
     assert [*kubeadm_reset.Reset(module, None)._kubeconfigs()] == []
-
-
-def test_reset_removes_decrypted_leftovers_and_keeps_snapshots(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert f"{constants.SNAPSHOTS}-rehearsal" == rehearsal.FOLDER
-    monkeypatch.setattr(constants, "SNAPSHOTS", str(tmp_path / "backups"))
-    kept = {"backups/etcd.db", "backups/0123456789ab-20260102T030405Z.db"}
-    for name in (*kept, "backups/recover.db", "backups/.recover.db.part", "backups-rehearsal/etcd.db"):
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        (tmp_path / name).write_text("Secrets")
-    monkeypatch.setattr(kubeadm_reset, "read_text", {}.get)
-    module = SimpleNamespace(params={"cluster_id": None}, get_bin_path=lambda *_names, **_options: None)
-    reset = kubeadm_reset.Reset(module, None)
-    for name, _look in inspect.getmembers(kubeadm_reset.Reset, inspect.isgeneratorfunction):
-        if name != "_decrypted":  # the others would look at this machine
-            monkeypatch.setattr(reset, name, tuple)
-    changes = reset.changes()
-    assert len(changes) == 3 and all(change.subject.startswith(str(tmp_path)) for change in changes)
-    for change in changes:
-        change.apply()
-    assert {str(path.relative_to(tmp_path)) for path in tmp_path.rglob("*")} == {"backups", *kept}
-    assert reset.changes() == []
 
 
 class Host:

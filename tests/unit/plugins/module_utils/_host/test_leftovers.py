@@ -127,3 +127,10 @@ def test_file_of_another_program_stays_after_cilium_has_renamed_it():
         ("05-cilium.conflist", "10-calico.conflist.cilium_bak", "87-podman.conflist.cilium_bak"), "{}"
     )
     assert leftovers.cni_configurations(files) == ["05-cilium.conflist", "10-calico.conflist.cilium_bak"]
+
+
+def test_interfaces_of_other_programs_stay():
+    assert leftovers.links(["calibre0", "cali0123456789a"]) == ["cali0123456789a"]
+    theirs, calico, flannel = ('{"type": "bridge", "bridge": "cni0"}', '{"type": "calico"}', '{"type": "flannel"}')
+    assert leftovers.foreign_bridges([calico], [theirs]) == {"cni0"}
+    assert leftovers.foreign_bridges([flannel], [theirs]) == set()

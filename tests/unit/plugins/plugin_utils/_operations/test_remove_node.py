@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import COMMO
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import Host, Removal, Request, Target
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 CA = "sha256:" + "a" * 64
 ENDPOINT = "192.0.2.10:6443"
@@ -494,3 +494,11 @@ def test_lost_hosts_that_return_after_a_restore_do_not_get_the_load_balancers():
 
     assert codes("cp3") == {"EtcdClusterMismatch"}
     assert codes("cp2", "cp3") == set()
+
+
+def test_newest_snapshot_of_each_version_is_copied_before_all_other_steps():
+    names = ["0101T000000Z-v1.32.1", "0102T000000Z-v1.33.4", "0103T000000Z-v1.33.4", "0104T000000Z-continued"]
+    paths = [f"/var/backups/kubeadm.ha/{'a' * 12}-2026{name}.db" for name in names]
+    removal = removed(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))})
+    assert (removal.heir, removal.rollback_snapshots) == ("cp1", [paths[0], paths[2]])
+    assert removal.steps[0] == ("cp3", f"copy {paths[0]} to cp1")
