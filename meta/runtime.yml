@@ -72,6 +72,7 @@ action_groups:
     - kubespray_etcd
     - kubespray_node
     - latest_snapshot
+    - local_backup
     - local_proxy
     - network_agent
     - node_drain

@@ -12,6 +12,8 @@
       ansible.builtin.include_role:
         name: kubeadm.ha.snapshot
         tasks_from: latest
+      vars:
+        __snapshot_has_key: "{{ rehearse_restore_private_key | default('') is truthy }}"
       when: rehearse_restore_snapshot | default('') == 'latest'
 
 - name: Rehearse the restore of a snapshot
@@ -22,6 +24,7 @@
     - role: kubeadm.ha.rehearse_restore
       rehearse_restore_directory: "{{ snapshot_directory | default(inventory_dir ~ '/.snapshots', true) }}"
       vars:
+        __rehearse_restore_key: "{{ __snapshot_key | default('') }}"
         __rehearse_restore_latest: "{{ __snapshot_latest | default('') }}"
 
 - name: Return the result

@@ -4,21 +4,23 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    __recover_key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"
   tasks:
     - name: Install the encryption library
       kubeadm.ha.host_packages:
         name: python3-cryptography
         use: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
-      when: recover_private_key | default('') is truthy or 'plan_cryptography' in cluster_plan_made.hosts[inventory_hostname].groups
+      when: __recover_key is truthy or 'plan_cryptography' in cluster_plan_made.hosts[inventory_hostname].groups
 
     - name: Restore the etcd data beside the present data, and leave no decrypted snapshot
       vars:
-        decrypts: "{{ 'restore_data' in group_names and recover_made.restore.source is truthy and recover_private_key | default('') is truthy }}"
+        decrypts: "{{ 'restore_data' in group_names and recover_made.restore.source is truthy and __recover_key is truthy }}"
       block:
         - name: Decrypt the snapshot on this host
           kubeadm.ha.open_snapshot:
-            src: "{{ recover_made.restore.source }}"
-            private_key: "{{ recover_private_key }}"
+            src: "{{ recover_made.restore.file }}"
+            private_key: "{{ __recover_key }}"
             passphrase: "{{ open_snapshot_passphrase_secret | default(snapshot_open_passphrase_secret | default(''), true) }}"
             dest: "{{ recover_made.restore.plan.snapshot }}"
           when: decrypts
@@ -77,8 +79,8 @@
         plan: "{{ recover_made.restore.plan }}"
         host: "{{ recover_made.restore.hosts[inventory_hostname] }}"
         etcd_id: "{{ hostvars[groups.restore_data[0]].__recover_prepared.etcd_id }}"
-        snapshot: "{{ recover_made.restore.source or omit }}"
-        private_key: "{{ recover_private_key | default(omit, true) }}"
+        snapshot: "{{ recover_made.restore.file or omit }}"
+        private_key: "{{ __snapshot_key | default(recover_private_key | default(omit, true), true) }}"
 
 - name: Start the restored member on its etcd host
   hosts: restore_data:&etcd

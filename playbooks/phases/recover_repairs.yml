@@ -22,7 +22,7 @@
   roles:
     - role: kubeadm.ha.open_snapshot
       open_snapshot_file: "{{ __snapshot_latest | default(recover_snapshot) }}"
-      open_snapshot_private_key: "{{ recover_private_key }}"
+      open_snapshot_private_key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"
       open_snapshot_cluster_id: "{{ recover_made.cluster_id }}"
       open_snapshot_dest: /var/backups/kubeadm.ha/recover.db
       vars:

@@ -20,7 +20,9 @@
     tasks_from: latest
   vars:
     __snapshot_latest_of: "{{ (recover_confirm | default('', true) | string).partition('-')[0] }}"
-  when: recover_snapshot | default('') == 'latest' and recover_private_key | default('') is truthy
+    __snapshot_has_key: "{{ recover_private_key | default('') is truthy }}"
+    __snapshot_named: "{{ '' if recover_snapshot == 'latest' else recover_snapshot }}"
+  when: recover_snapshot | default('', true) | string is match('latest$|/var/backups/kubeadm.ha-local/')
 
 - name: Get the encrypted snapshot that an upgrade or a repair has left on a host
   ansible.builtin.include_tasks: ../tasks/fetch_upgrade_snapshot.yml
@@ -38,7 +40,7 @@
   ignore_unreachable: true
   vars:
     named: "{{ recover_snapshot | default('', true) }}"
-    key: "{{ recover_private_key | default('', true) }}"
+    key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"
     # After an interrupted restore, no manifest names the folder.
     stacked_folder: "{{ cluster_configuration.etcd.local.dataDir | default('', true) }}"
     seen: "{{ __cluster_plan_observation }}"
@@ -64,5 +66,6 @@
     __recover_sources:
       observation: __recover_data_observation
       snapshot: "{{ __snapshot_latest | default(recover_snapshot | default('', true)) }}"
+      origin: "{{ __snapshot_chosen.src if __snapshot_key | default('') else '' }}"
       is_latest: "{{ recover_snapshot | default('') == 'latest' }}"
-      private_key: "{{ recover_private_key | default('', true) }}"
+      private_key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"

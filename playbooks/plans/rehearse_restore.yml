@@ -8,7 +8,9 @@
         msg: >-
           cluster: rehearse_restore_private_key: found none, expected the path of a private key [MissingVariable].
           Set it with -e.
-      when: rehearse_restore_private_key | default('') is falsy
+      when:
+        - rehearse_restore_private_key | default('') is falsy
+        - rehearse_restore_snapshot | default('') != 'latest' # local backups need none
 
     - name: Refuse an inventory without a control plane
       kubeadm.ha.cluster_plan: # without hosts, it names the groups that have other names

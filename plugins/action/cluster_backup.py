@@ -20,7 +20,7 @@ class ActionModule(Delivering):
     def deliver(self) -> dict[str, Any]:
         host = self.variables["inventory_hostname"]
         inventory = Inventory.of_run([host], self.variables, self._templar)
-        settings = backup_settings.read(inventory)
+        settings = backup_settings.of_timer(inventory)
         environment = proxy.environment(inventory.value(host, "cluster_proxy") or {})
         settings_json = json.dumps({**settings, "proxy": environment}) if settings else ""
         return self.call("cluster_backup", {**self._task.args, "settings": settings_json})

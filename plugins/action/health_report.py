@@ -86,7 +86,7 @@ class ActionModule(action.PlanAction):
         findings += preset_checks.ignored_policies(state)
         findings += list(known_faults.findings(state, findings))
         findings += _probe_findings(state, options, task_vars)
-        findings += _backup_findings(state, backup_settings.read(inventory), options["snapshot_directory"])
+        findings += _backup_findings(state, inventory, options["snapshot_directory"], task_vars)
 
         now = datetime.datetime.now(datetime.timezone.utc)
         health = report.make(state, findings, inventory.cluster["cluster_name"], options["waivers"], now)
@@ -111,17 +111,24 @@ def _probe_findings(state: State, options: Mapping[str, Any], task_vars: Mapping
     return findings
 
 
-def _backup_findings(state: State, settings: Mapping[str, Any], snapshot_directory: str | None) -> list[Finding]:
-    """Check the scheduled backups or, in an inventory without them, the snapshots on the controller."""
-    settings_digest = settings.get("digest", "")
+def _backup_findings(
+    state: State, inventory: Inventory, snapshot_directory: str | None, task_vars: Mapping[str, Any]
+) -> list[Finding]:
+    """Check the scheduled backups and, unless they leave the cluster, the snapshots on the controller."""
+    kind, settings = backup_settings.kind(inventory), backup_settings.of_timer(inventory)
+    digest = settings.get("digest", "")
     status_by_host = {host: observation.backup for host, observation in state.answered.items()}
     timers = {host: status for host, status in status_by_host.items() if host in state.wanted.control_plane}
-    findings = list(backups.findings(settings_digest, timers, time.time()))
+    readings = {host: task_vars["hostvars"][host].get("__health_backup", {}) for host in timers}
+    findings = list(backups.findings(kind, digest, timers, readings, time.time()))
     findings += restorable.of_hosts(status_by_host)
     findings += restorable.of_disks(state)
     findings += _bucket(settings, backups.newest_status(timers))
-    if not settings_digest:
+    stay_in_cluster = bool(timers) and backups.stay_in_cluster(kind, settings, timers)
+    if stay_in_cluster or not digest:
         findings += _snapshots(snapshot_directory, state)
+    if stay_in_cluster and not (snapshot_directory and archive.stored(snapshot_directory, report.cluster_id(state))):
+        findings.append(backups.no_copy_outside())
     return findings
 
 

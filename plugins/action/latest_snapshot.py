@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 from collections.abc import Mapping
 from dataclasses import replace
@@ -14,9 +15,10 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._backup import stores
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import catalog, installed, stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import partial, replacing
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
@@ -33,6 +35,8 @@ class ActionModule(Delivering):
                 return self._choose(Inventory.of_run([host], self.variables, self._templar), options)
             if options.get("step") == "fetch":
                 return self._fetch(options)
+            if options.get("step") == "verify" or "src" in options:
+                return self.call("latest_snapshot", options)
             return self._list_snapshots(host, options)
         except Refusal as refusal:
             raise Refusal(replace(problem, host=problem.host or "controller") for problem in refusal.problems) from None
@@ -55,6 +59,22 @@ class ActionModule(Delivering):
         settings = backup_settings.read(inventory)
         directory = options["directory"]
         listings = {host: listing for host, listing in options.get("looks", {}).items() if "paths" in listing}
+        cluster_name = inventory.value(inventory.scope[0], "cluster_name") or ""
+        newest = functools.partial(
+            latest.choose, cluster_id=options.get("cluster_id") or "", name=cluster_name, hosts=[*listings.values()]
+        )
+        local_holders = {path: host for host, listing in listings.items() for path in listing["local"]}
+        if options.get("src"):
+            return _local(options["src"].removeprefix(f"{installed.LOCAL}/"), local_holders)
+        has_key, local = options.get("has_key", True), None
+        try:
+            local = newest(installed.LOCAL, local_holders)
+        except Refusal:
+            if not has_key and local_holders:
+                raise
+        if not has_key:
+            return _without_key(local, local_holders, listings, directory)
+
         folder = settings.get("folder", directory)
         store = stores.Folder(folder) if folder else stores.Bucket(settings["s3"], os.environ)
         # By path, the host that has the snapshot. It is empty if the controller can read the snapshot itself.
@@ -63,22 +83,28 @@ class ActionModule(Delivering):
             holders = dict.fromkeys(store.paths(), "")
         elif os.access(folder, os.R_OK):
             holders |= {path: "" for path in store.paths() if os.access(f"{folder}/{path}", os.R_OK)}
-
-        cluster_name = inventory.value(inventory.scope[0], "cluster_name") or ""
-        cluster_id = options.get("cluster_id") or ""
-        snapshot = latest.choose(store.name, holders, cluster_id, cluster_name, list(listings.values()))
+        try:
+            snapshot = newest(store.name, holders)
+        except Refusal as refusal:
+            if not local or refusal.problems[0].code != "SnapshotMissing":
+                raise
+            return _without_key(local, local_holders, listings, directory)
+        if local and local.taken_at > snapshot.taken_at:
+            return _without_key(local, local_holders, listings, directory)
+        if not settings:
+            latest.check_no_later_backup(snapshot, f"{store.name}/{snapshot.path}", [*listings.values()])
         host = holders[snapshot.path]
         src = f"{store.name}/{snapshot.path}"
         location = f"{src} on {host}" if host else src
         Display().display(f"The latest snapshot is {location}.")
         if folder and not host:
-            return {"changed": False, "host": "", "src": src, "path": src}
+            return {"changed": False, "host": "", "local": "", "src": src, "path": src}
         path = Path(directory, ".latest", snapshot.cluster or snapshot.cluster_id, os.path.basename(snapshot.path))
         if not host:
             with replacing(str(path)) as file:
                 store.get(snapshot.path, file.write)
             _delete_earlier_downloads(path)
-        return {"changed": False, "host": host, "src": src, "path": str(path)}
+        return {"changed": False, "host": host, "local": "", "src": src, "path": str(path)}
 
     def _fetch(self, options: Mapping[str, Any]) -> dict[str, Any]:
         """Copy a snapshot from the host to the controller.
@@ -92,6 +118,30 @@ class ActionModule(Delivering):
                 self._connection.fetch_file(remote_copy, partial(path))
             _delete_earlier_downloads(Path(path))
         return result
+
+
+def _without_key(
+    newest: catalog.Stored | None, holders: Mapping[str, str], listings: Mapping[str, Any], directory: str
+) -> dict[str, Any]:
+    """Choose the newest local backup, which needs no key of the user."""
+    if not newest:
+        found, expected = "no local backup on the control planes that answer", "one, or a private key"
+        action = "For the snapshots of cluster_backup and snapshot.yml, also give their private key."
+        raise Refusal([Problem(CLUSTER, "latest", found, expected, action, "SnapshotMissing")])
+    latest.check_no_later_backup(newest, f"{installed.LOCAL}/{newest.path}", [*listings.values()])
+    for other in catalog.parse(map(os.path.basename, archive.stored(directory, newest.cluster_id)[:1])):
+        if other.taken_at > newest.taken_at:
+            Display().display(f"{directory}/{other.path} is newer than the local backups, but needs its private key.")
+    return _local(newest.path, holders)
+
+
+def _local(name: str, holders: Mapping[str, str]) -> dict[str, Any]:
+    src = f"{installed.LOCAL}/{name}"
+    if name not in holders:
+        found, action = "none on the control planes that answer", "Start the host that has it, or name another one."
+        raise Refusal([Problem(CLUSTER, src, found, "a backup that can be read", action, "SnapshotMissing")])
+    Display().display(f"The run uses the local backup {src} on {holders[name]}.")
+    return {"changed": False, "host": holders[name], "local": name, "src": src, "path": ""}
 
 
 def _delete_earlier_downloads(path: Path) -> None:

@@ -10,8 +10,10 @@ module: cluster_backup
 short_description: Give a control plane the timer that stores snapshots
 version_added: 1.1.0
 description:
-  - Applies the variable C(cluster_backup) of the inventory. Without it, the module removes the timer and the
+  - Applies the variable C(cluster_backup) of the inventory. With V(none), the module removes the timer and the
     credentials. Stored snapshots stay.
+  - Without the variable, a host keeps the folder or bucket that it has. Otherwise it gets local backups, whose failures
+    are only warnings.
   - With new settings, and after a restore, one control plane first stores a snapshot. If that fails, the former
     settings stay. Run the module only in the live cluster, because its snapshots become the latest ones.
   - Use pipelining. Otherwise Ansible writes the credentials to a temporary file on the host.
@@ -61,6 +63,8 @@ snapshot:
   type: str
 """
 
+import json
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed, timer
@@ -80,6 +84,12 @@ def main() -> None:
     )
     with reported(module):
         if module.params["settings"]:
+            if age.IMPORT_ERROR and not module.check_mode and json.loads(module.params["settings"]).get("local"):
+                module.warn(
+                    "python3-cryptography: found none, expected it for backups [MissingPackage]. "
+                    "This host gets no backups. Install the package, and run site.yml again."
+                )
+                module.exit_json(changed=False, snapshot="")
             require_cryptography(module, age.IMPORT_ERROR)
             module.exit_json(**timer.provide(module))
         changes = [*installed.removal(module.run_command)]

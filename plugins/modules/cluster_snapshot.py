@@ -33,6 +33,11 @@ options:
         fetch it without C(sudo).
     type: path
     required: true
+  force:
+    description: Whether to replace a file at O(dest). Otherwise the module refuses it.
+    type: bool
+    default: false
+    version_added: 2.0.0
   public_key:
     description:
       - The public key C(age1…) of the recipient, as C(age-keygen) prints it. Several keys have a line each.
@@ -124,7 +129,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import pem_keys, restore_needs
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import destination, pem_keys, restore_needs
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.taking import take
 
 
@@ -132,6 +137,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "dest": {"type": "path", "required": True},
+            "force": {"type": "bool", "default": False},
             "public_key": {"type": "str", "required": True, "no_log": False},
             "etcd_ca_keys": {"type": "dict", "no_log": False},
             "stopped": {"type": "bool", "default": False},
@@ -143,6 +149,7 @@ def main() -> None:
     dest = module.params["dest"]
     before = "a file" if os.path.lexists(dest) else ""
     with reported(module):
+        destination.check_free(dest, force=module.params["force"])
         result, warnings = take(module.params, check_mode=module.check_mode)
     if pem_keys.is_public(module.params["public_key"]):
         module.warn(old_names.warning("public key in PEM", "a key from age-keygen"))

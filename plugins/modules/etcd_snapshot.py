@@ -29,6 +29,11 @@ options:
     description: The path of the snapshot on this host. A missing folder is created for root only.
     type: path
     required: true
+  force:
+    description: Whether to replace a file at O(dest). Otherwise the module refuses it.
+    type: bool
+    default: false
+    version_added: 2.0.0
   quorum:
     description:
       - Whether etcd needs its quorum. V(false) also takes the data of a single member. If several members answer, the
@@ -101,7 +106,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import cluster as etcd_cluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import contents, stream
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import contents, destination, stream
 
 
 def take(options: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
@@ -135,6 +140,7 @@ def main() -> None:
         argument_spec={
             **etcd_cluster.ARGUMENT_SPEC,
             "dest": {"type": "path", "required": True},
+            "force": {"type": "bool", "default": False},
             "quorum": {"type": "bool", "default": True},
             "timeout_seconds": {"type": "int", "default": 30},
         },
@@ -143,6 +149,7 @@ def main() -> None:
     dest = module.params["dest"]
     before = "a file" if os.path.lexists(dest) else ""
     with reported(module):
+        destination.check_free(dest, force=module.params["force"])
         result = take(module.params, check_mode=module.check_mode)
     module.exit_json(changed=True, diff=difference(dest, before, "a snapshot of etcd, 0600"), **result)
 

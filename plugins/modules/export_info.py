@@ -46,6 +46,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import reading
 
@@ -56,7 +57,7 @@ def main() -> None:
         module.fail_json(msg=f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
     with reported(module):
         observation = reading.observe(module.run_command, module.params["timeout_seconds"])
-    module.exit_json(found=json.dumps(observation))
+    module.exit_json(found=json.dumps({**observation, "backup_store": backup.configured_store()}))
 
 
 if __name__ == "__main__":

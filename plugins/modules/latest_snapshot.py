@@ -11,6 +11,7 @@ short_description: Bring the newest snapshot of a cluster to the controller
 version_added: 1.1.0
 description:
   - Reads the bucket or folder of the variable C(cluster_backup), or without it O(directory). No host has to answer.
+  - It also considers the local backups of the control planes that answer.
   - It changes no host, and also downloads in check mode.
   - The entry point C(latest) of the role C(snapshot) runs all steps.
 requirements:
@@ -26,8 +27,9 @@ options:
       - V(look) asks a control plane for its cluster, and for the files in its folder.
       - V(choose) runs once, on the controller. It downloads a snapshot that is in a bucket.
       - V(fetch) gets a snapshot that only RV(host) has.
+      - V(verify) reads the last backup of this host's timer again, for M(kubeadm.ha.health_report).
     type: str
-    choices: [look, choose, fetch]
+    choices: [look, choose, fetch, verify]
     required: true
   looks:
     description: For V(choose), the results of V(look) by host.
@@ -38,8 +40,13 @@ options:
   directory:
     description: For V(choose), a folder on the controller. Its folder C(.latest) keeps one download for each cluster.
     type: path
+  has_key:
+    description: For V(choose), whether the user has given a private key. Without one, only local backups can be opened.
+    type: bool
+    default: true
+    version_added: 2.0.0
   src:
-    description: For V(fetch), RV(src).
+    description: For V(choose), the path of a certain local backup. For V(fetch), RV(src).
     type: str
   dest:
     description: For V(fetch), RV(path).
@@ -68,6 +75,11 @@ host:
   description: The host from which it still has to be fetched, or empty.
   returned: for V(choose)
   type: str
+local:
+  description: If it is a local backup, its name for M(kubeadm.ha.local_backup). Otherwise it is empty.
+  returned: for V(choose)
+  type: str
+  version_added: 2.0.0
 """
 
 import os
@@ -75,7 +87,7 @@ import shutil
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._backup import catalog, installed, stores
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import catalog, installed, local, stores, verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -85,10 +97,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restor
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "step": {"type": "str", "choices": ["look", "choose", "fetch"], "required": True},
+            "step": {"type": "str", "choices": ["look", "choose", "fetch", "verify"], "required": True},
             "looks": {"type": "dict"},
             "cluster_id": {"type": "str"},
             "directory": {"type": "path"},
+            "has_key": {"type": "bool", "default": True, "no_log": False},
             "src": {"type": "str"},
             "dest": {"type": "path"},
         },
@@ -102,11 +115,22 @@ def main() -> None:
             shutil.copyfile(src, dest)
             os.chown(dest, os.stat(os.path.dirname(dest)).st_uid, -1)
             module.exit_json(changed=False)
+        if module.params["step"] == "verify":
+            module.exit_json(changed=False, **verification.verify())
+        damage = {path: local.damage(path) for path in installed.local_backups()}
+        for path in filter(damage.get, damage):
+            module.warn(
+                f"{installed.LOCAL}/{path}: found {damage[path]}, expected a backup [BackupUnreadable]. "
+                "The run leaves it out."
+            )
         module.exit_json(
             changed=False,
             paths=[snapshot.path for snapshot in catalog.parse(stores.Folder(src).paths())]
             if os.path.isdir(src)
             else [],
+            local=[path for path in damage if not damage[path]],
+            store=installed.configured_store(),
+            last=status.get("last", {}).get("path", ""),
             cluster_id=pki.cluster_id(restore.kubernetes_ca()),
             cluster=status.get("cluster", ""),
             line=status.get("line", ""),

@@ -37,7 +37,8 @@ def report(**variables):
     assert run.changes == set()
     (made,) = (line["result"]["report"] for line in run.tasks if "report" in line["result"])
     found = {}
-    for one in (one for one in made["findings"] if one["status"] != "pass" and one["code"] != "ProbeRepeated"):
+    usual = ("BackupLocal", "ProbeRepeated")
+    for one in (one for one in made["findings"] if one["status"] != "pass" and one["code"] not in usual):
         key = "{status} {host} {code}".format(**one)
         found[key] = found.get(key, "") + "{subject}: {found}, expected {expected}\n".format(**one)
     return found

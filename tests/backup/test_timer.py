@@ -166,6 +166,7 @@ def test_folder_gets_the_key_of_external_etcd(site):
     site.groups = {"control_plane": [FIRST], "etcd": [ETCD]}
     site.variables |= {"cluster_etcd_topology": "external", "cluster_etcd_local": "{{ lab_etcd }}"}
     site.backup = {"public_keys": [site.owner.public], "schedule": "yearly", "keep": 1, "folder": FOLDER}
+    site.backup["local_disk"] = True
     succeed(site.run("site"))
     assert succeed(site.run("site")).changes == set()
     host(FIRST).check_output("kubeadm-ha-backup")
@@ -198,8 +199,8 @@ def test_snapshot_warns_if_the_host_with_that_key_does_not_answer(site):
     assert "[MissingFiles]" in succeed(run).output
 
 
-def test_run_without_the_variable_removes_the_timer_and_keeps_the_snapshots(site):
-    succeed(site.run("site", backup={}))
+def test_none_removes_the_timer_and_keeps_the_snapshots(site):
+    succeed(site.run("site", backup="none"))
     assert host(FIRST).check_output(LEFT) == ""
     assert host(FIRST).check_output("find %s -type f", FOLDER)
-    assert "timer |" not in str(succeed(site.run("site", backup={})).tasks)
+    assert "timer |" not in str(succeed(site.run("site", backup="none")).tasks)

@@ -15,7 +15,7 @@ import s3
 import test_cluster_snapshot
 from test_cluster_snapshot import CANARY, running, unpacked
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed, job, stores
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed, job, stores, verification
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import taking
@@ -33,13 +33,11 @@ def server(tmp_path):
 
 @pytest.fixture
 def new_job(control_plane, key, server, tmp_path, monkeypatch):
-    """Each job begins in another second, because the names of snapshots have no fractions."""
     monkeypatch.setattr(installed, "SPOOL", str(tmp_path / "spool/snapshot"))
     monkeypatch.setattr(installed, "STATUS", str(tmp_path / "status.json"))
     given = {"public_keys": [age.recipient_of(key.read_text())], "schedule": "yearly", "keep": 2, "s3": server.settings}
 
     def make(**more):
-        time.sleep(1.2 - time.time() % 1)
         return job.Job({**backup.complete(given | more), "proxy": {}})
 
     return make
@@ -62,6 +60,36 @@ def test_hosts_take_one_snapshot_for_each_period_and_keep_the_newest(new_job, se
     assert new_job().run(if_due=False)
     assert len(server.snapshots) == 2
     assert not first.exists()
+
+
+def test_backups_of_one_second_do_not_replace_each_other(new_job, server):
+    timer = new_job(keep=0)
+    site(timer)
+    for _ in range(3):
+        timer.run(if_due=False)
+    assert len(server.snapshots) == 4
+
+
+@pytest.mark.parametrize("largest_download", [1 << 30, 1], ids=["small", "large"])
+def test_object_that_is_changed_or_gone_is_no_good_backup(new_job, server, monkeypatch, largest_download):
+    monkeypatch.setattr(verification, "_LARGEST_DOWNLOAD", largest_download)
+    timer = new_job()
+    site(timer)
+    timer.report(None)
+    monkeypatch.setattr(installed, "settings", lambda: timer._settings)
+    assert verification.verify() == {"at": timer.record.last["at"]}
+    (snapshot,) = server.snapshots
+    snapshot.write_bytes(snapshot.read_bytes()[:-9])
+    assert verification.verify()["problem"]["code"] == "BackupUnreadable"
+    snapshot.unlink()
+    assert verification.verify()["problem"]["code"] == "BackupUnreadable"
+
+
+def test_settings_that_a_host_has_kept_do_not_replace_later_ones(new_job):
+    site(new_job(keep=5))
+    with pytest.raises(Refusal, match="BackupStale"):
+        new_job().adopt(["192.0.2.1"], None, repair=False, is_kept=True)
+    assert new_job(keep=5).run(if_due=False)
 
 
 def test_failures_cost_no_snapshot_and_leave_the_former_settings_working(new_job, server, monkeypatch):
@@ -158,5 +186,6 @@ def test_health_reports_a_backup_with_a_damaged_key(new_job, monkeypatch):
     site(timer)
     timer.report(None)
     status = installed.status()
-    findings = backups.findings(status["settings"], {"cp1": {"runs": True, "status": status}}, time.time())
+    hosts, readings = {"cp1": {"runs": True, "status": status}}, {"cp1": {"at": status["last"]["at"]}}
+    findings = backups.findings("configured", status["settings"], hosts, readings, time.time())
     assert [finding.problem.code for finding in findings if finding.status == "warn"] == ["KeyMismatch"]

@@ -8,6 +8,7 @@ RAN: set[str] = set()
 
 BY_FILE = {
     "tests/backup/test_timer.py": ("cluster_backup", "latest_snapshot", "snapshot_etcd_key"),
+    "tests/restore/test_local_backups.py": ("local_backup",),
     "tests/e2e/test_build.py": ("host_packages", "operation", "site.yml"),
     "tests/e2e/test_modules.py": (
         "certificate_info",

@@ -52,8 +52,11 @@ WORKERS = ("w1", "w2")
 NODES = (*CONTROL_PLANES, *WORKERS)
 HOSTS = (*NODES, "lb1", "lb2")
 
-WARNINGS_OF_THE_MACHINE = {"DiskSpace", "ProbeRepeated"}
-"""All hosts share this machine's disk and processors. So a healthy API server can miss a probe's first second."""
+WARNINGS_OF_THE_MACHINE = {"BackupLocal", "DiskSpace", "ProbeRepeated"}
+"""All hosts share this machine's disk and processors. So a healthy API server can miss a probe's first second.
+
+No backup leaves this machine either. tests/restore/test_local_backups.py asserts that warning.
+"""
 
 _RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)", re.MULTILINE)
 

@@ -4,7 +4,7 @@
 """One run of the backup on a control plane. The timer starts ``main``, without Ansible.
 
 All timers fire at once. The host that gets the lock first takes the snapshot, and the others find it in the record.
-If it fails or dies, the next one takes over.
+If it fails or dies, the next one takes over. With local backups, each host takes its own one in turn.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import argparse
 import base64
 import contextlib
 import json
+import os
 import secrets
 import socket
 import sys
@@ -29,14 +30,12 @@ from .._etcd import client as etcd
 from .._etcd.lock import Lock
 from .._host import timers
 from .._snapshot import archive, contents, restore_tool, stream, taking
-from . import catalog, installed, stores
+from . import catalog, installed, local, stores
 from .record import Record, adopted
 
 ERRORS = (Failure, ValueError, OSError)
 LONGEST_SECONDS = 3600
 _TIMEOUT_SECONDS = 30
-# Below the prefix of the API server, because clusters can share an etcd.
-_RECORD_KEY = "/kubeadm.ha/backup"
 
 
 def periods(schedule: str, after: float) -> list[int]:
@@ -53,6 +52,9 @@ def problem_of(error: Exception) -> Problem:
 class Job:
     """The backup of a cluster, as one control plane runs it. Its methods raise ``ERRORS``."""
 
+    # Below the prefix of the API server, because clusters can share an etcd.
+    _RECORD_KEY = "/kubeadm.ha/backup"
+
     def __init__(self, settings: Mapping[str, Any]) -> None:
         self._settings, self._host = settings, socket.gethostname()
         self.store = stores.of(settings)
@@ -65,22 +67,31 @@ class Job:
                 raise self._stale("etcd's data from a restore that has not ended", "Finish it, or run site.yml.")
             if self.record.settings != self._settings["digest"]:
                 raise self._stale("other settings than those of the cluster", "Run site.yml.")
-            if if_due and not self.record.is_due(
-                time.time(), self._periods()[0], taking.observe(self._host).cluster_id
-            ):
+            stores.check_mount(self._settings)
+            paths = self._paths()
+            is_due = self.record.is_due(time.time(), self._periods()[0], taking.observe(self._host).cluster_id)
+            if if_due and not is_due and self._has_last(paths):
                 return False
-            paths = self.store.paths()
             if later := self.record.overtaken_by(paths):
                 action = "If this host was lost, run recover.yml. If its cluster is the live one, run site.yml."
                 raise self._stale(f"etcd's data from before the restore that began {self.store.name}/{later}", action)
             self._take_snapshot(paths)
             return True
 
-    def adopt(self, addresses: Collection[str], etcd_ca_keys: Mapping[str, str] | None, *, repair: bool) -> bool:
-        """Do the work of site.yml: prove new settings with a snapshot. Return whether it has taken one."""
+    def adopt(
+        self, addresses: Collection[str], etcd_ca_keys: Mapping[str, str] | None, *, repair: bool, is_kept: bool = False
+    ) -> bool:
+        """Do the work of site.yml: prove new settings with a snapshot. Return whether it has taken one.
+
+        With ``is_kept``, the settings are those that this host had. They do not replace later ones of the cluster.
+        """
         with self._locked():
+            is_live = self.record.etcd == self._etcd
+            if is_kept and is_live and self.record.settings != self._settings["digest"]:
+                raise self._stale("other settings than those of the cluster", "Set cluster_backup, and run site.yml.")
             paths, failure = [], None
             try:
+                stores.check_mount(self._settings)
                 if isinstance(self.store, stores.Folder):
                     self.store.create()
                 paths = self.store.paths()
@@ -105,9 +116,7 @@ class Job:
             self._write(replace(self.record, last=last, **{name: getattr(previous, name) for name in unchanged_fields}))
             if failure:
                 raise failure
-            # Each host can have a folder of its own.
-            has_stored_snapshot = self.record.last and (self._settings["folder"] or self.record.last["path"] in paths)
-            if has_stored_snapshot and time.time() < self._next_snapshot_time():
+            if self._has_last(paths) and time.time() < self._next_snapshot_time():
                 return False
             self._take_snapshot(paths)
             return True
@@ -117,7 +126,7 @@ class Job:
         status = installed.status() | {"at": time.time(), "error": error and asdict(problem_of(error))}
         status["settings"] = self._settings["digest"]
         if self.record.line:
-            status |= {name: getattr(self.record, name) for name in ("cluster", "line", "since", "last")}
+            status |= {name: getattr(self.record, name) for name in ("cluster", "line", "since", "etcd", "last")}
             status["periods"] = self._periods()
         content = json.dumps(status).encode().ljust(4096)
         try:
@@ -131,6 +140,15 @@ class Job:
         recorded = [Problem(**problem) for problem in self.record.last.get("warnings", ())]
         return [*recorded, *restore_tool.missing(self._host)]
 
+    def _paths(self) -> list[str]:
+        return self.store.paths()
+
+    def _has_last(self, paths: Collection[str]) -> bool:
+        """Return whether the last snapshot is still there. Each host can have a folder of its own."""
+        last = self.record.last
+        is_elsewhere = self._settings["folder"] and last.get("host") != self._host
+        return bool(last and (is_elsewhere or last["path"] in paths))
+
     def _next_snapshot_time(self) -> int:
         """Return when site.yml takes a snapshot again. It leaves one period to the timer, unless that has failed."""
         starts = self._periods()
@@ -139,29 +157,42 @@ class Job:
     def _periods(self) -> list[int]:
         return periods(self._settings["schedule"], self.record.last.get("at", self.record.since))
 
-    def _take_snapshot(self, paths: Collection[str]) -> None:
+    @contextlib.contextmanager
+    def _spooled(
+        self, spool: str, public_key: str, etcd_ca_keys: Mapping[str, str] | None, paths: Collection[str]
+    ) -> Iterator[tuple[dict[str, Any], list[Problem]]]:
+        """Take a snapshot into a temporary file. Yield its entry for the record, and its warnings."""
+        # A name has no fraction of a second.
+        while any(time.strftime(taking.TIME, time.gmtime()) in os.path.basename(path) for path in paths):
+            time.sleep(0.2)
         began = time.time()
-        options = {
-            "dest": installed.SPOOL,
-            "public_key": "\n".join(self._settings["public_keys"]),
-            "etcd_ca_keys": self.record.etcd_ca_keys,
-            "timeout_seconds": _TIMEOUT_SECONDS,
-        }
-        Path(installed.SPOOL).unlink(missing_ok=True)  # a killed run can have left it
+        options = {"public_key": public_key, "etcd_ca_keys": etcd_ca_keys, "timeout_seconds": _TIMEOUT_SECONDS}
+        Path(spool).unlink(missing_ok=True)  # a killed run can have left it
         try:
-            snapshot, damaged = taking.take(options, check_mode=False)
+            snapshot, damaged = taking.take({**options, "dest": spool}, check_mode=False)
             path = f"{self.record.folder}/{snapshot['name']}"
-            stores.put_verified(self.store, path, installed.SPOOL)
+            if path in paths:
+                found, action = "an earlier snapshot", "Check the clocks of the control planes."
+                raise Refusal([Problem(self._host, path, found, "a free name", action, "FileExists")])
+            last = {"path": path, "at": began, "host": self._host, "bytes": snapshot["size_bytes"]}
+            yield last | {"cluster_id": snapshot["cluster_id"], "missing": snapshot["missing"]}, damaged
         finally:
-            Path(installed.SPOOL).unlink(missing_ok=True)
-        last = {"path": path, "at": began, "cluster_id": snapshot["cluster_id"], "missing": snapshot["missing"]}
+            Path(spool).unlink(missing_ok=True)
+
+    def _store_snapshot(self, paths: Collection[str]) -> tuple[dict[str, Any], list[Problem]]:
+        public_keys = "\n".join(self._settings["public_keys"])
+        with self._spooled(installed.SPOOL, public_keys, self.record.etcd_ca_keys, paths) as (last, damaged):
+            return last | {"sha256": stores.put_verified(self.store, last["path"], installed.SPOOL)}, damaged
+
+    def _take_snapshot(self, paths: Collection[str]) -> None:
+        last, damaged = self._store_snapshot(paths)
         warnings = [
             replace(problem, action=f"{problem.action} Then replace the last backup: run {installed.NAME}.")
             for problem in damaged
         ]
         try:
             # The oldest first, because a bucket can lock objects for some time.
-            for expired_path in reversed(catalog.expired(paths, path, self._settings["keep"])):
+            for expired_path in reversed(catalog.expired(self._paths(), last["path"], self._settings["keep"])):
                 self.store.delete(expired_path)
         except Refusal as refusal:
             last["undeleted"] = refusal.problems[0].found
@@ -182,19 +213,21 @@ class Job:
         """Connect to etcd, take the lock of the backups, and read the record."""
         server = archive.own_api_server(self._host)
         self._context, self._prefix = etcd.client_context(*server.client), server.prefix.rstrip("/")
-        self._endpoint = stream.choose(server.endpoints, self._context, _TIMEOUT_SECONDS).endpoint
+        self._source = stream.choose(server.endpoints, self._context, _TIMEOUT_SECONDS, prefix=server.prefix)
         answer = self._call_etcd("/cluster/member/list", {})
         self._etcd, self._members = answer["header"]["cluster_id"], sorted(member["ID"] for member in answer["members"])
         # Each snapshot has the lock of its run, which must not hold in the restored cluster.
-        with Lock(self._call_etcd, f"{self._prefix}{_RECORD_KEY}-lock/{self._etcd}").kept(LONGEST_SECONDS):
-            self._stored = json.loads(self._read(_RECORD_KEY) or "{}")
-            self.record = Record(
-                **{field.name: self._stored[field.name] for field in fields(Record) if field.name in self._stored}
-            )
+        with Lock(self._call_etcd, f"{self._prefix}{self._RECORD_KEY}-lock/{self._etcd}").kept(LONGEST_SECONDS):
+            self.record = self._read_record()
             yield
 
+    def _read_record(self) -> Record:
+        self._stored = json.loads(self._read(self._RECORD_KEY) or "{}")
+        known = {field.name for field in fields(Record)}
+        return Record(**{name: value for name, value in self._stored.items() if name in known})
+
     def _call_etcd(self, method: str, body: Document) -> Document:
-        return etcd.call(self._endpoint, self._context, method, _TIMEOUT_SECONDS, body)
+        return etcd.call(self._source.endpoint, self._context, method, _TIMEOUT_SECONDS, body)
 
     def _read(self, key: str) -> bytes:
         values = self._call_etcd("/kv/range", {"key": etcd.encoded(self._prefix + key)}).get("kvs") or [{}]
@@ -203,17 +236,53 @@ class Job:
     def _write(self, record: Record) -> None:
         if asdict(record) != self._stored:
             self._stored = asdict(record)
-            key, value = map(etcd.encoded, (self._prefix + _RECORD_KEY, json.dumps(self._stored)))
+            key, value = map(etcd.encoded, (self._prefix + self._RECORD_KEY, json.dumps(self._stored)))
             self._call_etcd("/kv/put", {"key": key, "value": value})
+
+
+class LocalJob(Job):
+    """The local backups of one control plane.
+
+    The hosts share only the name of the folder, by which ``latest`` knows the backups from before a restore.
+    """
+
+    _RECORD_KEY = "/kubeadm.ha/local-backup"
+
+    def _paths(self) -> list[str]:
+        return installed.local_backups()
+
+    def _has_last(self, paths: Collection[str]) -> bool:
+        last = self.record.last
+        is_complete = self._settings["etcd_ca_keys"] == installed.settings().get("etcd_ca_keys")
+        return bool(last) and is_complete and not local.damage(last["path"], whole=False)
+
+    def _store_snapshot(self, paths: Collection[str]) -> tuple[dict[str, Any], list[Problem]]:
+        spool, public_key = f"{installed.LOCAL}/.new", local.public_key()
+        has_same_key = self._settings["sealed_for"] == public_key
+        etcd_ca_keys = self._settings["etcd_ca_keys"] if has_same_key else {}
+        local.make_room(self._source.database_bytes)
+        with self._spooled(spool, public_key, etcd_ca_keys, paths) as (last, damaged):
+            local.add(last["path"], spool)
+        return last, damaged
+
+    def _read_record(self) -> Record:
+        record, last = super()._read_record(), installed.status().get("last", {})
+        is_current = last.get("path", "").startswith(record.folder)
+        return replace(record, settings=self._settings["digest"], last=last if is_current else {})
+
+    def _write(self, record: Record) -> None:
+        super()._write(replace(record, settings="", last={}))
+
+
+def of(settings: Mapping[str, Any]) -> Job:
+    return LocalJob(settings) if settings.get("local") else Job(settings)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description="Take a snapshot of the cluster, and store it as cluster_backup says.")
     parser.add_argument("--if-due", action="store_true", help="only if this period has none yet")
     if_due = parser.parse_args().if_due
-    settings = json.loads(Path(installed.SETTINGS).read_bytes())
-    settings["s3"] |= json.loads(Path(installed.CREDENTIALS).read_bytes())
-    job = Job(settings)
+    job = of(installed.settings())
     try:
         is_new = job.run(if_due=if_due)
     except ERRORS as error:

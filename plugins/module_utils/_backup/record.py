@@ -32,7 +32,8 @@ class Record:
         settings: a digest of the settings that site.yml has applied last.
         etcd_ca_keys: the encrypted keys of etcd's CA; see ``taking``.
         sealed_for: the public keys for which they are encrypted.
-        last: the last good snapshot: ``path``, ``at``, ``cluster_id``, ``missing``, ``undeleted`` and ``warnings``.
+        last: the last good snapshot: ``path``, ``at``, ``host``, ``cluster_id``, ``bytes``, ``sha256``, ``missing``,
+            ``undeleted`` and ``warnings``.
     """
 
     cluster: str = ""

@@ -25,6 +25,7 @@ from xml.etree import ElementTree
 from .._common.files import replacing, secret_file
 from .._common.problems import CLUSTER, Problem, Refusal, refuse
 from .._snapshot import stream
+from . import mounts
 
 Sink = Callable[[bytes], object]
 
@@ -156,6 +157,12 @@ class Bucket:
     def get(self, path: str, sink: Sink) -> None:
         self._request("GET", path, sink)
 
+    def has_size(self, path: str, size: int) -> bool:
+        """Return whether an object has this size. Only its last byte is read."""
+        lengths: list[int] = []
+        self._request("GET", path, lambda chunk: lengths.append(len(chunk)), offset=size - 1)
+        return sum(lengths) in (1, size)  # a server may ignore the range
+
     def delete(self, path: str) -> None:
         headers = io.BytesIO()
         self._request("DELETE", path, headers.write)
@@ -180,17 +187,26 @@ class Bucket:
         return any(_expires_snapshots(rule, self._prefix) for rule in rules)
 
     def _request(
-        self, method: str, path: str, sink: Sink, *, query: Mapping[str, str] | None = None, source: str = ""
+        self,
+        method: str,
+        path: str,
+        sink: Sink,
+        *,
+        query: Mapping[str, str] | None = None,
+        source: str = "",
+        offset: int = 0,
     ) -> None:
         for pause in _PAUSES_SECONDS:
             try:
-                self._attempt(method, path, sink, query, source)
+                self._attempt(method, path, sink, query, source, offset)
                 return
             except _TemporaryRefusal:
                 time.sleep(pause)
-        self._attempt(method, path, sink, query, source)
+        self._attempt(method, path, sink, query, source, offset)
 
-    def _attempt(self, method: str, path: str, sink: Sink, query: Mapping[str, str] | None, source: str) -> None:
+    def _attempt(
+        self, method: str, path: str, sink: Sink, query: Mapping[str, str] | None, source: str, offset: int
+    ) -> None:
         if not shutil.which("curl"):
             raise Refusal([Problem("", "curl", "none", "this program, for S3", "Install it.", "MissingPackage")])
         url = f"{self._s3['endpoint']}/{self._s3['bucket']}" + quote(f"/{self._prefix}{path}" if path else "")
@@ -211,6 +227,8 @@ class Bucket:
                 command += ["--cacert", ca_file]
             if source:
                 command += ["--upload-file", source]
+            if offset:
+                command += ["--range", f"{offset}-"]
             if method == "DELETE":
                 command.append("--include")
             # pylint: disable-next=ansible-bad-function  # it runs without Ansible, and streams
@@ -281,8 +299,14 @@ def of(settings: Mapping[str, Any]) -> Folder | Bucket:
     return Bucket(settings["s3"], {"PATH": os.environ.get("PATH", os.defpath), **settings["proxy"]})
 
 
-def put_verified(store: Folder | Bucket, path: str, source: str) -> None:
-    """Store a file, and read it again.
+def check_mount(settings: Mapping[str, Any]) -> None:
+    """Refuse a folder of ``cluster_backup`` whose storage is not mounted."""
+    if settings["folder"] and not settings.get("local"):
+        refuse(mounts.problems(settings["folder"], local_disk=settings.get("local_disk", False)))
+
+
+def put_verified(store: Folder | Bucket, path: str, source: str) -> str:
+    """Store a file, and read it again. Return its SHA-256.
 
     Raises:
         Refusal: this fails, or the stored file differs.
@@ -295,3 +319,4 @@ def put_verified(store: Folder | Bucket, path: str, source: str) -> None:
             store.delete(path)
         subject, action = f"{store.name}/{path}", "Check the storage. Delete this file if it is still there."
         raise Refusal([Problem("", subject, "other data", "the data that was sent", action, "BackupStore")])
+    return stored.hexdigest()

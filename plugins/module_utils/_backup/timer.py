@@ -16,7 +16,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._common.files import WRITTEN
 from .._host import systemd, timers, zip_application
-from . import installed, job
+from . import installed, job, local
 
 _CREDENTIAL_KEYS = ("access_key", "secret_key")
 _SERVICE = f"""{WRITTEN}
@@ -47,25 +47,36 @@ WantedBy=timers.target
 
 
 def provide(module: AnsibleModule) -> dict[str, Any]:
-    """Prove the settings, and install them. Settings that do not work are installed only in a repair.
+    """Prove the settings, and install them.
+
+    Settings that do not work are installed only in a repair, or if the inventory names no folder or bucket.
 
     Raises:
         job.ERRORS: they do not work.
     """
     options = module.params
-    settings = json.loads(options["settings"])
+    settings, etcd_ca_keys = json.loads(options["settings"]), options["etcd_ca_keys"]
+    is_kept = bool(settings.pop("is_default", False) and installed.configured_store())
+    if is_kept:  # a missing variable replaces nothing
+        settings, etcd_ca_keys = installed.settings(), etcd_ca_keys and {}
+    elif settings.get("local"):
+        try:
+            settings, etcd_ca_keys = _with_keys(settings, etcd_ca_keys, check_mode=module.check_mode), None
+        except job.ERRORS as error:
+            module.warn(f"{job.problem_of(error)} This host gets no backups.")
+            return {"changed": False, "snapshot": ""}
     job.periods(settings["schedule"], time.time())
-    backup, is_new, failure = job.Job(settings), False, None
+    backup, is_new, failure = job.of(settings), False, None
     try:
         if not module.check_mode:
-            is_new = backup.adopt(options["addresses"], options["etcd_ca_keys"], repair=options["repair"])
+            is_new = backup.adopt(options["addresses"], etcd_ca_keys, repair=options["repair"], is_kept=is_kept)
         elif settings["s3"] and shutil.which("curl"):
             backup.store.paths()
     except job.ERRORS as error:
-        if not options["repair"]:
+        if not (options["repair"] or is_kept or settings.get("local")):
             raise
         failure = error
-        module.warn(f"{job.problem_of(error)} The repair goes on without a new backup.")
+        module.warn(f"{job.problem_of(error)} The run goes on without a new backup.")
     service = _install(module, settings)
     if not module.check_mode:
         backup.report(failure)
@@ -77,6 +88,18 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
             module.warn(str(problem))
     snapshot = f"{backup.store.name}/{last['path']}" if last else ""
     return {"changed": is_new or bool(service.actions), "diff": service.diffs, "snapshot": snapshot}
+
+
+def _with_keys(
+    settings: Mapping[str, Any], etcd_ca_keys: Mapping[str, str] | None, *, check_mode: bool
+) -> dict[str, Any]:
+    """Complete the settings of local backups by the key of etcd's CA, which is encrypted for this host."""
+    former = installed.settings()
+    public_key = former.get("sealed_for", "") if check_mode else local.public_key()
+    if etcd_ca_keys is not None and former.get("sealed_for") == public_key:
+        # The host with the key may be dead, and each encryption has another result.
+        etcd_ca_keys = {**etcd_ca_keys, **(former["etcd_ca_keys"] or {})}
+    return {**settings, "sealed_for": public_key, "etcd_ca_keys": etcd_ca_keys}
 
 
 def _install(module: AnsibleModule, settings: Mapping[str, Any]) -> systemd.Service:

@@ -6,28 +6,40 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup.installed import NAME, TIMER
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from .finding import FAIL, PASS, WARN, Finding
+from .._input import backup
+from .finding import FAIL, PASS, UNKNOWN, WARN, Finding
 
 # The time that a snapshot may take.
 _GRACE_SECONDS = 900
 
 
-def findings(digest: str, hosts: Mapping[str, Mapping[str, Any]], now: float) -> Iterator[Finding]:
-    """Check the backup timers, their last runs, and the age of the last good backup.
+def findings(
+    kind: str,
+    digest: str,
+    hosts: Mapping[str, Mapping[str, Any]],
+    readings: Mapping[str, Mapping[str, Any]],
+    now: float,
+) -> Iterator[Finding]:
+    """Check the backup timers, their last runs, and the last good backup.
 
     Args:
-        digest: the digest of the inventory's backup settings. It is empty without any.
+        kind: what the inventory wants; see ``backup.kind``.
+        digest: the digest of the inventory's backup settings. It is empty if they are off.
         hosts: the result of ``installed.observe`` for each control plane that answers.
+        readings: the result of ``verification.verify`` for those with a timer.
         now: seconds since the epoch.
     """
     for host, installation in hosts.items():
-        yield from _check_timer(host, installation, digest)
-    if not digest or not hosts:
+        yield from _check_timer(host, installation, kind, digest)
+    if kind == backup.UNSET:  # the local backups of a new host must not hide that the others have stopped
+        hosts = {host: installation for host, installation in hosts.items() if installation.get("store")} or hosts
+    if kind == backup.NONE or not hosts:
         return
     newest = newest_status(hosts)
     last = newest.get("last", {})
@@ -41,21 +53,66 @@ def findings(digest: str, hosts: Mapping[str, Mapping[str, Any]], now: float) ->
         action = "Start the host that has it, and run site.yml. Or keep a copy of it elsewhere."
         yield Finding(WARN, Problem(CLUSTER, path, "none", "a copy in the backups", action, "MissingFiles"))
     yield from (Finding(WARN, Problem(**problem)) for problem in last.get("warnings", ()))
-    yield _check_age(newest, now)
+    unreadable = [*_check_readings(hosts, readings, last)]
+    yield from unreadable
+    age = _check_age(newest, now)
+    if age.status != PASS or all(finding.status == WARN for finding in unreadable):
+        yield age
 
 
-def _check_timer(host: str, installation: Mapping[str, Any], digest: str) -> Iterator[Finding]:
-    if not digest:
+def stay_in_cluster(kind: str, settings: Mapping[str, Any], hosts: Mapping[str, Mapping[str, Any]]) -> bool:
+    """Return whether the timers keep their backups on the disks of the control planes."""
+    if kind == backup.UNSET:
+        return not any(installation.get("store") for installation in hosts.values())
+    return kind == backup.LOCAL or bool(settings.get("local_disk"))
+
+
+def no_copy_outside() -> Finding:
+    found, expected = "them only on the control planes", "a copy that outlasts the loss of these hosts"
+    action = "Set cluster_backup to a bucket or a mounted folder, or run snapshot.yml on a schedule."
+    return Finding(WARN, Problem(CLUSTER, "backups", found, expected, action, "BackupLocal"))
+
+
+def _check_timer(host: str, installation: Mapping[str, Any], kind: str, digest: str) -> Iterator[Finding]:
+    action = "Run site.yml."
+    if kind == backup.NONE:
         if not installation.get("installed"):
             return
-        found, expected = "a timer", "none without cluster_backup"
+        found, expected = "a timer", "none, as cluster_backup says"
     elif not installation.get("runs"):
-        found, expected = "none that works", "one for cluster_backup"
+        found, expected = "none that works", "one for backups"
+        if "python3-cryptography" in installation.get("lacks", ()):
+            action = "Run site.yml. It needs the package python3-cryptography."
+    elif kind == backup.UNSET and installation.get("store"):
+        found, expected = f"backups to {installation['store']}", "their settings in the inventory"
+        action = "They go on. Set cluster_backup again, because a restore and new control planes need it."
     elif installation.get("status", {}).get("settings") != digest:
         found, expected = "other settings", "those of cluster_backup"
     else:
         return
-    yield Finding(WARN, Problem(host, TIMER, found, expected, "Run site.yml.", "BackupTimer"))
+    yield Finding(WARN, Problem(host, TIMER, found, expected, action, "BackupTimer"))
+
+
+def _check_readings(
+    hosts: Mapping[str, Mapping[str, Any]], readings: Mapping[str, Mapping[str, Any]], last: Mapping[str, Any]
+) -> Iterator[Finding]:
+    """Fail unless a host can read the last backup now. With local backups, that of any host is enough."""
+    if not last:
+        return
+    is_shared = any(installation.get("store") for installation in hosts.values())
+    readings = {host: readings.get(host, {}) for host in hosts}
+    times = [reading["at"] for reading in readings.values() if "at" in reading]
+    is_readable = any(time >= last["at"] or not is_shared for time in times)
+    problems = [
+        replace(Problem(**reading["problem"]), host=host) for host, reading in readings.items() if "problem" in reading
+    ]
+    if is_readable:  # each host can have a folder of its own, which lacks the snapshots of the others
+        yield from (Finding(WARN, one) for one in problems if not is_shared or one.code != "BackupUnreadable")
+    elif problems:
+        yield from (Finding(FAIL, problem) for problem in problems)
+    else:
+        found, action = "no host that has read it", "Check that its storage answers, and run health.yml again."
+        yield Finding(UNKNOWN, Problem(CLUSTER, last["path"], found, "one", action, "BackupUnreadable"))
 
 
 def _check_age(status: Mapping[str, Any], now: float) -> Finding:

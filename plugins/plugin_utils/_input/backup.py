@@ -21,7 +21,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import 
 from . import advice, schedules
 
 # A reset or a reboot empties them.
-_VOLATILE_FOLDERS = (constants.KUBERNETES, constants.KUBELET, constants.ETCD_DATA_DIR, installed.FOLDER, "/run", "/dev")
+_VOLATILE_FOLDERS = (
+    *(constants.KUBERNETES, constants.KUBELET, constants.ETCD_DATA_DIR, installed.FOLDER, installed.LOCAL),
+    *("/run", "/var/run", "/dev", "/tmp", "/var/tmp"),
+)
+
+# What the inventory wants. The first two are also values of the variable.
+NONE, LOCAL, UNSET, CONFIGURED = "none", "local", "unset", "configured"
 
 
 def _parse_public_keys(value: Any) -> list[str]:
@@ -105,7 +111,8 @@ _FIELDS = {
     ),
     "schedule": Type("a calendar event of systemd that repeats", lambda value: not schedules.advice(value)),
     "keep": Type("a whole number, or 0 to keep all", lambda value: re.fullmatch(r"[0-9]{1,9}", str(value)) is not None),
-    "folder": Type("an absolute path that outlasts a reset, such as /mnt/backups/kubernetes", _is_folder),
+    "folder": Type("an absolute path that outlasts a reset and a reboot, such as /mnt/backups/kubernetes", _is_folder),
+    "local_disk": Type("true or false", lambda value: isinstance(value, bool)),
     "s3": Type("a mapping", lambda value: isinstance(value, Mapping), secret=True),
 }
 _S3_FIELDS = {
@@ -133,7 +140,7 @@ def _without_empty(settings: Mapping[str, Any]) -> dict[str, Any]:
 def _unknown_key_advice(key: str, known: Collection[str]) -> str:
     words = set(advice.words(key))
     if key in ("enabled", "enable", "disabled", "suspend", "state"):
-        return "For no backups, write cluster_backup: {}. For backups, leave only this key out."
+        return "For no backups, write cluster_backup: none. For backups, leave only this key out."
     if words & {"insecure", "verify"}:
         return "The server's certificate is always verified. Put its CA into s3.ca."
     if words & {"private", "identity"}:
@@ -165,8 +172,21 @@ def _check_fields(
             yield Problem(CLUSTER, f"{subject}.{name}", found, field_type.expected, action, "InvalidVariable")
 
 
-def check(variable: str, settings: Mapping[str, Any]) -> Iterator[Problem]:
-    """Check ``cluster_backup``. An empty mapping means no backups."""
+def kind(value: Mapping[str, Any] | str | None) -> str:
+    """Return what a value of ``cluster_backup`` asks for. An empty mapping counts as a missing variable."""
+    if not value:
+        return UNSET
+    return value if isinstance(value, str) else CONFIGURED
+
+
+def configured(value: Mapping[str, Any] | str | None) -> Mapping[str, Any]:
+    """Return the settings of a folder or a bucket, or nothing."""
+    return value if isinstance(value, Mapping) else {}
+
+
+def check(variable: str, value: Mapping[str, Any] | str) -> Iterator[Problem]:
+    """Check ``cluster_backup``."""
+    settings = configured(value)
     if not settings:
         return
     yield from _check_fields(variable, settings, _FIELDS, ["public_keys"])
@@ -189,3 +209,11 @@ def complete(settings: Mapping[str, Any]) -> dict[str, Any]:
         s3 = {"prefix": "", "region": "us-east-1", "ca": "", **_without_empty(completed["s3"])}
         completed["s3"] = s3 | {name: s3[name].strip("/") for name in ("endpoint", "prefix")}
     return {**completed, "digest": digest("cluster_backup", json.dumps(completed, sort_keys=True).encode())}
+
+
+def of_timer(value: Mapping[str, Any] | str | None) -> dict[str, Any]:
+    """Return the complete settings for a valid value of ``cluster_backup``, or nothing if it turns the backups off."""
+    if kind(value) == NONE:
+        return {}
+    local = {"local": True, "folder": installed.LOCAL, "public_keys": [], "schedule": "00/12:00", "keep": 5}
+    return complete(configured(value) or local)

@@ -15,7 +15,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from . import schedules
+from . import backup, schedules
 from .charts.release import ABSENT, Release
 
 _POD_NETWORK_CHART = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
@@ -40,7 +40,7 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
     if cluster["cluster_oidc"].get("username_prefix") == "-":
         action = 'For no prefix, write "". Only the flag --oidc-username-prefix reads - like that.'
         yield _warning("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
-    yield from _unknown_zone("cluster_backup.schedule", cluster["cluster_backup"].get("schedule"))
+    yield from _unknown_zone("cluster_backup.schedule", backup.configured(cluster["cluster_backup"]).get("schedule"))
     yield from _unknown_zone("cluster_certificate_renewal", cluster["cluster_certificate_renewal"])
     yield from _rare_renewal(cluster["cluster_certificate_renewal"])
     for release in releases:

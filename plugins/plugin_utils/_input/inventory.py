@@ -540,8 +540,8 @@ class Inventory:
             image_repository=cluster["cluster_image_repository"] or "",
             sealed=cluster["cluster_certificate_distribution"] == "sealed",
             confirmed_endpoint=cluster["cluster_endpoint_confirm"] or "",
-            backup=bool(cluster["cluster_backup"]),
-            backup_digest=backup.complete(cluster["cluster_backup"])["digest"] if cluster["cluster_backup"] else "",
+            backup=backup.kind(cluster["cluster_backup"]),
+            backup_digest=backup.of_timer(cluster["cluster_backup"]).get("digest", ""),
             dead=self.dead,
             kubelet_flags=self._kubelet_flags("cluster_join_configuration", self.with_kubelet),
             init_kubelet_flags=self._kubelet_flags(

@@ -18,7 +18,7 @@ from . import backup
 
 def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem]]:
     """Return the keys of both variables, with a line each, and warnings about those that cannot be used."""
-    keys = set(backup.complete(cluster_backup)["public_keys"]) if cluster_backup else set()
+    keys = set(backup.complete(cluster_backup)["public_keys"]) if backup.configured(cluster_backup) else set()
     value = snapshot_public_key or []
     items = value if isinstance(value, list) else [value]
     warnings = []

@@ -100,6 +100,7 @@ class Variable:
         type: of its value.
         default: if it is not set; None if there is none, or if it depends on other variables.
         choices: the values that it can have, if not all of its type.
+        words: texts that it accepts instead of a value of its type. With ``none``, false means the same.
         form: of its value, if not every value of its type has it.
         can_be_empty: an empty text is a value. For all other variables, it means that they are not set.
         secret: no message shows its value.
@@ -115,6 +116,7 @@ class Variable:
     secret: bool = False
     shared: bool = False
     groups: tuple[str, ...] = ()
+    words: tuple[str, ...] = ()
 
 
 _CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
@@ -123,7 +125,7 @@ VARIABLES: dict[str, Variable] = {
     "cluster_approved_plan": Variable(str, form=DIGEST, shared=True),
     "cluster_architecture": Variable(str, None, _ARCHITECTURES),
     "cluster_audit_log": Variable(bool, shared=True),
-    "cluster_backup": Variable(dict, secret=True, groups=_CONTROL_PLANE),
+    "cluster_backup": Variable(dict, words=("local", "none"), secret=True, groups=_CONTROL_PLANE),
     "cluster_bin_dir": Variable(str, "/usr/local/bin", form=value_formats.PROGRAMS),
     "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
     "cluster_bundle_images": Variable(list, shared=True),
@@ -314,6 +316,10 @@ def convert(host: str, name: str, value: Any) -> Any:
     variable = VARIABLES[name]
     if value is None or (value == "" and not variable.can_be_empty):
         return None
+    if value in variable.words:
+        return value
+    if "none" in variable.words and as_type(bool, value) is False:
+        return "none"
     if (
         isinstance(value, str)
         and len(value) > limits.LONGEST_LINE
@@ -388,7 +394,9 @@ def _wrong_type(host: str, name: str, value: Any) -> Problem:
             action += f" In an INI inventory, write {name}={example}, and True instead of true."
             action += f' On a host\'s line, put it in quotes: {name}="{example}".'
             action += f""" With -e, write JSON: -e '{{"{name}": {example}}}'."""
-    return Problem(host, name, found, _EXPECTED[variable.type], action, "InvalidVariable")
+    return Problem(
+        host, name, found, " or ".join([_EXPECTED[variable.type], *variable.words]), action, "InvalidVariable"
+    )
 
 
 def unresolved(host: str, name: str, error: str, template: str) -> Problem:

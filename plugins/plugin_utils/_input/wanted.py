@@ -61,7 +61,7 @@ class Details:
         image_repository: empty if the inventory has none.
         sealed: control planes that join get the certificates sealed, and not through the API.
         confirmed_endpoint: the endpoint to which a running cluster may move.
-        backup: the inventory has ``cluster_backup``.
+        backup: what ``cluster_backup`` asks for; see ``backup.kind``.
         backup_digest: the digest of its settings, as the hosts record it.
         dead: the node names of the hosts in the group ``cluster_dead``. The other groups lack these hosts.
         recovers: the plan is for recover.yml, which also works between two versions.
@@ -84,7 +84,7 @@ class Details:
     image_repository: str = ""
     sealed: bool = False
     confirmed_endpoint: str = ""
-    backup: bool = False
+    backup: str = "none"
     backup_digest: str = ""
     dead: frozenset[str] = frozenset()
     recovers: bool = False

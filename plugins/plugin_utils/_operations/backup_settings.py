@@ -12,15 +12,27 @@ from .._input.inventory import Inventory
 from .action import refuse
 
 
+def _value(inventory: Inventory) -> Any:
+    refuse([problem for problem in inventory.problems if problem.subject.startswith("cluster_backup")])
+    control_planes = inventory.groups["control_plane"]
+    return inventory.value(min(control_planes), "cluster_backup") if control_planes else backup.NONE
+
+
+def kind(inventory: Inventory) -> str:
+    return backup.kind(_value(inventory))
+
+
 def read(inventory: Inventory) -> dict[str, Any]:
-    """Return the settings as ``backup.complete`` does, or nothing if the control planes do not have the variable.
+    """Return the settings of the folder or bucket as ``backup.complete`` does, or nothing if the inventory has none.
 
     Raises:
         AnsibleActionFail: the variable is invalid.
     """
-    refuse([problem for problem in inventory.problems if problem.subject.startswith("cluster_backup")])
-    control_planes = inventory.groups["control_plane"]
-    if not control_planes:
-        return {}
-    value = inventory.value(min(control_planes), "cluster_backup")
-    return backup.complete(value) if value else {}
+    settings = backup.configured(_value(inventory))
+    return backup.complete(settings) if settings else {}
+
+
+def of_timer(inventory: Inventory) -> dict[str, Any]:
+    """Return the settings for the module ``cluster_backup``, or nothing if it removes the timer."""
+    value = _value(inventory)
+    return backup.of_timer(value) | ({"is_default": True} if backup.kind(value) == backup.UNSET else {})

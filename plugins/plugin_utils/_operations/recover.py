@@ -76,6 +76,9 @@ RESTART_PODS = "restart pods"
 UPLOAD = "create ConfigMap"
 BUILD = "run site.yml"
 
+_SNAPSHOT_OPTIONS = (
+    "-e recover_snapshot=FILE -e recover_private_key=FILE. For a local backup, -e recover_snapshot=latest is enough."
+)
 _LEFT_OUT = "The run leaves it out. For other playbooks, add it to the group cluster_dead."
 
 FROM_DATA = "data"
@@ -928,7 +931,7 @@ def _restore_empty_etcd(diagnosis: _Diagnosis, control_planes: Sequence[str]) ->
     evidence = f"it runs, but has no objects of kubeadm (seen from {', '.join(control_planes)})"
     if hosts == {made.etcd_host}:
         confirm = f"-e recover_apply=true -e recover_confirm={made.cluster_id}"
-        remedy = f"Restore a snapshot: {confirm} -e recover_snapshot=FILE -e recover_private_key=FILE."
+        remedy = f"Restore a snapshot: {confirm} {_SNAPSHOT_OPTIONS}"
     else:
         lacking = sorted(etcd_hosts.with_quorum({host: look for host in hosts if (look := diagnosis.seen.get(host))}))
         remedy = f"Switch off the hosts whose etcd member has lost its data ({', '.join(lacking)}), and run again."
@@ -962,7 +965,7 @@ def _ways_to_restore(cluster_id: str) -> str:
     return (
         "If you can start another member, do that: then no data is lost. Otherwise restore etcd. Changes that only the "
         f"other members have are lost. From the latest remaining data: {confirm}. From a snapshot: {confirm} "
-        "-e recover_snapshot=FILE -e recover_private_key=FILE."
+        f"{_SNAPSHOT_OPTIONS}"
     )
 
 
@@ -978,7 +981,7 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
         action = "Confirm the restore only if the other members are lost. You cannot undo it."
         problem = Problem(CLUSTER, "recover_confirm", found, expected, action, "Confirmation")
     elif not hosts:
-        action = "Restore a snapshot: add -e recover_snapshot=FILE -e recover_private_key=FILE."
+        action = f"Restore a snapshot: add {_SNAPSHOT_OPTIONS}"
         problem = Problem(CLUSTER, "etcd", "no host with data", "a host on which to restore it", action, "EtcdDataLost")
     elif ask.survivor and ask.survivor not in hosts:
         expected = f"one of {', '.join(hosts)}"

@@ -3,6 +3,15 @@
   ansible.builtin.include_tasks: probe.yml
   when: health_probe_pods | bool and not ansible_check_mode
 
+- name: Read the last backup again
+  kubeadm.ha.latest_snapshot:
+    step: verify
+  register: __health_backup
+  timeout: 300 # a dead NFS server blocks its readers
+  ignore_unreachable: true # the report names a backup that no host has read
+  ignore_errors: true # noqa: ignore-errors
+  when: lookup('ansible.builtin.vars', health_observation, default={}).backup.installed | default(false)
+
 - name: Evaluate the health of the cluster, and write the report
   kubeadm.ha.health_report:
     control_plane: "{{ health_control_plane }}"

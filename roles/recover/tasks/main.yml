@@ -12,7 +12,7 @@
     apply: "{{ recover_apply }}"
     confirm: "{{ recover_confirm | default('', true) }}"
     snapshot: "{{ recover_snapshot is truthy }}"
-    private_key: "{{ recover_private_key is truthy }}"
+    private_key: "{{ __recover_sources.private_key | default(recover_private_key) is truthy }}"
     survivor: "{{ recover_survivor | default('', true) }}"
     forget: "{{ recover_forget | default([], true) }}"
     waivers: "{{ __recover_waivers | default({}) }}" # from recover.yml

@@ -9,7 +9,7 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       rehearse_restore_private_key:
-        description: The path of the private key on the controller, as C(age-keygen) writes it, or in PEM. It is required.
+        description: The path of the private key on the controller, as C(age-keygen) writes it, or in PEM. Only local backups need none.
         type: path
         default: ""
       rehearse_restore_passphrase_secret:
@@ -26,7 +26,7 @@ argument_specs:
       rehearse_restore_snapshot:
         description:
           - A certain snapshot on the controller, instead of the newest one in the folder.
-          - In C(rehearse_restore.yml), V(latest) is the newest one in the bucket or folder of C(cluster_backup).
+          - In C(rehearse_restore.yml), V(latest) is the newest one in the bucket or folder of C(cluster_backup), or a local backup.
         type: path
         default: ""
       rehearse_restore_timeout_seconds:

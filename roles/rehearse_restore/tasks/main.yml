@@ -9,7 +9,7 @@
     src: >-
       {{ (__rehearse_restore_latest | default('') if rehearse_restore_snapshot == 'latest' else rehearse_restore_snapshot)
       | default(rehearse_restore_directory, true) }}
-    private_key: "{{ rehearse_restore_private_key }}"
+    private_key: "{{ __rehearse_restore_key | default(rehearse_restore_private_key, true) }}"
     passphrase: "{{ rehearse_restore_passphrase_secret }}"
     timeout_seconds: "{{ rehearse_restore_timeout_seconds }}"
   register: rehearse_restore_made

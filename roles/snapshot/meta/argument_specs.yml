@@ -70,7 +70,7 @@ argument_specs:
   timer:
     short_description: Have the control planes take snapshots on a schedule
     description:
-      - Run it on all control planes. It applies C(cluster_backup), or removes the timer if that is not set.
+      - Run it on all control planes. It applies C(cluster_backup), and gives them local backups without it.
     version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
@@ -85,10 +85,19 @@ argument_specs:
         description: The name of the Ansible module that installs packages on this host.
         type: str
         default: auto
+  hand_over:
+    short_description: Copy the newest local backup to another control plane
+    description:
+      - For C(remove_node.yml), which runs it on the control plane that leaves.
+    version_added: 2.0.0
+    author:
+      - The kubeadm.ha developers (@kubeadm-ha)
+    options: {}
   latest:
     short_description: Bring the newest snapshot to the controller
     description:
       - Reads the bucket or folder of C(cluster_backup), or without it O(snapshot_directory). No host has to answer.
+      - A local backup of a control plane is used if it is newer.
     version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)

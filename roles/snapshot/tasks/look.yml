@@ -34,6 +34,7 @@
 - name: look | Check which hosts can take a snapshot
   kubeadm.ha.cluster_snapshot:
     dest: "{{ __snapshot_dest }}"
+    force: true # only an interrupted run leaves this file
     public_key: "{{ __snapshot_recipient }}"
     timeout_seconds: "{{ snapshot_timeout_seconds }}"
   check_mode: true

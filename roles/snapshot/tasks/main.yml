@@ -10,6 +10,7 @@
 - name: Take an encrypted snapshot
   kubeadm.ha.cluster_snapshot:
     dest: "{{ __snapshot_dest }}"
+    force: true # only an interrupted run leaves this file
     public_key: "{{ __snapshot_recipient }}"
     etcd_ca_keys: "{{ __snapshot_etcd_keys if snapshot_etcd_hosts else omit }}"
     timeout_seconds: "{{ snapshot_timeout_seconds }}"
@@ -32,9 +33,18 @@
         dest: "{{ __snapshot_file }}"
         remote_src: true
         mode: "0600"
+        force: false
       delegate_to: localhost
       vars:
         ansible_become: false
+      register: __snapshot_stored
+
+    - name: Refuse to replace a snapshot of the same second
+      ansible.builtin.fail:
+        msg: >-
+          controller: {{ __snapshot_file }}: found an earlier snapshot, expected a free name [FileExists].
+          Check the clocks of the control planes, and run again.
+      when: __snapshot_stored is not changed
   always:
     - name: Remove it from the node
       ansible.builtin.file:

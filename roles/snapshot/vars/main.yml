@@ -39,7 +39,11 @@ __snapshot_possible: "{{ __snapshot_looks | selectattr('value.path', 'defined') 
 __snapshot_newest: "{{ __snapshot_possible | map(attribute='value.revision') | max | default(0) }}"
 __snapshot_able: >-
   {{ __snapshot_possible | selectattr('value.revision', 'gt', __snapshot_newest | int - 500000000) | map(attribute='key') | sort }}
-__snapshot_backup: "{{ cluster_backup | default({}, true) }}"
+__snapshot_backup: "{{ cluster_backup if cluster_backup is defined and cluster_backup is mapping else {} }}"
+__snapshot_is_off: >-
+  {{ cluster_backup is defined and cluster_backup is not none and cluster_backup | string | lower in ['none', 'false', 'no', 'off', '0'] }}
+__snapshot_host_keys: >-
+  {{ ansible_play_hosts | map('extract', hostvars, '__snapshot_own_key') | map(attribute='public_key', default='') | select }}
 __snapshot_needs: "{{ ['python3-cryptography'] + (['curl'] if __snapshot_backup.s3 | default('') else []) }}"
 # Only what is missing, because curl conflicts with curl-minimal of the Red Hat family.
 __snapshot_packages: "{{ __snapshot_needs | intersect(__snapshot_lacks | default(__snapshot_needs)) }}"

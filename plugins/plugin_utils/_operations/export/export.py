@@ -141,6 +141,8 @@ def _cluster(export: Export, recorded: Mapping[str, Any], state: HostState) -> N
         "cluster_network": network if network == pod_network.BRIDGE else pod_network.NONE,
         "cluster_image_repository": "" if repository in ("registry.k8s.io", "k8s.gcr.io") else repository,
     }
+    if store := state.get("backup_store"):
+        export.note(SUPPLY, f"Set cluster_backup, for restores and new control planes. The backups to {store} go on")
     if network not in (None, pod_network.BRIDGE):
         export.note(SUPPLY, f"Set cluster_network to {network}, with its manifests or its chart, to manage it again")
     if mode := state["api"]["network"].get("calico_mode"):

@@ -259,7 +259,7 @@ def _new_record(restore: Restore, request: Request, interrupted: split_brain.Rec
         "plan": digest,
         "clusters": sorted(restore.keys.clusters),
         "replaces": sorted(former_etcd_ids - {""}),
-        "source": restore.source.path,
+        "source": restore.source.origin or restore.source.path,
         "digest": restore.source.digest,
         "confirmation": request.confirmation,
         "first": restore.first,

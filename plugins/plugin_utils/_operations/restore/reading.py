@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -42,7 +43,8 @@ def read(
         ids = [pki.cluster_id(observation.ca) for observation in all_hosts.values() if observation and observation.ca]
         cluster_id = ids[0] if ids else options["confirm"].partition("-")[0]
         private_key = os.path.expanduser(str(source_options["private_key"]))
-        sources = {ON_CONTROLLER: _on_controller(path, private_key, passphrase, cluster_id)}
+        source = _on_controller(path, private_key, passphrase, cluster_id)
+        sources = {ON_CONTROLLER: replace(source, origin=source_options.get("origin", ""))}
     silent = [host for host, observation in all_hosts.items() if not observation]
     absent = [*task_vars["groups"].get("cluster_dead", ()), *silent]
     return AvailableSources(

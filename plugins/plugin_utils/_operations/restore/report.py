@@ -29,7 +29,7 @@ def lines(restore: Restore, now: float) -> list[str]:
     taken_at = time.strftime("%Y-%m-%d %H:%M", time.gmtime(source.taken_at))
     moment = f"{taken_at} UTC, {_age(now - source.taken_at)} ago"
     if source.path:
-        place = f"{source.path} on {source.host}" if source.host else source.path
+        place = f"{source.path} on {source.host}" if source.host else source.origin or source.path
         event = "Taken"
     else:
         place, event = source.title, "Last written"
@@ -150,7 +150,8 @@ def result(restore: Restore, now: float, variables: Mapping[str, Any]) -> dict[s
         }
     staying = {restore.observations[host].node_name for host in restore.staying}
     return {
-        "source": source.path,
+        "source": source.origin or source.path,
+        "file": source.path,
         "age_seconds": round(now - source.taken_at),
         "differences": [*_differences(restore)],
         "steps": steps(restore),

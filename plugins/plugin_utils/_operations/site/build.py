@@ -125,6 +125,7 @@ class Plan:
         virtual_ip_hosts: the hosts that can have the virtual IP; see ``virtual_ip_placement.Placement``.
         applies_network: the run applies the objects of the pod network. Only the API server can compare manifests.
         has_network_objects: the pod network has objects that no chart installs.
+        backup_lines: the lines of the printed plan on backups.
         backup_changes: what the run does with the timer for backups, by host on which it changes.
         renewal_changes: the same for the timer for certificates.
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
@@ -167,6 +168,7 @@ class Plan:
     virtual_ip_hosts: dict[str, dict[str, str]] = field(default_factory=dict)
     applies_network: bool = True
     has_network_objects: bool = False
+    backup_lines: list[str] = field(default_factory=list)
     backup_changes: dict[str, str] = field(default_factory=dict)
     renewal_changes: dict[str, str] = field(default_factory=dict)
     spreads_dns: bool = False

@@ -34,7 +34,7 @@ from ..._subjects.control_plane import additions, certificates, settings
 from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls, selinux
 from ..._subjects.network import coredns, endpoint_move, proxy_move
 from .. import rolling
-from . import build, checks, etcd_protection, kubelet_steps, kubespray, own_settings, profile_steps
+from . import backups, build, checks, etcd_protection, kubelet_steps, kubespray, own_settings, profile_steps
 from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
@@ -137,20 +137,11 @@ def _plan_profile_and_groups(run: checks.Run) -> None:
         observation = run.seen[host]
         profile_groups = (name for name, hosts in profile.groups.items() if host in hosts)
         plan.groups[host] = [*groups(wanted, plan, host, observation), *profile_groups]
-        if "plan_backup" in plan.groups[host] and (change := _backup_change(wanted, observation)):
+        if "plan_backup" in plan.groups[host] and (change := backups.change(wanted, observation)):
             plan.backup_changes[host] = change
         if "plan_renewal" in plan.groups[host] and (change := _renewal_change(wanted, observation)):
             plan.renewal_changes[host] = change
-
-
-def _backup_change(wanted: Wanted, observation: Observation | None) -> str:
-    if not wanted.details.backup:
-        return "remove the timer for backups"
-    if observation is None or not observation.backup.get("runs"):
-        return "install the timer for backups"
-    if observation.backup["status"].get("settings") != wanted.details.backup_digest:
-        return "change the settings of the backups"
-    return ""
+    plan.backup_lines = backups.lines(wanted, plan, run.seen)
 
 
 def _renewal_change(wanted: Wanted, observation: Observation | None) -> str:
@@ -246,7 +237,6 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation
     is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
     in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
     nodes = (name for name, other_step in plan.steps.items() if other_step.role in _NODES)
-    has_backup = wanted.details.backup or (observation and observation.backup.get("installed"))
     has_renewal = wanted.certificate_renewal or (observation and observation.certificate_timer)
     # A new release of the collection prepares the host again, and brings the timer its new program.
     sets_renewal = has_renewal and (not step.prepared or _renewal_change(wanted, observation))
@@ -259,8 +249,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation
         "plan_kubespray": host in plan.of_kubespray,
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
-        "plan_backup": step.role == build.CONTROL_PLANE and has_backup,
         "plan_renewal": step.role == build.CONTROL_PLANE and sets_renewal,
+        "plan_backup": backups.is_visited(wanted, step, observation),
         "plan_settings_record": plan.records,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,
@@ -329,10 +319,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines += open_firewalls.lines(plan.firewalls) + etcd_protection.lines(plan.groups)
     if plan.security_lines:
         lines += ["Security:", *plan.security_lines]
-    if timers := sorted(host for host, names in plan.groups.items() if "plan_backup" in names):
-        lines.append(
-            f"Backups: {'a timer' if wanted.details.backup else 'the run removes the timer'} on {some(timers)}"
-        )
+    lines += plan.backup_lines
     lines += [f"Renewal: {change} ({some(hosts)})" for change, hosts in by_value(plan.renewal_changes).items()]
     lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
     lines += plan.kubelets.lines()

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, RUNTIMES
 
-from ..._input import installation, local_proxy, runtimes, variables, virtual_ip
+from ..._input import backup, installation, local_proxy, runtimes, variables, virtual_ip
 from ..._input.inventory import Inventory
 from . import artifacts
 from .artifacts import PACKAGE, Artifact, Platform
@@ -114,7 +114,7 @@ def packages(inventory: Inventory, host: str, platform: Platform, version: Versi
 def _packages_for_groups(inventory: Inventory, host: str) -> list[str]:
     groups, virtual = inventory.groups, virtual_ip.of(inventory.cluster)
     names = [LATER] if host in groups["etcd"] | groups["control_plane"] else []
-    if host in groups["control_plane"] and (inventory.value(host, "cluster_backup") or {}).get("s3"):
+    if host in groups["control_plane"] and backup.configured(inventory.value(host, "cluster_backup")).get("s3"):
         names.append("curl")
     if host in groups["load_balancers"]:
         names.append("haproxy")

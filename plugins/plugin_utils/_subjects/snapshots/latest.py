@@ -54,6 +54,15 @@ def choose(place: str, paths: Iterable[str], cluster_id: str, name: str, hosts: 
     return newest
 
 
+def check_no_later_backup(chosen: Stored, path: str, hosts: Sequence[Mapping[str, Any]]) -> None:
+    """Refuse a snapshot if a timer has stored a later one in a folder or bucket that this run cannot open."""
+    for host in hosts:
+        if host["store"] and any(last.taken_at > chosen.taken_at for last in catalog.parse([host["last"]])):
+            found, expected = f"a later backup in {host['store']}", "cluster_backup and its private key"
+            action = f"Set both. To go further back, name {path} instead of latest."
+            raise Refusal([Problem(CLUSTER, "latest", found, expected, action, "SnapshotAmbiguous")])
+
+
 def _snapshots_of_cluster(snapshots: Sequence[Stored], clusters: set[str], ids: set[str], name: str) -> list[Stored]:
     """Identify the cluster by what its backups record, or else by its ID, or else by its name."""
     if recorded := [snapshot for snapshot in snapshots if snapshot.cluster in clusters]:

@@ -34,7 +34,7 @@ def metrics_server(*flags):
         (backup(keep="30d"), "counts snapshots"),
         (backup(cron="0 2 * * *"), "schedule?"),
         (backup(recipients=[KEY]), "public_keys?"),
-        (backup(enabled=False), "cluster_backup: {}"),
+        (backup(enabled=False), "cluster_backup: none"),
         (backup(region="a"), "into s3"),
         (backup(schedule="*/6:00"), "00/6 instead"),
         (backup(schedule="daily Europe/Berln"), "time zone Europe/Berln"),

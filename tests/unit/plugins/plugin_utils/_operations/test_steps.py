@@ -41,7 +41,9 @@ def test_each_play_of_site_has_a_step():
     [({}, "", []), ({}, "new", ["install"]), (TIMER, "old", []), (TIMER, "new", ["change"]), (TIMER, "", ["remove"])],
 )
 def test_timer_has_a_step_if_it_changes(timer, settings, verbs):
-    planned = steps_for({"backup": timer}, details=Details(backup=bool(settings), backup_digest=settings))
+    planned = steps_for(
+        {"backup": timer}, details=Details(backup="configured" if settings else "none", backup_digest=settings)
+    )
     assert [step.action.split()[0] for step in planned] == verbs
     assert approval.lines(planned) == [f"Step for cp1: {step.action}" for step in planned]
 

@@ -32,8 +32,9 @@ def path(day, *, cluster="a", line="1", since=1, ca="c", name="lab"):
         *(({"public_keys": one}, ".public_keys") for one in (None, [], [PRIVATE], [1], "key.txt")),
         *(({"schedule": one}, ".schedule") for one in ("15 2 * * *", "dayly", "6h", 135, "UTC", "daily\nUnit=x")),
         *(({"keep": one}, ".keep") for one in (-1, True, 1.5, "7d")),
-        *(({"s3": None, "folder": one}, ".folder") for one in ("backups", "/", "//etc/kubernetes/x", ["/a"])),
+        *(({"s3": None, "folder": one}, ".folder") for one in ("backups", "/", "/tmp/x", "//etc/kubernetes/x", ["/a"])),
         *((one, "") for one in ({"folder": "/a"}, {"s3": None}, {"retention": 3})),
+        ({"local_disk": "yes"}, ".local_disk"),
         ({"s3": "s3://a:hunter2@b"}, ".s3"),
         ({"s3": S3 | {"secret_key:hunter2": None}}, ".s3"),
         ({"s3": S3 | {"endpoint": "https://a:hunter2@b"}}, ".s3.endpoint"),
@@ -143,7 +144,8 @@ def test_latest_does_not_guess(paths, hosts, code):
 def test_health_has_the_age_and_the_reason_of_a_later_failure():
     def found(now, other, digest="s"):
         hosts = {"cp1": look(), "cp2": other}
-        return {one.problem.code: (one.status, one.problem.found) for one in health.findings(digest, hosts, now)}
+        findings = health.findings("configured" if digest else "none", digest, hosts, {"cp1": {"at": 60}}, now)
+        return {one.problem.code: (one.status, one.problem.found) for one in findings}
 
     def look(**more):
         status = {"settings": "s", "at": 60, "since": 1, "last": {"at": 60}, "periods": [86400, 172800]}
