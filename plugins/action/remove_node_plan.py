@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, virtual_ip
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order, remove_node
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings, drain_order, remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
     PlanAction,
     input_problems,
@@ -28,6 +28,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action impo
     wanted_of,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import last_timer
 
 # Options of node_info, and the variables of a host for them.
 LOOK_VARIABLES = {
@@ -72,6 +73,7 @@ class ActionModule(PlanAction):
         Display().display(remove_node.text(request, made))
         files, problems = hooks.read(inventory, [target.host] * bool(made.resets and target.registered), self._loader)
         problems += drain_order.without_file(looks[api_host], {target.host: target.node} if made.resets else {}, files)
+        problems += last_timer.problems(backup_settings.kind(inventory), target.host, looks)
         refuse(made.refusals + problems)
         result = _answer(request, made, check_mode=self._task.check_mode)
         for host in () if self._task.check_mode else (one for one in result["hosts"] if one["name"] in files):

@@ -14,7 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import backups 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import backup, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import backups, build
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import latest
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import last_timer, latest
 
 DIGEST = backup.of_timer(None)["digest"]
 
@@ -114,3 +114,11 @@ def test_latest_takes_no_local_backup_that_is_older_than_the_last_one_in_a_bucke
     latest.check_no_later_backup(newer, newer.path, hosts)
     with pytest.raises(Refusal, match="SnapshotAmbiguous"):
         latest.check_no_later_backup(older, older.path, hosts)
+
+
+@pytest.mark.parametrize(
+    ("kind", "staying", "is_refused"), [("unset", "", True), ("unset", "/mnt/x", False), ("local", "", False)]
+)
+def test_removal_ends_no_backups_that_the_inventory_merely_lacks(kind, staying, is_refused):
+    hosts = {"cp1": SimpleNamespace(backup=timer("/mnt/x")), "cp2": SimpleNamespace(backup=timer(staying)), "cp3": None}
+    assert bool(last_timer.problems(kind, "cp1", hosts)) == is_refused
