@@ -25,6 +25,14 @@
       loop_control:
         loop_var: __path
 
+    - name: Copy the newest local backup
+      ansible.builtin.include_role:
+        name: kubeadm.ha.snapshot
+        tasks_from: hand_over
+      vars:
+        __snapshot_heir: "{{ remove_node_made.heir }}"
+      when: remove_node_made.role == 'control plane'
+
 - name: Move the virtual IP to a control plane that stays
   hosts: remove_node_reset # a single host, so an error ends the run
   gather_facts: false

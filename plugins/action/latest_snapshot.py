@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import pa
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings, git_ignore
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import latest
 
@@ -101,6 +101,7 @@ class ActionModule(Delivering):
             return {"changed": False, "host": "", "local": "", "src": src, "path": src}
         path = Path(directory, ".latest", snapshot.cluster or snapshot.cluster_id, os.path.basename(snapshot.path))
         if not host:
+            _keep_out_of_git(path)
             with replacing(str(path)) as file:
                 store.get(snapshot.path, file.write)
             _delete_earlier_downloads(path)
@@ -114,6 +115,7 @@ class ActionModule(Delivering):
         remote_copy, path = os.path.join(self.folder(), "snapshot"), options["dest"]
         result = self.call("latest_snapshot", {**options, "dest": remote_copy})
         if not result.get("failed"):
+            _keep_out_of_git(Path(path))
             with replacing(path):
                 self._connection.fetch_file(remote_copy, partial(path))
             _delete_earlier_downloads(Path(path))
@@ -142,6 +144,11 @@ def _local(name: str, holders: Mapping[str, str]) -> dict[str, Any]:
         raise Refusal([Problem(CLUSTER, src, found, "a backup that can be read", action, "SnapshotMissing")])
     Display().display(f"The run uses the local backup {src} on {holders[name]}.")
     return {"changed": False, "host": holders[name], "local": name, "src": src, "path": ""}
+
+
+def _keep_out_of_git(path: Path) -> None:
+    if path.parent.parent.name == ".latest":
+        git_ignore.add(path.parents[2], [".latest"])
 
 
 def _delete_earlier_downloads(path: Path) -> None:

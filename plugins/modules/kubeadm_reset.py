@@ -51,7 +51,7 @@ options:
     default: false
   keep_snapshots:
     description:
-      - Whether to keep the snapshots in C(/var/backups/kubeadm.ha), such as those of upgrades and repairs.
+      - Whether to keep the local backups with their key, and the snapshots of upgrades and repairs.
       - The backups of C(cluster_backup) always stay.
     type: bool
     default: false
@@ -493,6 +493,8 @@ class Reset:
             elif not path.endswith(upgrade_snapshots.ENCRYPTED):
                 self.left.append(f"{path}: {UNENCRYPTED}")
         yield from _tree(f"{constants.SNAPSHOTS}-rehearsal")
+        if not self._module.params["keep_snapshots"]:
+            yield from backup.local_removal()
 
     def _etcd_data(self) -> Iterator[Change]:
         configured = self._module.params["etcd_data_dir"]

@@ -57,6 +57,7 @@ def host(local_etcd, tmp_path, monkeypatch):
     root = tmp_path / "host"
     for name, path in (("SNAPSHOTS", "backups"), ("ETCD_DATA_DIR", "etcd"), ("ETCD_MANIFEST", "etcd.yaml")):
         monkeypatch.setattr(constants, name, str(root / path))
+    monkeypatch.setattr(kubeadm_reset.backup, "local_removal", tuple)
     monkeypatch.setitem(kubeadm_reset.ASIDE, constants.ETCD_MANIFEST, str(root / "etcd.yaml.reset"))
     monkeypatch.setattr(copies, "_MEMBER_FILES", [str(root / "peer.crt")])
 

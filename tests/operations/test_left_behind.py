@@ -54,12 +54,14 @@ def rollback(cluster_id):
     return path
 
 
-def test_git_does_not_take_the_kubeconfig(cluster):
+def test_git_takes_neither_the_kubeconfig_nor_a_snapshot(cluster):
     def git(*argv):
         return subprocess.run(["git", *argv], cwd=cluster.owner.folder, capture_output=True, text=True, check=True)
 
+    succeed(cluster.owner.take())
     git("init")
-    assert "add 'admin'" not in git("add", "--all", "--dry-run").stdout
+    taken = git("add", "--all", "--dry-run").stdout
+    assert ("add 'admin'" in taken, ".tar.age" in taken, "add 'inventory/" in taken) == (False, False, True)
 
 
 def test_removal_of_a_worker_keeps_the_etcd_and_the_rules_of_other_programs(cluster):
@@ -73,12 +75,16 @@ def test_removal_of_a_worker_keeps_the_etcd_and_the_rules_of_other_programs(clus
 
 def test_removal_of_a_control_plane_moves_what_the_cluster_needs_and_leaves_no_copy(cluster, rollback):
     checksum = host("cp2").check_output(f"sha256sum {rollback}")
+    host("cp2").check_output("systemctl start kubeadm-ha-backup.service")
+    host("cp1").check_output(f"rm -rf {FOLDER}-local/*")
+    backup = host("cp2").check_output(f"ls {FOLDER}-local/*/* | tail -n 1")
     given = {"remove_node_name": "cp2", "remove_node_least_voters": 1}
     assert f"copy {rollback} to cp1" in succeed(cluster.run("remove_node", "--check", **given)).output
     assert not host("cp1").file(rollback).exists
     succeed(cluster.run("remove_node", **given))
     assert host("cp1").check_output(f"sha256sum {rollback}") == checksum
     assert host("cp1").file(rollback).mode == 0o600
+    assert host("cp1").file(backup).exists
     assert readable_copies("cp2") == []
     assert host("cp2").check_output("find /var/backups/kubeadm.ha* -type f") == f"{FOLDER}/notes.db"
 

@@ -39,7 +39,7 @@ class Owner:
 
     @property
     def snapshots(self) -> list[Path]:
-        return sorted(self.folder.glob("kept/*"))
+        return sorted(path for path in self.folder.glob("kept/*") if path.name != ".gitignore")
 
     def take(self, *more: str, key: str | None = None) -> Run:
         # A path relative to the working directory, as users type it.

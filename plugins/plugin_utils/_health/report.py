@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.scrubber import Scrubber
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -99,6 +100,8 @@ def _records(state: State, findings: Sequence[Finding], waivers: Mapping[str, st
     for finding in sorted(findings, key=lambda finding: (-effect_counts[finding], finding.order)):
         code = finding.problem.code
         record = {**as_record(finding, waivers.get(code, "")), "documentation": documentation(code)}
+        if finding.status != PASS:  # it can quote flags, events and errors of other programs
+            record |= {name: Scrubber().text(record[name]) for name in ("found", "expected")}
         if cause := cause_by_effect.get(finding):
             record |= {"cause_code": cause.problem.code, "cause_host": cause.problem.host}
         records.append(record)

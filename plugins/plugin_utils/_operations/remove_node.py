@@ -532,7 +532,7 @@ def _check_endpoint(removal: Removal, request: Request, source: Observation) -> 
 
 
 def _plan_hand_over(removal: Removal, request: Request, looks: Mapping[str, Observation | None]) -> None:
-    """The reset deletes all snapshots of the host. The cluster goes on, and may need those for a rollback."""
+    """The reset deletes all snapshots of the host. The cluster goes on, and may need the newest ones."""
     target = removal.target
     reached = looks.get(target.host)
     if not removal.resets or reached is None:
@@ -541,12 +541,15 @@ def _plan_hand_over(removal: Removal, request: Request, looks: Mapping[str, Obse
     # The oldest come first, so the newest of each version remains.
     by_version = {upgrade_snapshots.version_of(path, cluster_id): path for path in reached.etcd.snapshots}
     removal.rollback_snapshots = sorted(path for version, path in by_version.items() if version)
-    if not removal.rollback_snapshots:
+    has_backup = bool(reached.backup.get("local"))
+    if not removal.rollback_snapshots and not has_backup:
         return
     # A restore reads an unencrypted snapshot on a host with a member.
     others = [host for host in request.group("etcd") if host != target.host and looks.get(host)]
     removal.heir = others[0] if target.role == ETCD_HOST and others else removal.api_host
     removal.steps += [(target.host, f"copy {path} to {removal.heir}") for path in removal.rollback_snapshots]
+    if has_backup:
+        removal.steps.append((target.host, f"copy its newest local backup to {removal.heir}"))
 
 
 def _plan_load_balancers(

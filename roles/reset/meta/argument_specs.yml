@@ -34,7 +34,7 @@ argument_specs:
         type: bool
         default: false
       reset_keep_snapshots:
-        description: Whether to keep the snapshots that upgrades and repairs have left on the host.
+        description: Whether to keep the local backups, and the snapshots that upgrades and repairs have left on the host.
         type: bool
         default: false
         version_added: 1.2.0

@@ -19,6 +19,17 @@
 - name: Move it to the controller
   when: not ansible_check_mode
   block:
+    - name: Keep the snapshots out of Git
+      ansible.builtin.lineinfile:
+        path: "{{ __snapshot_directory }}/.gitignore"
+        line: "{{ item }}"
+        create: true
+        mode: "0644"
+      loop: ["/*.tar.age", "/.incoming-*"]
+      delegate_to: localhost
+      vars:
+        ansible_become: false
+
     - name: Fetch it
       ansible.builtin.fetch:
         src: "{{ __snapshot_taken.path }}"

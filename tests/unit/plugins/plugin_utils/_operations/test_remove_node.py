@@ -502,3 +502,9 @@ def test_newest_snapshot_of_each_version_is_copied_before_all_other_steps():
     removal = removed(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))})
     assert (removal.heir, removal.rollback_snapshots) == ("cp1", [paths[0], paths[2]])
     assert removal.steps[0] == ("cp3", f"copy {paths[0]} to cp1")
+
+
+def test_local_backup_goes_to_a_control_plane_that_stays():
+    removal = removed(asked("cp1"), looks={"cp1": look("cp1", backup={"local": ["line/name.tar.age"]})})
+    assert removal.steps[0] == ("cp1", "copy its newest local backup to cp2")
+    assert removed(asked("cp1")).heir == ""
