@@ -161,6 +161,10 @@
           kubeadm.ha.cluster_health: *health
           delegate_to: "{{ upgrade_made.api_host }}"
 
+        - name: Check that etcd can spare the member, which a new kubelet or runtime can restart
+          kubeadm.ha.before_shutdown:
+          check_mode: true
+
         - name: Install kubeadm, kubelet and kubectl
           ansible.builtin.import_role:
             name: kubeadm.ha.kubernetes_packages

@@ -7,6 +7,12 @@
     __kubernetes_packages_kubelet_follows: true
     kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
 
+# A new CRI-O creates all pods of its host again.
+- name: Check that etcd can spare the member of this host
+  kubeadm.ha.before_shutdown:
+  check_mode: true
+  when: inventory_hostname in upgrade_made.runtimes and inventory_hostname in groups.control_plane
+
 - name: Upgrade the container runtime, and configure it for this version
   ansible.builtin.import_role:
     name: kubeadm.ha.container_runtime

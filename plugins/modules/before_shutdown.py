@@ -13,6 +13,8 @@ description:
   - Run this module directly before you stop or reboot a control plane or an etcd host.
   - Waits until the other etcd members have a quorum, and another API server is ready. Then it locks etcd for one
     minute. So no other run stops a member or an API server before this host is down.
+  - Fails if the members of etcd have different data, or if the others do not reach each other. Check mode only
+    checks etcd.
   - A cluster with one or two members has no quorum without this host. The module accepts this.
   - Moves the virtual IP of kube-vip to another control plane, or warns if none takes it.
   - Then it lets systemd end the API server some seconds after the shutdown begins. So clients do not wait for it, and
@@ -67,7 +69,9 @@ def lock(patience: float, *, check_mode: bool) -> str:
         name, cluster = pod_restart.own_member(api_servers.own_name(), patience)
     else:
         name, cluster = "", api_servers.own_etcd()
-    if not check_mode:
+    if check_mode:
+        pod_restart.check_member_can_stop(name)
+    else:
         serves = pod_restart.has_api_server()
         with guarded.turn(
             patience,

@@ -221,8 +221,8 @@ def own_member(host: str, patience: float) -> tuple[str, EtcdCluster]:
     return flags.get("name", host), EtcdCluster([endpoint], etcd.local_context(), patience=patience)
 
 
-def hand_over_etcd_leadership(host: str) -> None:
-    """Prepare a restart outside of ``guarded.turn``: check that etcd can spare the member, and let another one lead.
+def check_member_can_stop(host: str) -> None:
+    """Check that etcd can spare this host's member, if it has one. This is for a restart outside of ``guarded.turn``.
 
     Raises:
         Refusal: see ``membership.restart_problem``.
@@ -232,6 +232,14 @@ def hand_over_etcd_leadership(host: str) -> None:
             name, cluster = own_member(host, _GRACE_SECONDS)
             cluster.wait(lambda members: membership.restart_problem(name, members, unavoidable=True))
             refuse([membership.restart_problem(name, cluster.examined(), unavoidable=True)])
+
+
+def hand_over_etcd_leadership(host: str) -> None:
+    """Do the same check, and let another member lead; see ``EtcdCluster.spare_election``."""
+    check_member_can_stop(host)
+    if os.path.exists(constants.ETCD_MANIFEST):
+        with contextlib.suppress(OSError, RequestFailed):  # the election then takes its place
+            name, cluster = own_member(host, _PROMPT_SECONDS)
             cluster.move_leader_from(name)
 
 

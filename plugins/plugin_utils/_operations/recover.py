@@ -905,6 +905,8 @@ def _restore(diagnosis: _Diagnosis) -> None:
     evidence = f"{len(up)} of {voters} voters run, the quorum is {quorum(voters)}"
     evidence += f"; no answer from {', '.join(silent)}" if silent else ""
     evidence += f"; no data on {', '.join(empty)}" if empty else ""
+    cut = sorted(one.host for one in made.survivors if looks[one.host].etcd.without_log)
+    evidence += f"; a database that may be empty, without a log, on {', '.join(cut)}" if cut else ""
     remaining = "; ".join(map(str, made.survivors)) or "none"
     remedy = f"Remaining data: {remaining}. {_ways_to_restore(made.cluster_id)}"
     diagnosis.report(QUORUM_LOST, "etcd", evidence, remedy, repaired=bool(diagnosis.ask.confirm))

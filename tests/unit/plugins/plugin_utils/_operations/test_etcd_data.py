@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, recover, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import etcd_protection, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import Damaged
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_etcd_hosts import (
     CONTROL_PLANE,
@@ -122,3 +123,14 @@ def test_host_without_ssh_is_not_called_missing_from_the_inventory(cluster):
     made = recover.diagnose(wanted, {**seen, "lb": balancer}, recover.Ask())
     assert made.after.unlisted
     assert "NotInInventory" not in codes(made.warnings)
+
+
+def test_members_that_have_refused_to_start_without_data_leave_the_restore_to_the_third(cluster):
+    *emptied, good = names(cluster)
+    seen = {host: replace(look, api_answers=False, members=()) for host, look in cluster.looks().items()}
+    seen[good] = replace(seen[good], etcd=replace(seen[good].etcd, answers=False, leader=False))
+    for host in emptied:
+        seen[host] = replace(seen[host], etcd=EtcdLook(data=True, formed=True, without_log=True))
+    confirm = recover.diagnose(cluster.wanted(), seen, recover.Ask()).cluster_id
+    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=confirm))
+    assert (made.refusals, made.restores) == ([], good)
