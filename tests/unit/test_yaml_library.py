@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import importlib
+import json
 import os
 import subprocess
 import sys
@@ -13,6 +14,7 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import yaml_text
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
 from ansible_collections.kubeadm.ha.plugins.module_utils._host import zip_application
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
@@ -29,8 +31,21 @@ def test_each_module_has_an_action_that_sends_pyyaml(module):
     assert issubclass(plugin.ActionModule, HostAction)
 
 
-@pytest.mark.parametrize("mode", [["--check"], ["--background=60", "--poll=1"]])
-def test_module_that_is_called_alone_gets_pyyaml(mode, tmp_path):
+@pytest.mark.parametrize(
+    ("module", "mode"),
+    [
+        ("certificate_info", ["--check"]),
+        ("certificate_info", ["--background=60", "--poll=1"]),
+        ("service_config", ["--check"]),  # it finds out only when it reads the file
+    ],
+)
+def test_module_that_is_called_alone_gets_pyyaml(module, mode, tmp_path):
+    manifest = tmp_path / "pod.yaml"
+    manifest.write_text(f"{WRITTEN}\nspec: {{containers: [name: a]}}\n")
+    if module == "service_config":
+        manifest.chmod(0o644)
+        files = [{"path": str(manifest), "content": manifest.read_text(), "keep_additions": True, "watched": True}]
+        mode = [*mode, "--args", json.dumps({"name": "none.service", "files": files})]
     # This Python sees no packages. It is not root, so the copy goes to its home.
     python = tmp_path / "python"
     python.write_text(
@@ -39,7 +54,7 @@ def test_module_that_is_called_alone_gets_pyyaml(mode, tmp_path):
         "sys.argv = sys.argv[1:]\nrunpy.run_path(sys.argv[0], run_name='__main__')\n"
     )
     python.chmod(0o700)
-    command = [Path(sys.executable).with_name("ansible"), "localhost", "-m", "kubeadm.ha.certificate_info", *mode]
+    command = [Path(sys.executable).with_name("ansible"), "localhost", "-m", f"kubeadm.ha.{module}", *mode]
     environment = {**os.environ, "ANSIBLE_PIPELINING": "false", "ANSIBLE_ASYNC_DIR": str(tmp_path / "jobs")}
     run = subprocess.run(
         [*command, "-e", f"ansible_python_interpreter={python}"],

@@ -11,6 +11,9 @@ from ansible.plugins.action import ActionBase
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import yaml_library
 
+# An exception that ends a module is in another place in each version of Ansible.
+_PLACES_OF_ERRORS = ("msg", "exception", "module_stderr", "module_stdout")
+
 
 class HostAction(ActionBase):
     """Sends the controller's PyYAML to a host on which a module has found none, and runs that module again."""
@@ -19,7 +22,7 @@ class HostAction(ActionBase):
         # The failure of a module in the background would come too late.
         if not options.get("wrap_async"):
             result: dict[str, Any] = super()._execute_module(*arguments, **options)
-            if not any(yaml_library.CODE in str(result.get(key)) for key in ("msg", "module_stderr", "module_stdout")):
+            if not any(yaml_library.CODE in str(result.get(key)) for key in _PLACES_OF_ERRORS):
                 return result
         sent: dict[str, Any] = super()._execute_module(
             "kubeadm.ha.yaml_library", {"files": yaml_library.sources()}, task_vars=options.get("task_vars")
