@@ -3,7 +3,9 @@ security_fixes:
   - The diff of a chart names the objects and fields that change, and shows no values. Errors hide the values of a chart, whatever their names.
   - Health reports and errors quote the logs of static pods and the journal without secrets.
   - Runs add the kubeconfigs, snapshots and support bundles that they write to the ``.gitignore`` of their folder.
-  - A reset and a removal delete all copies of etcd on the host. A removal first copies the newest local backup and the snapshots for a rollback to a host that stays.
+  - >-
+    A reset and a removal delete all copies of etcd on the host.
+    A removal first copies the newest local backup and the snapshots for a rollback to a host that stays.
   - If the inventory has a public key for snapshots, ``recover.yml`` encrypts its snapshot, and the former data that it keeps.
 bugfixes:
   - A reset, a removal and a repeated join keep the data of another program in ``/var/lib/etcd``.

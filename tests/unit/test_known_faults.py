@@ -20,6 +20,7 @@ PLANS = "plugin_utils/_[os]*/**/*.py action/*_plan.py module_utils/_workloads/fo
 NO_FAULTS = {
     "the command line": "AmbiguousName DoubtfulValue MissingHosts MissingVariable TasksLeftOut UnknownVariable",
     "the run": "LeaseExpired OperationRunning PlanNotApproved UnsupportedStrategy",
+    "the end of a run": "NeedsAttention NotRepaired UnfinishedRun",
     "files on the controller": """
         Checksum DamagedArtifact FileExists ImagePull ImagePullPolicy ImagePush InvalidChart InvalidManifest
         MissingArtifact SnapshotAmbiguous SnapshotMissing SnapshotVersion UnreadableChart UnreadableFile

@@ -5,9 +5,8 @@ preflight_packages: >-
   | map(attribute='dnf' if preflight_package_manager in ['dnf', 'dnf5', 'yum'] else 'apt') | unique | sort }}
 preflight_more_packages: []
 preflight_swap: >-
-  {{ __preflight_plan.allows_swap | default(
-  (cluster_kubelet_configuration | default({}, true) | combine(cluster_node_kubelet_configuration | default({}, true)))
-  .get('failSwapOn') is false) }}
+  {{ __preflight_plan.allows_swap | default((cluster_kubelet_configuration | default({}, true)
+  | combine(cluster_node_kubelet_configuration | default({}, true))).get('failSwapOn') is false) }}
 preflight_kernel_modules:
   br_netfilter: /proc/sys/net/bridge
   overlay: overlay

@@ -22,7 +22,7 @@ def test_restart_beside_an_unhealthy_member_is_named(unhealthy, restarting, bloc
     }
     members = [replace(member, healthy=member.name not in unhealthy) for member in nodes["cp1"].members]
     plan = SimpleNamespace(settings=settings.Decision(members=restarting))
-    run = SimpleNamespace(source=replace(nodes["cp1"], members=members), nodes=nodes, plan=plan)
+    run = SimpleNamespace(source=replace(nodes["cp1"], members=members), nodes=nodes, with_kubelet=nodes, plan=plan)
     errors, warnings = checks._restarts_of_members(run)
     assert (errors, [warning.host for warning in warnings]) == ([], blocked)
     assert all("unhealthy: cp3" in warning.found for warning in warnings)

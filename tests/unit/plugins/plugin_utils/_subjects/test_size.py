@@ -65,8 +65,9 @@ def test_plan_groups_equal_hosts_and_returns_each():
         wanted, made = cluster.wanted(), cluster.plan()
         return site.text(wanted, made), len(json.dumps(site.result(wanted, cluster.looks(), made)))
 
-    (text, large), (_text, small) = planned(200), planned(50)
-    rows = [line.split("  ")[1] for line in text.splitlines()[1:]]
+    (text, large), (small_text, small) = planned(200), planned(50)
+    rows = [line.split("  ")[1] for line in text.splitlines() if line.startswith("  ")]
+    assert len(text.splitlines()) == len(small_text.splitlines())
     assert rows == ["cp1", "cp2, cp3", "w1 and 199 more"]
     assert 3 * small < large < 4.4 * small
 
