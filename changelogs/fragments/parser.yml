@@ -1,3 +1,4 @@
+---
 bugfixes:
   - >-
     Static pods, kubeconfigs, the kubelet's files and kubeadm's ConfigMaps are read with PyYAML on the hosts. Comments,
