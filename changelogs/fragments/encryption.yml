@@ -10,3 +10,9 @@ breaking_changes:
   - >-
     A missing variable no longer turns off a part of the security profile. To turn parts off, set
     ``cluster_security_profile: default``, or the variable of the part, such as ``cluster_audit_log: false`` or ``cluster_oidc: {}``.
+  - >-
+    A control plane that joins by hand, or with the module ``kubeadm_join`` alone, needs the keys of a cluster with encrypted Secrets.
+    Copy ``/etc/kubernetes/kubeadm.ha/encryption`` to it first. ``site.yml`` and the role ``control_plane_join`` do this.
+minor_changes:
+  - The timer for certificates also renews those of etcd on its own hosts, and the API servers' certificates for it.
+  - A host that is off when the timer for certificates is due runs it after its next boot.

@@ -207,6 +207,7 @@
     - name: Install or remove the timer for certificates
       kubeadm.ha.certificate_timer:
         schedule: "{{ cluster_plan_made.certificate_renewal }}"
+        etcd_hosts: "{{ groups.etcd | default([]) is truthy }}"
 
 - name: Record which hosts are prepared
   hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record

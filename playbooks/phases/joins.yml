@@ -74,6 +74,7 @@
           ansible.builtin.include_role:
             name: "kubeadm.ha.{{ cluster_plan_made.hosts[inventory_hostname].join_role }}"
           vars:
+            __control_plane_join_has_files: true
             control_plane_join_credentials: "{{ cluster_join_credentials }}"
             control_plane_join_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
             control_plane_join_address: "{{ cluster_plan_made.hosts[inventory_hostname].address }}"

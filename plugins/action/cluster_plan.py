@@ -91,7 +91,7 @@ class ActionModule(PlanAction):
         if has_begun:
             wanted = replace(wanted, details=replace(wanted.details, confirmed_endpoint=wanted.endpoint))
         wanted = default_enforcer.for_site(inventory, wanted, seen)
-        wanted = in_force.settled(wanted, seen, may_be_new=alone)
+        wanted = in_force.settled(wanted, seen, recovers=not alone)
         made = site.make(wanted, seen, seconds, failed=failed, expired=expired, expiring=expiring, takes_over=alone)
         charts_and_images.add_to_site(made, inventory, wanted, seen, repairs=not alone, restores=restores)
         if has_begun:  # the run has prepared the hosts, and records that at its end

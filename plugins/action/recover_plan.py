@@ -87,7 +87,7 @@ class ActionModule(PlanAction):
         inventory = Inventory(options, task_vars, self._templar)
         wanted, seen = cluster_state(inventory, options, task_vars, _left_out(options))
         details = dataclasses.replace(inventory.details(task_vars["groups"]), only_repairs=not options["confirm"])
-        wanted = in_force.settled(dataclasses.replace(wanted, details=details), seen)
+        wanted = in_force.settled(dataclasses.replace(wanted, details=details), seen, recovers=True)
         looks = registered(options, task_vars)
         ask = recover.Ask(
             forget=frozenset(map(str.strip, options["forget"])),

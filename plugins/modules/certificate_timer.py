@@ -7,11 +7,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: certificate_timer
-short_description: Install or remove the timer that renews the certificates of this control plane
+short_description: Install or remove the timer that renews the certificates of this control plane or etcd host
 version_added: 1.2.0
 description:
   - The timer does what M(kubeadm.ha.certificate_renew) and M(kubeadm.ha.static_pod_restart) do, without Ansible.
-  - It waits for the timers of the other control planes, and for playbooks that change the cluster.
+  - It waits for the timers of the other hosts, and for playbooks that change the cluster.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -22,6 +22,13 @@ options:
     description: A calendar event of systemd. An empty string removes the timer.
     type: str
     required: true
+  etcd_hosts:
+    description:
+      - Whether the cluster's etcd runs on hosts of its own, which also have this timer. The one with the key of etcd's
+        CA then renews the certificates of that CA for all hosts. It needs the package C(python3-cryptography).
+    type: bool
+    default: false
+    version_added: 2.0.0
 seealso:
   - module: kubeadm.ha.certificate_info
 """
@@ -54,7 +61,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import install
 
 SERVICE = f"""{WRITTEN}
 [Unit]
-Description=Renew the certificates of this Kubernetes control plane that expire soon
+Description=Renew the certificates of this Kubernetes host that expire soon
 
 [Service]
 Type=oneshot
@@ -63,7 +70,7 @@ TimeoutStartSec={4 * job.LOCK_SECONDS}
 """
 TIMER = f"""{WRITTEN}
 [Unit]
-Description=Renew the certificates of this Kubernetes control plane
+Description=Renew the certificates of this Kubernetes host
 
 [Timer]
 OnCalendar={{}}
@@ -80,7 +87,8 @@ def install(module: AnsibleModule, schedule: str) -> systemd.Service:
     if not module.check_mode:
         os.makedirs(installed.FOLDER, mode=0o700, exist_ok=True)
     zip_application.install(service, installed.PROGRAM, job, check_mode=module.check_mode)
-    service.write(installed.SETTINGS, json.dumps({"schedule": schedule}), read_at_start=False)
+    settings = {"schedule": schedule, "etcd_hosts": module.params["etcd_hosts"]}
+    service.write(installed.SETTINGS, json.dumps(settings), read_at_start=False)
     service.write(f"{timers.UNITS}/{installed.NAME}.service", SERVICE, read_at_start=False)
     service.write(f"{timers.UNITS}/{installed.TIMER}", TIMER.format(schedule))
     service.settle(enabled=True, started=True)
@@ -88,7 +96,10 @@ def install(module: AnsibleModule, schedule: str) -> systemd.Service:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"schedule": {"type": "str", "required": True}}, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={"schedule": {"type": "str", "required": True}, "etcd_hosts": {"type": "bool", "default": False}},
+        supports_check_mode=True,
+    )
     with reported(module):
         if schedule := module.params["schedule"]:
             next_run = time.gmtime(timers.periods(schedule, time.time(), installed.VARIABLE)[0])

@@ -102,6 +102,11 @@ cluster_configuration:
   description: The cluster's ClusterConfiguration in the ConfigMap of kubeadm, YAML.
   returned: with O(control_plane=true), not in check mode
   type: str
+node_name:
+  description: The node of this control plane. The role C(control_plane_join) copies the encryption keys from its host.
+  returned: with O(control_plane=true), not in check mode
+  type: str
+  version_added: 2.0.0
 expires:
   description: When the token expires, UTC.
   returned: with O(state=present), not in check mode
@@ -163,7 +168,7 @@ def make(module: AnsibleModule) -> dict[str, Any]:
             if module.params["upload_certificates"]:
                 made["certificate_key"] = join_tokens.new_certificate_key()
                 upload(module, api, configuration, made["certificate_key"], token.id)
-            made["cluster_configuration"] = configuration
+            made |= {"cluster_configuration": configuration, "node_name": own_node.identity() or ""}
             members = own_node.etcd_state(5.0)["members"] if etcd.has_client_certificate() else []
             made["etcd_endpoints"] = [url for member in members if member["healthy"] for url in member["client_urls"]]
         api.create(join_tokens.SECRETS, join_tokens.token_secret(token, now + lifetime, DESCRIPTION))

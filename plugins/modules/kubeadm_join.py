@@ -292,6 +292,15 @@ def speed_up_bootstrap(host: str, module: AnsibleModule, patience: float = 60.0)
         time.sleep(0.5)
 
 
+def missing_keys(options: dict[str, Any]) -> list[Problem]:
+    """Without the cluster's encryption keys, the API server would not start, after its etcd member has joined."""
+    path = constants.ENCRYPTION_FILE
+    if not options["control_plane"] or path not in str(options["cluster_configuration"]) or os.path.exists(path):
+        return []
+    action = "Copy the keys first: set control_plane_join_exporter for the role control_plane_join."
+    return [Problem(options["node_name"], path, "no file", "that of the other control planes", action, "MissingFiles")]
+
+
 def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     """Join this host, and return the module's result."""
     options = module.params
@@ -315,7 +324,7 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         join_tokens.check_ca_hash(options["ca_hash"] or "")
         secrets = [secret for secret in (str(token), token.secret, options["certificate_key"]) if secret]
         config = kubeadm_config.dump(documents)
-        refuse(credential_problems(options, token))
+        refuse([*credential_problems(options, token), *missing_keys(options)])
         ignored = [*options["ignore_preflight_errors"]]
         if restore_record.read().get("reused") and "all" not in map(str.lower, ignored):
             # They can have static pods of the user, and the former data of etcd.

@@ -5,15 +5,19 @@ from __future__ import annotations
 
 import pytest
 from hardened import expect_one_key, expect_readable, flags, plant
-from support import CANARY, CONTROL_PLANES, NODES, api, findings, host, succeed
+from support import CANARY, CONTROL_PLANES, NODES, api, findings, host, playbook, succeed
 
 pytestmark = pytest.mark.state("hardened")
+
+
+def test_missing_variables_turn_nothing_off():
+    assert succeed(playbook()).changes == set()
 
 
 def test_default_profile_turns_off_all_but_the_encryption(hardened):
     plant(3)
     default, key = hardened.having(cluster_security_profile="default"), expect_one_key()
-    assert "Secrets stay encrypted" in succeed(default.run()).output
+    assert "turn off: " in succeed(default.run()).output
     assert expect_one_key() == key
     for name in CONTROL_PLANES:
         ours = [flag for flag in flags(name) if flag.startswith(("audit", "admission", "authentication", "profiling"))]
@@ -27,7 +31,8 @@ def test_default_profile_turns_off_all_but_the_encryption(hardened):
 
 
 def test_encryption_is_turned_off_only_on_request(hardened):
-    default, planted = hardened.having(cluster_security_profile="default"), plant(5)
+    default, planted = hardened.having(cluster_security_profile="default", cluster_encryption="none"), plant(5)
+    assert "Secrets stay encrypted" in succeed(default.run()).output
     succeed(default.run("encryption", encryption_action="disable"))
     assert expect_one_key() == "identity"
     expect_readable(planted)

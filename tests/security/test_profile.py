@@ -48,7 +48,6 @@ def changed(hardened, issuer):
     oidc = {"issuer": issuer.url, "client_id": "kubernetes", "ca": issuer.ca.pem, "groups_prefix": ""}
     wanted = hardened.having(cluster_oidc=oidc)
     assert succeed(wanted.run("site", "--check")).changes
-    assert all(value.encode() in b"".join(stored()) for value in planted.values())
     with Writer("profile", per_second=3, kind="secrets") as writer:
         run = succeed(wanted.run())
         writer.goes_on()

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import datetime
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -11,6 +12,8 @@ from pathlib import Path
 from support import CONTROL_PLANES, KUBECONFIG, WORKERS, host
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
+from ansible_collections.kubeadm.ha.plugins.module_utils._renewal.installed import NAME
 
 AGE = (Path(__file__).parent / "age_certificates.py").read_text()
 PKI = "/etc/kubernetes/pki"
@@ -54,6 +57,20 @@ def age_etcd(days: int, names: Sequence[str]) -> None:
         for path in one.check_output(f"find {PKI} -path '*etcd*.crt' ! -name ca.crt").split():
             new = signer.check_output("python3 -c %s %s %s etcd/ca", AGE, str(days), one.file(path).content_string)
             one.check_output("python3 -c %s %s %s", REPLACE, path, new)
+
+
+def days_left_for_etcd(name: str) -> int:
+    """The days until the first certificate of etcd's CA on this host expires."""
+    paths = host(name).check_output(f"find {PKI} -path '*etcd*.crt' ! -name ca.crt").split()
+    end = min(x509.parse(host(name).file(path).content_string).not_after for path in paths)
+    return (end - datetime.datetime.now(datetime.UTC)).days
+
+
+def fire_timers(names: Sequence[str]) -> dict[str, str]:
+    """Run the timers for certificates at once. Return by host the end of the journal if it failed, and else nothing."""
+    command = f"systemctl start {NAME} || journalctl --unit {NAME} --lines 20 --output cat"
+    with ThreadPoolExecutor(len(names)) as pool:
+        return dict(zip(names, pool.map(lambda name: host(name).run(command).stdout, names)))
 
 
 def _install_library(name: str) -> None:

@@ -27,11 +27,13 @@ def observe(run: systemd.Runner) -> dict[str, Any]:
         return {}
     timer = systemd.show(run, TIMER)
     works = timer.active and timer.enabled and all(map(os.path.exists, (PROGRAM, f"{timers.UNITS}/{NAME}.service")))
-    schedule = timers.read_json(SETTINGS).get("schedule", "")
+    settings = timers.read_json(SETTINGS)
+    schedule = settings.get("schedule", "")
     last_result = run(["systemctl", "show", "--value", "--property=Result", f"{NAME}.service"])[1].strip()
     return {
         "schedule": schedule if works else "",
         "configured": schedule,
+        "etcd_hosts": bool(settings.get("etcd_hosts")),
         "status": timers.read_json(STATUS),
         "result": last_result,
     }

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run of the timer that renews the certificates of a control plane, without Ansible.
+"""One run of the timer that renews the certificates of a control plane or an etcd host, without Ansible.
 
 All timers fire at once. A lock in etcd lets one host finish before the next one begins.
 """
@@ -13,20 +13,22 @@ import datetime
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from .._common import constants, restore_record
 from .._common.files import read_text, write_atomic
-from .._common.problems import Failure, Problem, Refusal, message
+from .._common.problems import Failure, Problem, Refusal, message, refuse
 from .._etcd import lock
-from .._host import api_servers, certificates, pod_restart, signing, timers
+from .._etcd.cluster import EtcdCluster
+from .._host import api_servers, certificates, own_node, pod_restart, signing, timers
 from .._kubeadm.command import Kubeadm, alone
 from .._pki import expiry
-from . import installed, lease
+from . import etcd_ca, installed, lease
 
 LOCK_SECONDS = 1800
 _POD_SECONDS = 120
@@ -58,27 +60,55 @@ def horizon(schedule: str) -> datetime.datetime:
     return datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc)
 
 
-def renew(host: str, until: datetime.datetime) -> list[str]:
-    """Renew the certificates that are due, restart the pods that use them, and return kubeadm's names for them."""
-    if not _due_certificates(until) and not _UNFINISHED.exists():
-        return []
-    commands, etcd_lock = Commands(), lock.Lock(api_servers.own_etcd().ask, f"{lock.KEY}-certificates")
-    with etcd_lock.kept(LOCK_SECONDS), lease.held(host, LOCK_SECONDS), alone(check_mode=False) as descriptor:
-        _expect_no_other_work(host)
-        names = _due_certificates(until)  # a run may have renewed them meanwhile
-        _UNFINISHED.touch()
-        if names:
-            signing.renew(Kubeadm(commands, descriptor), names)
-        for pod in pod_restart.outdated():
-            pod_restart.restart(pod, host, commands.run_command, _POD_SECONDS)
-        pod_restart.wait_until_healthy(host, _POD_SECONDS)
-        _UNFINISHED.unlink()
+def renew(host: str, until: datetime.datetime, *, has_etcd_hosts: bool) -> list[str]:
+    """Renew the certificates that are due, restart the pods that use them, and return kubeadm's names for them.
+
+    Raises:
+        Refusal: the host with the key of etcd's CA has not answered. The other certificates are renewed then.
+    """
+    requested = etcd_ca.signed_by_it(_due(until)) if has_etcd_hosts else []
+    before = {path: read_text(path) for path in requested}
+    answers = etcd_ca.exchange(_etcd(host).ask, requested) if has_etcd_hosts else {}
+    names: dict[str, str] = {}
+    if answers or _for_kubeadm(until, requested) or _UNFINISHED.exists():
+        commands, etcd_lock = Commands(), lock.Lock(_etcd(host).ask, f"{lock.KEY}-certificates")
+        with etcd_lock.kept(LOCK_SECONDS), lease.held(host, LOCK_SECONDS), alone(check_mode=False) as descriptor:
+            _expect_no_other_work(host)
+            names = _for_kubeadm(until, requested)  # a run may have renewed them meanwhile
+            _UNFINISHED.touch()
+            if names:
+                signing.renew(Kubeadm(commands, descriptor), names)
+            for path, pem in answers.items():
+                if read_text(path) == before[path]:  # likewise, and then with another key
+                    write_atomic(path, pem.encode(), 0o644)
+                    names[path] = expiry.BY_KUBEADM[path].name
+            for pod in pod_restart.outdated():
+                pod_restart.restart(pod, host, commands.run_command, _POD_SECONDS)
+            pod_restart.wait_until_healthy(host, _POD_SECONDS)
+            _UNFINISHED.unlink()
+    refuse([_unanswered(host, path) for path in requested if path not in answers])
     return sorted(names.values())
 
 
-def _due_certificates(until: datetime.datetime) -> dict[str, str]:
-    due = [certificate for certificate in certificates.find() if certificate.is_due(until)]
+def _due(until: datetime.datetime) -> list[expiry.Expiry]:
+    return [certificate for certificate in certificates.find() if certificate.is_due(until)]
+
+
+def _for_kubeadm(until: datetime.datetime, requested: Collection[str]) -> dict[str, str]:
+    due = (certificate for certificate in _due(until) if certificate.path not in requested)
     return expiry.renewable_here(due, certificates.authority_keys())
+
+
+def _etcd(host: str) -> EtcdCluster:
+    if os.path.exists(constants.POD_MANIFESTS[0]):
+        return api_servers.own_etcd()
+    return pod_restart.own_member(host, _POD_SECONDS)[1]
+
+
+def _unanswered(host: str, path: str) -> Problem:
+    found = "no answer from the host with the key of etcd's CA"
+    action = "Check that this etcd host and its timer run. Or renew the certificates with certificates.yml."
+    return Problem(host, path, found, "a new certificate", action, "CertificateTimer")
 
 
 def _expect_no_other_work(host: str) -> None:
@@ -93,11 +123,11 @@ def _expect_no_other_work(host: str) -> None:
 
 
 def main() -> int:
-    argparse.ArgumentParser(description="Renew the certificates of this control plane that expire soon.").parse_args()
+    argparse.ArgumentParser(description="Renew the certificates of this host that expire soon.").parse_args()
     renewed, error = [], ""
     try:
-        schedule = timers.read_json(installed.SETTINGS).get("schedule", "")
-        renewed = renew(api_servers.own_name(), horizon(schedule))
+        settings, host = timers.read_json(installed.SETTINGS), own_node.identity() or socket.gethostname()
+        renewed = renew(host, horizon(settings.get("schedule", "")), has_etcd_hosts=bool(settings.get("etcd_hosts")))
     except (Failure, ValueError, OSError) as failure:
         error = message(failure)
     status = {"at": time.strftime(expiry.TIME, time.gmtime()), "renewed": renewed, "error": error}

@@ -20,6 +20,8 @@ from .._kubernetes import client as kube_api
 from . import encryption, files, node, pod_security, user_backups
 from .encryption import Keyring
 
+FILES_WITH_SETTINGS = (pod_security.FILE, constants.AUTHENTICATION_FILE)
+
 
 @dataclass(frozen=True)
 class Security:
@@ -91,7 +93,7 @@ def observe(run: systemd.Runner, options: Mapping[str, Any], timeout: float, *, 
     except RequestFailed as failure:
         refused = {"(all)": [f"unknown, because of an error ({failure})"]} if level else {}
     keyring = encryption.observe()
-    contents = {path: read_text(path) for path in (pod_security.FILE, constants.AUTHENTICATION_FILE)}
+    contents = {path: read_text(path) for path in FILES_WITH_SETTINGS}
     return asdict(
         Security(
             parts=parts,

@@ -20,10 +20,10 @@ def is_used(state: State) -> bool:
     return bool(state.wanted.certificate_renewal) or any(host.certificate_timer for host in state.answered.values())
 
 
-@check(_CODE, "timers for certificates", "one that works on each control plane")
+@check(_CODE, "timers for certificates", "one that works on each control plane and etcd host")
 def timers(state: State) -> Iterator[Finding]:
     wanted = state.wanted.certificate_renewal
-    for host in sorted(state.wanted.control_plane & state.answered.keys()):
+    for host in sorted((state.wanted.control_plane | state.wanted.etcd) & state.answered.keys()):
         timer = state.answered[host].certificate_timer
         if timer.get("schedule", "") != wanted:
             found = timer.get("schedule") or "none that works"

@@ -14,6 +14,7 @@ from typing import Any
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, node, pod_security
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]
@@ -188,6 +189,15 @@ def values_of(parts: Collection[str], contents: Mapping[str, str]) -> dict[str, 
     with contextlib.suppress(yaml.YAMLError, LookupError, TypeError, AttributeError):  # the file is damaged
         values[OIDC] = _oidc_of(yaml.safe_load(contents.get(_AUTHENTICATION, ""))["jwt"][-1])
     return {part: value for part, value in values.items() if part in parts and value}
+
+
+def parts_in(cluster: Mapping[str, Any], contents: Mapping[str, str]) -> set[str]:
+    """Return the parts besides the encryption whose flags a ClusterConfiguration has. For hosts without a record."""
+    flags = {*arguments(find(cluster, "apiServer.extraArgs"))}
+    parts = {part for part in VARIABLES if flags >= {*Profile().part(part).flags[API_SERVER].items()}}
+    if not re.search(r"(?m)^anonymous:", contents.get(_AUTHENTICATION, "")):  # it shares its flag with OpenID Connect
+        parts.discard(ANONYMOUS)
+    return parts - {ENCRYPTION}
 
 
 def _oidc_of(jwt: Mapping[str, Any]) -> dict[str, Any]:

@@ -20,19 +20,20 @@ DEFAULT_PROVIDER = "secretbox"
 DEFAULT_RENEWAL = "Tue 03:00 UTC"
 
 
-def settled(wanted: Wanted, seen: Mapping[str, Observation | None], *, may_be_new: bool = False) -> Wanted:
+def settled(wanted: Wanted, seen: Mapping[str, Observation | None], *, recovers: bool = False) -> Wanted:
     """Return the wanted cluster with a value for each protection that the inventory leaves open.
 
     Args:
         wanted: what the inventory says.
         seen: the state of each host; None if it did not answer.
-        may_be_new: the run builds a cluster if there is none. A restore keeps what its snapshot has.
+        recovers: the run is a repair or a restore. It keeps what the cluster or its snapshot has.
     """
     hosts = [observation for _host, observation in sorted(seen.items()) if observation]
     present = _present_parts(hosts)
-    if may_be_new and is_new(seen) and supports_encryption(wanted) and not names_own_encryption(wanted):
+    if not recovers and is_new(seen) and supports_encryption(wanted) and not names_own_encryption(wanted):
         present.setdefault(ENCRYPTION, DEFAULT_PROVIDER)
-    return replace(wanted, profile=wanted.profile.keeping(present), certificate_renewal=_renewal(wanted, hosts))
+    renewal = _renewal(wanted, hosts, recovers=recovers)
+    return replace(wanted, profile=wanted.profile.keeping(present), certificate_renewal=renewal)
 
 
 def is_new(seen: Mapping[str, Observation | None]) -> bool:
@@ -66,9 +67,10 @@ def _present_parts(hosts: list[Observation]) -> dict[str, Any]:
     return present
 
 
-def _renewal(wanted: Wanted, hosts: list[Observation]) -> str:
+def _renewal(wanted: Wanted, hosts: list[Observation], *, recovers: bool) -> str:
     if wanted.certificate_renewal is not None:
         return wanted.certificate_renewal
     schedules = (host.certificate_timer.get("configured") for host in hosts)
-    # A repair changes only what it is for, so it brings no timer to a cluster without one.
-    return str(next(filter(None, schedules), "" if wanted.details.only_repairs else DEFAULT_RENEWAL))
+    # A repair brings no timer to a cluster without one. But lost control planes may have had it.
+    has_survived = any(host.control_plane and not host.etcd.restore.get("unfinished") for host in hosts)
+    return str(next(filter(None, schedules), "" if recovers and has_survived else DEFAULT_RENEWAL))

@@ -2,7 +2,7 @@
 - name: files | List the files that the pods of another control plane read
   kubeadm.ha.control_plane_files:
     state: exported
-  delegate_to: "{{ control_plane_join_exporter }}"
+  delegate_to: "{{ __control_plane_join_source }}"
   run_once: true
   register: __control_plane_join_listed
 
@@ -25,7 +25,7 @@
     - name: files | Install the package for encryption
       kubeadm.ha.host_packages:
         name: python3-cryptography
-      delegate_to: "{{ control_plane_join_exporter }}"
+      delegate_to: "{{ __control_plane_join_source }}"
       run_once: true
 
     - name: files | Create a key pair for the encryption
@@ -37,7 +37,7 @@
       kubeadm.ha.control_plane_files:
         state: exported
         receivers: "{{ __control_plane_join_receivers }}"
-      delegate_to: "{{ control_plane_join_exporter }}"
+      delegate_to: "{{ __control_plane_join_source }}"
       run_once: true
       register: __control_plane_join_sealed
 

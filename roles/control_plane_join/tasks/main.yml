@@ -1,4 +1,11 @@
 ---
+- name: Copy the keys for encrypted Secrets, and the other files of the control plane
+  ansible.builtin.include_tasks: files.yml
+  when:
+    - not __control_plane_join_has_files | default(false) # site.yml copies them to all hosts at once
+    - "'/kubeadm.ha/encryption/' in control_plane_join_credentials.cluster_configuration | default('')"
+    - __control_plane_join_source is truthy
+
 - name: Join as a control plane
   kubeadm.ha.kubeadm_join:
     endpoint: "{{ control_plane_join_endpoint }}"

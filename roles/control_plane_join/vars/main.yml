@@ -3,3 +3,7 @@
 __control_plane_join_receivers: >-
   {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__control_plane_join_request')
   | map(attribute='public_key'))) }}
+# The host with the files. By default it is the one that has created the credentials, if its node has its name.
+__control_plane_join_source: >-
+  {{ control_plane_join_exporter
+  or hostvars | select('match', (control_plane_join_credentials.node_name | default('') | regex_escape) ~ '$', ignorecase=true) | first | default('') }}

@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ..._health import capacity, drift
 from ..._health import checks as health
 from ..._health.finding import State
+from ..._input import backup
 from ..._input.profile_parts import ENCRYPTION, VARIABLES
 from ..._state import in_force
 from ..._subjects.control_plane import key_rotation
@@ -74,6 +75,8 @@ def _choice(state: State) -> Problem | None:
         backups = f"backups of etcd by {some(jobs)}"
     elif state.wanted.foreign_etcd:
         backups = "an etcd outside of the inventory, with backups of its own"
+    elif state.wanted.details.backup == backup.NONE:
+        backups = "cluster_backup: none, so any backups of etcd are your own"
     else:
         return None
     action = (

@@ -84,10 +84,19 @@ class Configuration:
             path = self.first.etcd.restore.get("encryption")
         return [(encryption.FLAG, path)] if path else []
 
+    @property
+    def _parts_of_source(self) -> dict[str, Any]:
+        """Return the parts of the profile in the snapshot, with their values, if the host has no record of its own."""
+        if self.first.security.parts or self.first.control_plane:
+            return {}
+        contents, configured = self.source.contents, self.inventory.details.applied["cluster_configuration"]
+        parts = profile_parts.parts_in(self.source.configuration, contents) - profile_parts.parts_in(configured, {})
+        return profile_parts.values_of(parts, contents)
+
     @cached_property
     def wanted(self) -> Wanted:
         """Return the inventory with the settings that stay."""
-        details, profile = self.inventory.details, self.inventory.profile
+        details, profile = self.inventory.details, self.inventory.profile.keeping(self._parts_of_source)
         cluster = control_plane.extended(details.applied["cluster_configuration"], self._kept_api_server)
         if provider := in_force.provider_of([*self.source.labels[:1], *self._used_collection_keys]):
             profile = profile.keeping({profile_parts.ENCRYPTION: provider} | profile.kept)

@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps, summary
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import FILES_WITH_SETTINGS
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, contents, database, format1, pem_keys
 
 from .source import Source
@@ -152,6 +153,7 @@ def source_of(src: str, private_key: str, passphrase: str) -> Source:
         public_keys={path: key for path, key in judged.public_keys.items() if path not in damaged},
         labels=[label for keyring in keyrings for label in keyring],
         key_names=[name for text in texts.values() if "EncryptionConfig" in text for name in steps.key_names(text)],
+        contents={path: texts[path] for path in FILES_WITH_SETTINGS if path in texts},
     )
 
 

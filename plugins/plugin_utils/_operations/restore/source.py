@@ -40,6 +40,7 @@ class Source:
         public_keys: by path, the hashes of its intact CAs and shared keys.
         labels: of the collection's encryption keys.
         key_names: of the keys in any EncryptionConfiguration.
+        contents: as in ``Security``.
     """
 
     path: str = ""
@@ -66,6 +67,7 @@ class Source:
     public_keys: Mapping[str, str] = field(default_factory=dict)
     labels: Sequence[str] = ()
     key_names: Sequence[str] = ()
+    contents: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def title(self) -> str:

@@ -240,9 +240,18 @@ class Effective:
         for name, path in present.items():
             if name in wanted_mounts:
                 continue
-            if path in our_paths or (is_complete and name.startswith(constants.OWN_VOLUME)):
+            is_unwanted = name.startswith(constants.OWN_VOLUME) and not self._has_keys_of_user(path)
+            if path in our_paths or (is_complete and is_unwanted):
                 removed[name] = path
         return removed
+
+    def _has_keys_of_user(self, path: str) -> bool:
+        """Return whether API servers go on encrypting with this file, also if the inventory no longer has it."""
+        profile = self.wanted.profile
+        if ENCRYPTION not in profile.unset | profile.on.keys():
+            return False
+        configured = dict(arguments(find(self.configured, "apiServer.extraArgs"))).get(encryption.FLAG, path)
+        return configured == path and (encryption.FLAG, path) in self.present()
 
 
 def _mounts(volumes: Iterable[Mapping[str, Any]] | None) -> dict[str, str]:

@@ -147,7 +147,8 @@ def _plan_profile_and_groups(run: checks.Run) -> None:
 def _renewal_change(wanted: Wanted, observation: Observation | None) -> str:
     if not wanted.certificate_renewal:
         return "remove the timer for certificates"
-    if observation is None or observation.certificate_timer.get("schedule") != wanted.certificate_renewal:
+    timer = observation.certificate_timer if observation else {}
+    if (timer.get("schedule"), bool(timer.get("etcd_hosts"))) != (wanted.certificate_renewal, bool(wanted.etcd)):
         return f"set the timer for certificates to {wanted.certificate_renewal}"
     return ""
 
@@ -249,8 +250,8 @@ def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation
         "plan_kubespray": host in plan.of_kubespray,
         "plan_kubespray_folder": joins and plan.has_kubespray_folder,
         "plan_kubespray_proxy": host in plan.unused_proxies,
-        "plan_renewal": step.role == build.CONTROL_PLANE and sets_renewal,
         "plan_backup": backups.is_visited(wanted, step, observation),
+        "plan_renewal": step.role in (build.CONTROL_PLANE, build.ETCD_MEMBER) and sets_renewal,
         "plan_settings_record": plan.records,
         "plan_labels": host in plan.labels,
         "plan_network": is_node and plan.applies_network,

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtime
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
 from ..._input.inventory import Inventory
+from ..._input.profile_parts import ENCRYPTION
 from ..._input.runtimes import DEFAULT_CONTAINERD, DISTRIBUTION, URL, VERSION, Runtime
 from ..._input.wanted import Wanted
 from ..._state.findings import FAIL, WARN, Finding
@@ -53,9 +54,7 @@ def needed(inventory: Inventory, host: str) -> dict[str, dict[str, str]]:
         own_path = software.containerd_path(runtime.version)
         programs = {_ANY_CONTAINERD if path == own_path else path: one for path, one in programs.items()}
     return {
-        "packages": {
-            one.name: one.source for one in packages if one.name != software.LATER or host in inventory.groups["etcd"]
-        },
+        "packages": {one.name: one.source for one in packages},
         # A mirror needs no file with a checksum that the inventory has. kubeadm stands for its release.
         "programs": {
             path: one.source if one.sha256 else one.checksum_url
@@ -101,6 +100,8 @@ def for_site(wanted: Wanted, seen: Mapping[str, Observation | None]) -> Iterator
         error = lacking.pop(_ANY_CONTAINERD, "")
         if not runtime.is_set and not runtime_version(wanted, host, look):
             lacking.pop(software.containerd_path(runtime.version), None)
+        if host not in wanted.etcd and (look.is_member or look.is_reused or ENCRYPTION not in wanted.profile.on):
+            lacking.pop(software.LATER, None)  # a new control plane needs it for the encryption keys
         yield from unavailable({host: replace(look, unavailable=lacking)})
         expected = f"containerd {DEFAULT_CONTAINERD}"
         if (obstacle := _obstacle(wanted, runtime, look)) and not look.release_of(runtime):

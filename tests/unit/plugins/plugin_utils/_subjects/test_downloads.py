@@ -26,7 +26,8 @@ def needed(kind: str = "packages", **variables: object) -> dict[str, dict[str, s
 def test_hosts_need_the_packages_that_their_roles_install() -> None:
     found = needed(cluster_virtual_ip="192.0.2.10", cluster_virtual_router_id=51)
     assert found["lb1"] == {"haproxy": "", "keepalived": ""}
-    assert {"conntrack", "iptables", "containerd"} <= found["cp1"].keys() < found["etcd1"].keys()
+    assert {"conntrack", "iptables", "containerd"} <= found["cp1"].keys() == found["etcd1"].keys()
+    assert "python3-cryptography" in found["cp1"]
     assert {*found["cp1"].values()} == {""}
     assert needed()["lb1"] == {"haproxy": ""}
     assert "conntrack" not in needed(cluster_kubernetes_version="1.36.2")["cp1"]
