@@ -13,7 +13,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import join_tokens
 from ansible_collections.kubeadm.ha.plugins.modules import join_credentials
 
-MANIFEST = "    kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint: 192.0.2.11:6444\n"
+MANIFEST = """\
+metadata:
+  annotations:
+    kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint: 192.0.2.11:6444
+spec:
+  containers:
+  - name: kube-apiserver
+"""
 
 
 def test_upload_uses_the_api_server_of_the_host_without_internet_access(
