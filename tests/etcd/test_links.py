@@ -7,7 +7,7 @@ import pytest
 from test_agreement import BOTH, remove, restart
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import links
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import examination, links
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
 
 
@@ -55,3 +55,22 @@ def test_member_that_has_just_restarted_has_all_its_links(local_etcd):
         member.start()
         local_etcd.wait_until(local_etcd.is_healthy)
         assert links.problems(local_etcd.cluster().examined()) == []
+
+
+@BOTH
+def test_leader_stays_if_another_member_cannot_follow_its_successor(local_etcd, authority):
+    """This check does not need the metrics, which miss a link that drops all packets."""
+    begin_without_link(local_etcd, authority)
+    cluster = local_etcd.cluster()
+    (leader,) = (member for member in cluster.members() if member.leader)
+    with pytest.raises(Refusal, match=r"no connection between m1 and m2.*\[EtcdLinkBroken]"):
+        cluster.spare_election(leader)
+    local_etcd.wait_until(lambda: len(examination.following(cluster.members(), local_etcd.context)) == 3)
+
+
+def test_host_finds_the_peer_ports_that_it_does_not_reach(local_etcd, authority):
+    begin_without_link(local_etcd, authority)
+    members = local_etcd.cluster().members()
+    assert examination.unreachable(members, local_etcd.context) == []  # a refused certificate is an answer
+    local_etcd.processes["m2"].kill()
+    assert examination.unreachable(members, local_etcd.context) == [members[2].id]

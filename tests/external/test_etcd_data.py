@@ -24,14 +24,11 @@ def test_leader_does_not_reboot_while_the_others_do_not_reach_each_other():
     etcd.lead("etcd1", ETCD)
     lab("cut", "etcd2", "--from", "etcd3")
     try:
-        for name in ("etcd2", "etcd3"):
-            etcd.wait_for_peers(name, 1)
         refused = playbook("-e", "reboot_force=true", "--limit", "etcd1", book="playbooks/reboot.yml")
     finally:
         lab("heal", "etcd2", "--from", "etcd3")
     assert (refused.code != 0, refused.changes) == (True, set())
     assert "no connection between etcd2 and etcd3" in refused.output
-    etcd.wait_for_peers("etcd2", 2)
 
 
 def test_member_with_other_data_is_rebuilt():

@@ -15,8 +15,6 @@ def test_leader_does_not_reboot_while_the_others_do_not_reach_each_other():
     etcd.lead("cp1", CONTROL_PLANES)
     before = etcd.pid("cp1")
     with cut("cp2", "cp3"):
-        for name in ("cp2", "cp3"):
-            etcd.wait_for_peers(name, 1)
         refused = playbook("-e", "reboot_force=true", "--limit", "cp1", book="playbooks/reboot.yml")
         has_passed, guard = module("before_shutdown", "cp1", INVENTORY)
     assert (refused.code != 0, refused.changes, has_passed) == (True, set(), False)
@@ -26,7 +24,6 @@ def test_leader_does_not_reboot_while_the_others_do_not_reach_each_other():
 
 
 def test_repair_keeps_a_host_that_only_the_leader_reaches():
-    etcd.wait_for_peers("cp3", 2)
     etcd.lead("cp2", CONTROL_PLANES)
     with cut("cp3", "controller"), cut("cp3", "cp1"):
         run = playbook("-e", "recover_apply=true", book="playbooks/recover.yml")

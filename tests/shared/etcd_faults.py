@@ -36,11 +36,6 @@ def lead(name, members):
     eventually(lambda: call(name, "maintenance/status").get("leader") == own, f"{name} leads etcd")
 
 
-def wait_for_peers(name, count):
-    command = "curl -s http://127.0.0.1:2381/metrics | grep -c '^etcd_network_active_peers.* 1$'"
-    eventually(lambda: host(name).run(command).stdout.strip() == str(count), f"{name} has {count} peers")
-
-
 def store(config_map, value):
     api().create(CONFIG_MAPS, {"metadata": {"name": config_map}, "data": {"value": value}})
 

@@ -19,7 +19,7 @@ from .._common import wait
 from .._common.https_json import Document, JsonClient, RequestFailed
 from .._common.problems import Problem, Refusal, refuse
 from . import client as etcd
-from . import examination, links, membership
+from . import examination, links, maintenance, membership
 from .client import Member
 from .lock import Lock, LockLost
 from .membership import Change
@@ -27,6 +27,7 @@ from .membership import Change
 Decide = Callable[[list[Member]], Union[Change, None]]
 
 _PAUSE_SECONDS = 0.5
+_FOLLOW_SECONDS = 12.0
 _QUOTA = re.compile(r"^etcd_server_quota_backend_bytes (\S+)", re.MULTILINE)
 # etcd cancels a change after 5 s and two election time-outs of 1 s by default (ReqTimeout in etcd's
 # server/config/config.go). Until then, a change without an answer can still happen.
@@ -130,8 +131,8 @@ class EtcdCluster:
         """
         return examination.examine(self.members(), self._context, self._timeout)
 
-    def move_leader_from(self, name: str) -> None:
-        """If this member leads, let another healthy voter lead. That spares the cluster an election when it stops.
+    def move_leader_from(self, name: str) -> Member | None:
+        """If this member leads, let another healthy voter lead, and return that one.
 
         Raises:
             RequestFailed: etcd does not answer, or the other member does not take over.
@@ -139,19 +140,54 @@ class EtcdCluster:
         voters = [member for member in self.members() if member.healthy and not member.learner]
         leader = next((member for member in voters if member.leader and member.name == name), None)
         others = [member for member in voters if member.name != name]
-        if leader and others:
-            # Runs restart the hosts by name, so the first one tends to have had its turn.
-            target = {"targetID": min(others, key=lambda member: member.name).id}
-            etcd.call(leader.client_urls[0], self._context, "/maintenance/transfer-leadership", self._timeout, target)
+        if not leader or not others:
+            return None
+        # Runs restart the hosts by name, so the first one tends to have had its turn.
+        successor = min(others, key=lambda member: member.name)
+        self._transfer_leadership(leader, successor)
+        return successor
 
-    def spare_election(self, member: Member) -> None:
+    def spare_election(self, member: Member, *, leaves: bool = False) -> None:
         """Call it before this member stops or leaves.
 
         A write that is sent during an election hangs for seconds. If it renews kube-vip's Lease, the holder gives up.
+        The hand-over also proves that the others reach each other, because they have to follow the new leader.
+
+        Args:
+            member: the member that stops.
+            leaves: it is removed, which can lower the quorum.
+
+        Raises:
+            Refusal: too few of them follow. This member then leads again.
         """
-        if member.leader:
-            with contextlib.suppress(RequestFailed):  # the election then takes its place
-                self.move_leader_from(member.name)
+        if not member.leader:
+            return
+        try:
+            voters = membership.voters(maintenance.despite_alarm(self.members()))
+            successor = self.move_leader_from(member.name)
+        except RequestFailed:
+            return  # the election then takes its place
+        if successor is None:
+            return
+        staying = [voter for voter in voters if voter.healthy and voter.id != member.id]
+        needed = min(etcd.quorum(len(voters) - leaves), len(staying))
+        followers = wait.result(
+            lambda: examination.following(staying, self._context),
+            _FOLLOW_SECONDS,
+            done=lambda found: len(found) >= needed,
+        )
+        if len(followers) >= needed:
+            return
+        with contextlib.suppress(RequestFailed):
+            self._transfer_leadership(successor, member)
+        pairs = [(successor, voter) for voter in staying if voter not in followers and voter.id != successor.id]
+        raise Refusal(
+            [links.lost_quorum(pairs or [(successor, member)], needed, f"without {member.name}", member.name)]
+        )
+
+    def _transfer_leadership(self, leader: Member, successor: Member) -> None:
+        target = {"targetID": successor.id}
+        etcd.call(leader.client_urls[0], self._context, "/maintenance/transfer-leadership", self._timeout, target)
 
     def quota(self, member: Member) -> int:
         """The quota of a member in bytes, or 0 if it is not known. Before etcd 3.6, only the metrics have it."""
@@ -252,7 +288,7 @@ class EtcdCluster:
                 if found.problem or _differs(needed, found.needed):
                     return None, None
                 if isinstance(found.needed, membership.Remove):
-                    self.spare_election(found.needed.member)
+                    self.spare_election(found.needed.member, leaves=True)
                 lock.renew()
                 method, body = needed.request
                 try:

@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from .._common import wait
-from .._common.https_json import JsonClient, RequestFailed
+from .._common.https_json import JsonClient, NoAnswer, RequestFailed
 from . import client as etcd
 from . import links, maintenance
 from .client import Member
@@ -36,6 +36,7 @@ _HASH_SECONDS = 60.0
 _HASH_ATTEMPTS = 4
 # A member that has just started needs a moment to connect to all others.
 _CONNECT_SECONDS = 2.0
+_PEER_SECONDS = 3.0
 _ACTIVE_PEER = re.compile(r'^etcd_network_active_peers\{Local="([0-9a-f]+)",Remote="([0-9a-f]+)"\} (\S+)', re.MULTILINE)
 
 
@@ -68,6 +69,30 @@ def examine(
     ]
 
 
+def unreachable(members: Iterable[Member], context: ssl.SSLContext) -> list[str]:
+    """Return the ids of the members whose peer port accepts no connection from this host.
+
+    The metrics of etcd 3.5.30 do not show a link between two followers that silently drops all packets.
+    """
+
+    def accepts(url: str) -> bool:
+        try:
+            JsonClient(url, context, _PEER_SECONDS).request("GET", "/version")
+        except RequestFailed as error:
+            return bool(error.status) or isinstance(error, NoAnswer) or isinstance(error.__cause__, ssl.SSLError)
+        return True
+
+    started = [member for member in members if member.started]
+    with ThreadPoolExecutor() as threads:
+        reached = list(threads.map(lambda member: any(map(accepts, member.peer_urls)), started))
+    return [member.id for member, is_reached in zip(started, reached) if not is_reached]
+
+
+def following(members: Iterable[Member], context: ssl.SSLContext) -> list[Member]:
+    """Return the members that answer a read with the quorum. For that, they have to reach the leader."""
+    return list(_ask_each(members, _Examiner(context, _PEER_SECONDS).revision))
+
+
 @dataclass(frozen=True)
 class _Reading:
     """The revisions of two reads from one member."""
@@ -94,7 +119,7 @@ class _Examiner:
     timeout: float
 
     def links(self, voters: Sequence[Member]) -> list[Member]:
-        """Return the voters with ``unreached``. etcd drops a silent connection after five seconds."""
+        """Return the voters with ``unreached``, as far as their metrics show it."""
         peers = _ask_each(voters, self._active_peers)
 
         def is_broken(one: Member, other: Member) -> bool:
@@ -118,8 +143,8 @@ class _Examiner:
 
     def data(self, voters: Sequence[Member], prefix: str, *, hashes: bool) -> list[Member]:
         """Return the voters that could be compared, with the attributes of their data."""
-        first = _ask_each(voters, self._revision)
-        second = _ask_each(first, self._revision)
+        first = _ask_each(voters, self.revision)
+        second = _ask_each(first, self.revision)
         by_revision = _overlapping(_Reading(member, first[member], second[member]) for member in second)
         groups = [[reading.member for reading in readings] for readings in by_revision]
         if hashes or len(groups) > 1:
@@ -143,7 +168,7 @@ class _Examiner:
         """Group the members by their hashes. A difference must show twice. Otherwise, the members stay together."""
         differences: list[list[list[Member]]] = []
         for _attempt in range(_HASH_ATTEMPTS if len(members) > 1 else 0):
-            answers = self._hashes(members, min(_ask_each(members, self._revision).values(), default=0))
+            answers = self._hashes(members, min(_ask_each(members, self.revision).values(), default=0))
             if len(answers) < len(members) or len({compacted for compacted, _hash in answers.values()}) > 1:
                 continue
             groups = [
@@ -155,7 +180,7 @@ class _Examiner:
             differences.append(groups)
         return [members]
 
-    def _revision(self, _member: Member, url: str) -> int:
+    def revision(self, _member: Member, url: str) -> int:
         read = etcd.call(url, self.context, "/kv/range", self.timeout, {"key": "AA==", "count_only": True})
         return int(read.get("header", {}).get("revision", 0))
 

@@ -45,9 +45,13 @@ def quorum_problem(staying: Collection[Member], needed: int, when: str, host: st
     pairs = broken(staying)
     if not pairs or any(not broken(group) for group in itertools.combinations(_healthy_voters(staying), needed)):
         return None
-    return Problem(
-        host, "etcd quorum", _described(pairs), f"{needed} voters that reach each other {when}", _ACTION, CODE
-    )
+    return lost_quorum(pairs, needed, when, host)
+
+
+def lost_quorum(pairs: Iterable[tuple[Member, Member]], needed: int, when: str, host: str) -> Problem:
+    """The problem that the quorum needs the broken links of these pairs."""
+    expected = f"{needed} voters that reach each other {when}"
+    return Problem(host, "etcd quorum", _described(pairs), expected, _ACTION, CODE)
 
 
 def _healthy_voters(members: Iterable[Member]) -> list[Member]:

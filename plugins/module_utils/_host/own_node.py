@@ -104,13 +104,15 @@ def etcd_state(timeout: float, port: int = constants.ETCD_CLIENT_PORT, prefix: s
 
 
 def examined_etcd(timeout: float, port: int, prefix: str | None, *, hashes: bool) -> dict[str, Any]:
-    """Return ``etcd_state`` with the data and the links of each member; see ``examination.examine``."""
+    """Return ``etcd_state`` with the data and the links of each member; see ``examination``."""
     state = etcd_state(timeout, port, prefix)
     if not state["answers"]:
         return state
     listed = [etcd.Member.from_dict(member) for member in state["members"]]
-    members = examination.examine(listed, etcd.local_context(), timeout, prefix=prefix or etcd.PREFIX, hashes=hashes)
-    return {**state, "members": [member.as_dict() for member in members]}
+    context = etcd.local_context()
+    members = examination.examine(listed, context, timeout, prefix=prefix or etcd.PREFIX, hashes=hashes)
+    unreachable = examination.unreachable(listed, context)
+    return {**state, "members": [member.as_dict() for member in members], "unreachable": unreachable}
 
 
 def cluster_configuration(api: kube_api.KubeApi) -> str:

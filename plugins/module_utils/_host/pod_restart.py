@@ -240,7 +240,9 @@ def hand_over_etcd_leadership(host: str) -> None:
     if os.path.exists(constants.ETCD_MANIFEST):
         with contextlib.suppress(OSError, RequestFailed):  # the election then takes its place
             name, cluster = own_member(host, _PROMPT_SECONDS)
-            cluster.move_leader_from(name)
+            for member in cluster.members():
+                if member.name == name:
+                    cluster.spare_election(member)
 
 
 def is_healthy_member(name: str, cluster: EtcdCluster, *, full: bool = False) -> bool:

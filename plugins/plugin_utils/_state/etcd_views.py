@@ -17,7 +17,10 @@ from .observation import Observation
 
 
 def members(observations: Mapping[str, Observation]) -> list[Member]:
-    """Return the most complete view. A member with other data can also have another list of members."""
+    """Return the most complete view. A member with other data can also have another list of members.
+
+    Each member also gets the peers that its own host does not reach.
+    """
 
     def completeness(view: list[Member]) -> tuple[int, ...]:
         compared = [member for member in view if member.data_group]
@@ -26,7 +29,11 @@ def members(observations: Mapping[str, Observation]) -> list[Member]:
 
     looks = [observation for _host, observation in sorted(observations.items())]
     views = [*(look.members for look in looks), *(look.external_etcd.examined for look in looks if look.external_etcd)]
-    return max(map(despite_alarm, views), key=completeness, default=[])
+    unreachable = {look.node_name: look.etcd.unreachable for look in looks}
+    return [
+        replace(member, unreached=(*member.unreached, *unreachable.get(member.name, ())))
+        for member in max(map(despite_alarm, views), key=completeness, default=[])
+    ]
 
 
 def differing_data(observations: Mapping[str, Observation]) -> list[Problem]:

@@ -45,6 +45,7 @@ class EtcdLook:
         log_cut: the member's last log message says that its write-ahead log is shorter than the leader's record of it.
         damaged: the member does not answer, and its last log says that it cannot read its data.
         process: the member does not answer, but its process exists.
+        unreachable: IDs of the members whose peer port this host does not reach.
         unprotected: after a loss of its data, the member would begin a new cluster.
         service_manager: the kubelet is configured to run static pods without a cluster.
         ca_in_the_making: kubeadm was interrupted while it created etcd's CA, or certificates for this host.
@@ -69,6 +70,7 @@ class EtcdLook:
     log_cut: bool = False
     damaged: bool = False
     process: bool = False
+    unreachable: tuple[str, ...] = ()
     unprotected: bool = False
     service_manager: bool = False
     ca_in_the_making: bool = False
@@ -96,6 +98,7 @@ class EtcdLook:
         others = {
             **{name: etcd[name] if etcd else None for name in ("answers", "leader", "keys")},
             "cluster_id": (etcd and etcd["cluster_id"]) or (data and data["cluster_id"]),
+            "unreachable": etcd.get("unreachable") if etcd else None,
             "data": bool(data),
             **{name: files.get(name) for name in ("restore", "snapshots", "unprotected")},
             "formed": data and data["formed"],

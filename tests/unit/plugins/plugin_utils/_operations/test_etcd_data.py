@@ -94,7 +94,8 @@ def test_api_servers_restart_after_they_have_used_an_outvoted_etcd_host():
 def test_plan_of_a_reboot_names_the_link_that_the_others_need(cluster):
     first, second, third = names(cluster)
     third_id = next(member.id for member in cluster.look(first).members if member.name == third)
-    seen = with_members(cluster.looks(), {second: {"unreached": (third_id,)}})
+    seen = cluster.looks()
+    seen[second] = replace(seen[second], etcd=replace(seen[second].etcd, unreachable=(third_id,)))
 
     def found(host):
         refusals = reboot.decide(cluster.wanted([host]), seen, reboot.Ask(force=True)).refusals
