@@ -181,7 +181,7 @@ def test_program_runs_without_ansible(tmp_path):
 def test_health_reports_a_backup_with_a_damaged_key(new_job, monkeypatch):
     observe = taking.observe
     damage = Problem("cp1", "ca.key", "another key", "that of ca.crt", "Restore it.", "KeyMismatch")
-    monkeypatch.setattr(taking, "observe", lambda *arguments: replace(observe(*arguments), warnings=[damage]))
+    monkeypatch.setattr(taking, "observe", lambda *given, **named: replace(observe(*given, **named), warnings=[damage]))
     timer = new_job()
     site(timer)
     timer.report(None)
