@@ -66,6 +66,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import census, forecast
 
 
@@ -85,9 +86,14 @@ def main() -> None:
             raise Refusal(
                 [Problem(CLUSTER, "drain timeout", f"{seconds} s", "at least 1 s", "Correct it.", "InvalidVariable")]
             )
-        workloads = census.take(kube_api.local_admin(30), {name for batch in batches for name in batch})
+        api, nodes = kube_api.local_admin(30), {name for batch in batches for name in batch}
+        workloads = census.take(api, nodes)
+        unmanaged = {*forecast.unmanaged(workloads.pods)}
+        if module.params["operation"] == "remove_node":  # the pods of a node that is not Ready end with its object
+            for node in nodes:
+                unmanaged.update(map(pods.title, filter(pods.is_unmanaged, pods.on_node(api, node))))
         findings = [*forecast.Forecast(workloads, batches, seconds, module.params["operation"]).findings()]
-    module.exit_json(changed=False, findings=findings, unmanaged=sorted(forecast.unmanaged(workloads.pods)))
+    module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged))
 
 
 if __name__ == "__main__":

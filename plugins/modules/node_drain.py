@@ -142,7 +142,8 @@ Object = dict[str, Any]
 USER = "user"
 OVERDUE_SECONDS = 10
 # The marks of runs that change the host. Such a node stays cordoned until one of the testers has run a probe pod on it.
-UNTESTED, TESTERS = ("upgrade", "reboot", "cordoned"), ("upgrade", "reboot", "site")
+UNTESTED = ("upgrade", "reboot", "cordoned")
+TESTERS = ("upgrade", "reboot", "site")
 
 
 class Cluster:
@@ -171,7 +172,7 @@ class Cluster:
     def without_controller(self, node: str) -> dict[str, bool]:
         """The pods that kubectl evicts only with --force, and whether their deletion is a loss."""
         return {
-            pod_state.title(pod): pod_state.is_active(pod) and not pod_state.is_temporary(pod)
+            pod_state.title(pod): pod_state.is_unmanaged(pod)
             for pod in self._get("pods", f"spec.nodeName={node}")
             if not pod_state.controller(pod)
         }

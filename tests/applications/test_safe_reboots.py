@@ -5,7 +5,7 @@ import json
 
 import pytest
 from objects import create, described, kubectl, play, pod_spec, run_on
-from support import eventually, host, succeed
+from support import eventually, host, lab, node_is_ready, succeed
 from traffic import Writer
 
 pytestmark = pytest.mark.state("stacked")
@@ -108,3 +108,22 @@ def test_updates_include_containerd_and_runc():
     succeed(play("reboot", "--limit", "w2", reboot_update=True))
     assert "~old" not in versions()
     assert not is_cordoned("w2")
+
+
+def test_removal_keeps_a_pod_without_a_controller_on_a_node_that_is_not_ready(undo):
+    create(undo, described("v1/Pod", "bare", **pod_spec("w1")))
+    kubectl("wait pod/bare --for=condition=Ready --timeout=90s")
+    host("w1").check_output("systemctl stop kubelet")
+    eventually(lambda: not node_is_ready("w1"), "w1 is not Ready")
+    refused = play("remove_node", remove_node_name="w1")
+    assert ([one["code"] for one in refused.result["errors"]], refused.changes) == (["UnmanagedPods"], set())
+
+
+def test_host_that_joins_again_is_tested_before_it_gets_pods():
+    kubectl("cordon w1")
+    kubectl("annotate node w1 kubeadm.ha/drain=reboot")
+    lab("reinstall", "w1")
+    run = succeed(play("site"))
+    tasks = [line["task"] for line in run.tasks]
+    assert tasks.index("Send requests from the probe pod") < tasks.index("Uncordon the node")
+    assert not is_cordoned("w1")

@@ -25,7 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import disruptions, kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import KubeApi
-from ansible_collections.kubeadm.ha.plugins.modules import cluster_dns, node_drain
+from ansible_collections.kubeadm.ha.plugins.modules import cluster_dns, drain_plan, node_drain
 from ansible_collections.kubeadm.ha.plugins.modules.cluster_node import CLUSTER_STATUS, Removal
 from ansible_collections.kubeadm.ha.plugins.modules.node_drain import drain
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
@@ -279,3 +279,15 @@ def test_deleted_node_is_also_removed_from_the_configuration_of_kubeadm(api: Kub
     after = api.get(constants.KUBEADM_CONFIG)["data"][CLUSTER_STATUS]
     assert f"  {other}:\n" in after
     assert f"  {node}:\n" not in after
+
+
+@pytest.mark.parametrize(("operation", "lost"), [("remove_node", ["default/bare"]), ("reboot", [])])
+def test_only_a_removal_loses_the_bare_pods_of_a_node_that_is_not_ready(api, node, monkeypatch, operation, lost):
+    run_pod(api, "bare", node)
+    set_ready(api, node, "Unknown")
+    result, options = {}, {"batches": [[node]], "operation": operation, "timeout_seconds": 300}
+    module = SimpleNamespace(params=options, exit_json=result.update)
+    monkeypatch.setattr(drain_plan, "AnsibleModule", lambda **_specification: module)
+    monkeypatch.setattr(drain_plan.kube_api, "local_admin", lambda _seconds: api)
+    drain_plan.main()
+    assert result["unmanaged"] == lost

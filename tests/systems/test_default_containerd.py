@@ -30,7 +30,14 @@ systemctl restart containerd
 
 
 @pytest.fixture(scope="module")
-def archive(tmp_path_factory):
+def run(new_lab):
+    groups = {"control_plane": ["cp1"], "workers": ["w1"]}
+    return new_lab(groups, cluster_control_plane_endpoint="10.210.0.21:6443", cluster_virtual_ip="")
+
+
+@pytest.fixture(scope="module")
+def archive(run, tmp_path_factory):
+    """The release and its server, which needs the network of the running lab."""
     folder = tmp_path_factory.mktemp("containerd")
     release = pack(folder)
     with served(folder / "server") as url:
@@ -38,17 +45,12 @@ def archive(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def play(new_lab, archive, tmp_path_factory):
+def play(run, archive, tmp_path_factory):
     collections = tmp_path_factory.mktemp("collections")
     copy = collections / "ansible_collections/kubeadm/ha"
     shutil.copytree(ROOT, copy, ignore=shutil.ignore_patterns(".*", "tests"))
     source = copy / "plugins/plugin_utils/_input/runtimes.py"
     source.write_text(source.read_text().replace(DEFAULT_CONTAINERD, archive[0]))
-    run = new_lab(
-        {"control_plane": ["cp1"], "workers": ["w1"]},
-        cluster_control_plane_endpoint="10.210.0.21:6443",
-        cluster_virtual_ip="",
-    )
     lab("imitate", "cloud-image", "w1")
     host("cp1").check_output(OWN_SETTINGS)
     return functools.partial(run, book="kubeadm.ha.site", env={"ANSIBLE_COLLECTIONS_PATH": str(collections)})

@@ -38,6 +38,11 @@ def is_temporary(pod: Document) -> bool:
     return constants.TEMPORARY in pod["metadata"].get("labels", ())
 
 
+def is_unmanaged(pod: Document) -> bool:
+    """Return whether the deletion of a pod is a loss: it has not ended, and nothing creates it again."""
+    return is_active(pod) and not controller(pod) and not is_temporary(pod)
+
+
 def is_evicted_by_drain(pod: Document) -> bool:
     return controller(pod).get("kind") not in ("DaemonSet", "Node") and not is_temporary(pod)  # Node: a static pod
 

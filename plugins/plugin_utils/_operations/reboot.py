@@ -90,6 +90,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     starting = {made.names[host] for host in rebooted} & {*made.cordoned}
     made.nodes = sorted({*made.nodes, *starting})
     made.members = sorted({*made.members, *(member.name for member in members if member.name in starting)})
+    if made.hosts:
+        made.refusals += _stopped_api_servers(made, state)
     for host in made.hosts:
         name = looks[host].node_name
         if host in nodes and (problems := rolling.without_node(state, host)):
@@ -112,6 +114,13 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         made.refusals += rolling.unhealthy_members(state, starting) + etcd_views.broken_links(looks, made.hosts)
         made.refusals += rolling.missing_control_planes(made, state)
     return made
+
+
+def _stopped_api_servers(made: Reboot, state: State) -> list[Problem]:
+    """The API servers for which the run would wait in vain before its first host. A cordoned one may still start."""
+    awaited = [host for host in state.wanted.control_plane if made.names.get(host) in {*made.nodes} - {*made.cordoned}]
+    problems = health.problems(state, [liveness.programs], awaited)
+    return [problem for problem in problems if problem.subject == "kube-apiserver"]
 
 
 def _check_balancers(made: Reboot, state: State) -> None:

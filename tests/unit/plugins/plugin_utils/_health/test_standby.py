@@ -74,3 +74,10 @@ def test_each_proxy_needs_another_api_server(field, choice, servers, refused):
     cluster = replace(state(planes={"nodes": nodes}, w1={field: servers}), wanted=replace(WANTED, **choice))
     assert bool(refusals(cluster, "cp1")) == refused
     assert refusals(cluster, "cp2") == []
+
+
+def test_reboot_of_a_worker_is_refused_at_once_if_a_ready_control_plane_has_no_api_server():
+    stopped = replace(HOST, programs={"kube-apiserver": Program("no process", "", [])})
+    cluster = state(cp2={"health": stopped})
+    plan = reboot.decide(replace(cluster.wanted, scope=frozenset(NODES)), cluster.seen, reboot.Ask({"w1": ["kernel"]}))
+    assert [(problem.host, problem.code) for problem in plan.refusals] == [("cp2", "ComponentDown")]
