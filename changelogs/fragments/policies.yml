@@ -11,6 +11,11 @@ breaking_changes:
   - >-
     ``upgrade.yml`` brings kube-router to a running cluster with ``bridge`` or ``flannel``. If NetworkPolicy objects exist
     there, set ``cluster_network_policy`` to ``true`` or ``false`` first.
+  - >-
+    With ``bridge``, kube-router holds the traffic of a new pod until the pod has its rules. Before, its first connections
+    passed every policy. A DNS lookup directly at its start can now take five seconds.
+    A running kube-router gets this with the next change of its values. To turn it off, add
+    ``--netpol-default-deny=false`` to its value ``extraArgs``.
 bugfixes:
   - >-
     Cilium's preset sets ``envoy.xdsMode: split``, because 1.20.0 can loop without end in the mode ``ads``. A running

@@ -64,6 +64,21 @@ class TestNewCluster:
             "PolicyEnforcement",
         }
 
+    def test_first_connection_of_a_new_pod_follows_the_policies(self, cluster):
+        cluster.api.create(PODS, pod("open", WORKER, ["httpd", "-f", "-p", "8080", "-h", "/bin"], restart="Always"))
+        spec = {"podSelector": {"matchLabels": {"app": "confined"}}, "policyTypes": ["Egress"]}
+        cluster.api.create(POLICIES, {"metadata": {"name": "confined"}, "spec": spec})
+
+        def status(name):
+            return cluster.api.get(f"{PODS}/{name}")["status"]
+
+        eventually(lambda: status("open")["phase"] == "Running", "the server runs")
+        fetch = ["wget", "-T", "20", "-qO", "/dev/null", f"http://{status('open')['podIP']}:8080/busybox"]
+        for name, phase in (("free", "Succeeded"), ("confined", "Failed")):
+            cluster.api.create(PODS, pod(name, CONTROL_PLANE, fetch))
+            eventually(lambda name=name: status(name)["phase"] in ("Succeeded", "Failed"), f"{name} ends")
+            assert status(name)["phase"] == phase
+
     def test_deleted_enforcer_fails_the_report_until_a_run_restores_it(self, cluster):
         cluster.api.delete(DAEMON_SET)
         eventually(lambda: admitted(cluster) == {*NODES}, "the end of the rules")

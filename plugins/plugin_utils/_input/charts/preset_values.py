@@ -58,6 +58,15 @@ def policies(cluster: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
+def policy_defaults(cluster: Mapping[str, Any]) -> dict[str, Any]:
+    """Hold the traffic of a new pod until it has its rules. Otherwise its first connections pass every policy.
+
+    The flag rejects each address of the node's pod subnet that no pod has. With Flannel, the node itself sends from
+    such an address, so that API servers would not reach webhooks on other nodes.
+    """
+    return {"extraArgs": ["--netpol-default-deny"]} if cluster["cluster_network"] == pod_network.BRIDGE else {}
+
+
 def storage() -> dict[str, Any]:
     return {
         # With the type hostPath, a node that has lost the data would give the pod an empty folder.

@@ -193,6 +193,7 @@ def _presets(cluster: Mapping[str, Any], groups: Mapping[str, Collection[str]]) 
             PRESETS[POLICIES].namespace,
             chart,
             values=preset_values.policies(cluster),
+            defaults=preset_values.policy_defaults(cluster),
             preset=POLICIES,
             is_default=cluster["cluster_network_policy"] is None,
         )

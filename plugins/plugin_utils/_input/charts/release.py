@@ -25,6 +25,7 @@ class Release:
 
     Attributes:
         defaults: values below all others. They are not in the digest, so they arrive with the next change.
+            The values add to their lists.
         texts: with ``values_files``, the sources of ``values`` in their order. Helm merges them itself.
         folder: the base of a relative path in ``chart``.
         is_network: it is the pod network.
@@ -64,9 +65,13 @@ class Release:
     @property
     def for_helm(self) -> str:
         """The text that Helm reads as values."""
-        if self.texts:
-            return "\n---\n".join(text.removesuffix("\n") for text in (json.dumps(self.defaults), *self.texts))
-        return json.dumps(merge_hash(dict(self.defaults), dict(self.values)), ensure_ascii=False)
+        merged = merge_hash(dict(self.defaults), dict(self.values), list_merge="append")
+        if not self.texts:
+            return json.dumps(merged, ensure_ascii=False)
+        # Helm replaces lists, so those of the defaults follow again, with the user's items.
+        lists = {name: merged[name] for name, value in self.defaults.items() if isinstance(value, list)}
+        texts = (json.dumps(self.defaults), *self.texts, *([json.dumps(lists)] if lists else []))
+        return "\n---\n".join(text.removesuffix("\n") for text in texts)
 
     @property
     def subject(self) -> str:

@@ -33,7 +33,8 @@ def settled(wanted: Wanted, cluster: Observation) -> Wanted:
         return wanted
     # An inventory can lack the entry that has set a value, such as the image. Without it, the pods might not start.
     value_names = preset_conflicts.state(release, cluster).get("value_names")
-    return with_enforcer(wanted) if value_names and release.values.keys() >= {*value_names} else wanted
+    is_known = value_names and {*value_names} <= {*release.values, *release.defaults}
+    return with_enforcer(wanted) if is_known else wanted
 
 
 def is_new(cluster: Observation) -> bool:

@@ -5,6 +5,7 @@ import json
 from dataclasses import asdict, replace
 
 import pytest
+import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
 from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
@@ -13,11 +14,12 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, charts_and_images, default_enforcer
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import helm
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts import preset_conflicts
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
 
 KEY = "kube-system/kube-router"
-VALUES = ["ipv4", "ipv6", "nodePorts", "serviceSubnets"]
+VALUES = ["extraArgs", "ipv4", "ipv6", "nodePorts", "serviceSubnets"]
 NEW = Observation("cp1", "192.0.2.11")
 RUNNING = replace(NEW, api_answers=True, nodes={"cp1": {}}, network={"network": "bridge", "ignored_policies": []})
 DORMANT = replace(RUNNING, network={"network": "bridge", "ignored_policies": ["shop/closed"]})
@@ -97,6 +99,22 @@ def test_entry_changes_its_values_but_a_release_of_the_user_with_that_name_stays
     assert (release.key, release.values["image"]) == (KEY, "a")
     own = {"name": "kube-router", "chart": "oci://example.com/a", "version": "1.0.0"}
     assert [(one.key, one.values) for one in planned(NEW, cluster_charts=[own]).charts] == [("default/kube-router", {})]
+
+
+@pytest.mark.parametrize(
+    ("network", "own", "flags"),
+    [
+        ("bridge", {}, ["--netpol-default-deny"]),
+        ("bridge", {"extraArgs": ["-v=2"]}, ["--netpol-default-deny", "-v=2"]),
+        ("flannel", {"extraArgs": ["-v=2"]}, ["-v=2"]),
+    ],
+)
+def test_new_pods_wait_for_their_rules_also_beside_flags_of_the_user(network, own, flags):
+    (release,) = planned(NEW, cluster_network=network, cluster_charts=[{"name": "kube-router", "values": own}]).charts
+    for given in (release, replace(release, texts=(json.dumps(own),))):
+        *_earlier, last = yaml.safe_load_all(given.for_helm)
+        assert last["extraArgs"] == flags
+    assert helm.digest(release) == helm.digest(replace(release, defaults={}))  # site.yml restarts no running one
 
 
 def test_new_cluster_without_helm_is_refused_with_the_reason(tmp_path, monkeypatch):
