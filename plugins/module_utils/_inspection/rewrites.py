@@ -112,7 +112,10 @@ def coredns_deployment(api: KubeApi, removed: Collection[str] = (), added: Mappi
 
 def _with_defaults(api: KubeApi, add_on: str, kind: str, printed: str) -> Document:
     """Return the workload among the printed objects, as the API server would store it."""
-    workload = [document for document in yaml_text.load_all(printed, add_on) if document["kind"] == kind].pop()
+    # The output is no YAML stream: messages about patches come first, and CoreDNS has no line break after the dashes.
+    _messages, *texts = re.split(r"(?m)^---", printed)
+    documents = [yaml_text.load(text, add_on) for text in texts]
+    workload = [document for document in documents if document.get("kind") == kind].pop()
     return api.request("PUT", f"{ADDONS[add_on]}?dryRun=All", workload)
 
 
