@@ -13,6 +13,9 @@ breaking_changes:
   - >-
     A control plane that joins by hand, or with the module ``kubeadm_join`` alone, needs the keys of a cluster with encrypted Secrets.
     Copy ``/etc/kubernetes/kubeadm.ha/encryption`` to it first. ``site.yml`` and the role ``control_plane_join`` do this.
+  - >-
+    A new control plane needs the package ``python3-cryptography``, for the keys of encrypted Secrets and for its backups. If a host
+    cannot install it, put it into the host's image, or set ``cluster_encryption: none``.
 minor_changes:
   - The timer for certificates also renews those of etcd on its own hosts, and the API servers' certificates for it.
   - A host that is off when the timer for certificates is due runs it after its next boot.

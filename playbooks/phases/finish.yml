@@ -234,7 +234,10 @@
         snapshot_etcd_hosts: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) | sort }}"
         snapshot_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
         __snapshot_addresses: "{{ cluster_plan_made.control_plane_addresses.values() | list }}"
-        __snapshot_lacks: "{{ __cluster_plan_observation.backup.lacks }}"
+        # In check mode, an earlier play has only reported this package.
+        __snapshot_lacks: >-
+          {{ __cluster_plan_observation.backup.lacks | difference(['python3-cryptography']
+          if ansible_check_mode and group_names | intersect(['plan_cryptography', 'plan_encryption_keys']) else []) }}
         __snapshot_repair: "{{ recover_made is defined }}"
       ignore_errors: "{{ recover_made is defined }}" # noqa: ignore-errors - a repair does not depend on backups
 

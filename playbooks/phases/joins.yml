@@ -35,6 +35,9 @@
         name: kubeadm.ha.control_plane_join
         tasks_from: files
       vars:
+        __control_plane_join_planned_files: >-
+          {{ [{'path': '/etc/kubernetes/kubeadm.ha/encryption/config.yaml', 'digest': '', 'mode': 0o600}]
+          if ansible_check_mode and groups.plan_encryption_keys is defined else [] }}
         control_plane_join_exporter: "{{ cluster_plan_made.api_host }}"
         control_plane_join_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
 
@@ -53,6 +56,7 @@
 
 - name: Join control planes and workers in parallel
   hosts: plan_join_control_plane:plan_join # the later batches of workers then have all API servers
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   serial: 25 # whatever forks is; each new kubelet asks for a certificate, and lists objects
   gather_facts: false
   strategy: ansible.builtin.free

@@ -14,6 +14,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._common.changes import difference
 from .._common.files import WRITTEN
 from .._host import systemd, timers, zip_application
 from . import installed, job, local
@@ -57,9 +58,12 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
     options = module.params
     settings, etcd_ca_keys = json.loads(options["settings"]), options["etcd_ca_keys"]
     is_kept = bool(settings.pop("is_default", False) and installed.configured_store())
+    key_diffs = []
     if is_kept:  # a missing variable replaces nothing
         settings, etcd_ca_keys = installed.settings(), etcd_ca_keys and {}
     elif settings.get("local"):
+        if not os.path.exists(installed.KEY):
+            key_diffs.append(difference(installed.KEY, "", "(a new secret)"))
         try:
             settings, etcd_ca_keys = _with_keys(settings, etcd_ca_keys, check_mode=module.check_mode), None
         except job.ERRORS as error:
@@ -87,7 +91,7 @@ def provide(module: AnsibleModule) -> dict[str, Any]:
         for problem in backup.warnings():
             module.warn(str(problem))
     snapshot = f"{backup.store.name}/{last['path']}" if last else ""
-    return {"changed": is_new or bool(service.actions), "diff": service.diffs, "snapshot": snapshot}
+    return {"changed": is_new or bool(service.actions), "diff": key_diffs + service.diffs, "snapshot": snapshot}
 
 
 def _with_keys(

@@ -8,14 +8,15 @@
 
 - name: files | Compare the listed files with the files of this host
   kubeadm.ha.control_plane_files:
-    files: "{{ __control_plane_join_listed.files }}"
+    files: "{{ __control_plane_join_files }}"
   check_mode: true
+  changed_when: false # it only compares
   register: __control_plane_join_lacks
 
-- name: files | Copy the files of the control plane
+- name: files | Encrypt the files of the control plane
   when:
     - not ansible_check_mode
-    - ansible_play_hosts | map('extract', hostvars, '__control_plane_join_lacks') | select('changed') | list | length > 0
+    - ansible_play_hosts | map('extract', hostvars, '__control_plane_join_lacks') | selectattr('diff') | list | length > 0
   block:
     - name: files | Install the package for decryption
       kubeadm.ha.host_packages:
@@ -41,7 +42,8 @@
       run_once: true
       register: __control_plane_join_sealed
 
-    - name: files | Decrypt and write the files
-      kubeadm.ha.control_plane_files:
-        files: "{{ __control_plane_join_sealed.files }}"
-        envelope: "{{ __control_plane_join_sealed.envelopes[inventory_hostname] }}"
+- name: files | Decrypt and write the files
+  kubeadm.ha.control_plane_files:
+    files: "{{ __control_plane_join_sealed.files | default(__control_plane_join_files) }}"
+    envelope: "{{ __control_plane_join_sealed.envelopes[inventory_hostname] | default(omit) }}"
+  when: __control_plane_join_lacks.diff is truthy

@@ -3,6 +3,9 @@
 __control_plane_join_receivers: >-
   {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__control_plane_join_request')
   | map(attribute='public_key'))) }}
+# In check mode, the other control plane lacks the files that the same run would give it.
+__control_plane_join_files: >-
+  {{ (__control_plane_join_listed.files + __control_plane_join_planned_files | default([])) | unique(attribute='path') }}
 # The host with the files. By default it is the one that has created the credentials, if its node has its name.
 __control_plane_join_source: >-
   {{ control_plane_join_exporter

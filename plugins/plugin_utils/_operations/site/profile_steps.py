@@ -115,7 +115,8 @@ def decide(effective: Effective, plan: build.Plan) -> Steps:
         if KUBELET_CERTIFICATES in wanted.profile.on
     }
     sealed = steps.groups["plan_files"] if any(file.secret for file in profile_files) else set()
-    steps.groups["plan_cryptography"] = approvers | sealed
+    receive_keys = joining if effective.encrypts else set()
+    steps.groups["plan_cryptography"] = approvers | sealed | receive_keys
     return steps
 
 
