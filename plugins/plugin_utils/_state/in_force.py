@@ -71,6 +71,6 @@ def _renewal(wanted: Wanted, hosts: list[Observation], *, recovers: bool) -> str
     if wanted.certificate_renewal is not None:
         return wanted.certificate_renewal
     schedules = (host.certificate_timer.get("configured") for host in hosts)
-    # A repair brings no timer to a cluster without one. But lost control planes may have had it.
-    has_survived = any(host.control_plane and not host.etcd.restore.get("unfinished") for host in hosts)
+    # A repair brings no timer to a cluster without one. But those that a restore has built again may have had it.
+    has_survived = any(host.control_plane and not host.etcd.restore for host in hosts)
     return str(next(filter(None, schedules), "" if recovers and has_survived else DEFAULT_RENEWAL))

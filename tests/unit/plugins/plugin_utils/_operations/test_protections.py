@@ -129,6 +129,13 @@ def test_schedule_of_the_timer(given, present, recovers, schedule):
     assert in_force.settled(asked, seen, recovers=recovers).certificate_renewal == schedule
 
 
+def test_restore_on_new_machines_brings_the_timer_also_after_its_first_control_plane_runs():
+    first = cluster()["cp1"]
+    seen = BLANK | {"cp1": replace(first, etcd=replace(first.etcd, restore={"etcd": "2", "unfinished": False}))}
+    asked = replace(wanted(), certificate_renewal=None)
+    assert in_force.settled(asked, seen, recovers=True).certificate_renewal == in_force.DEFAULT_RENEWAL
+
+
 def upgrade(asked, seen, *, continues=False, backup="unset"):
     asked = replace(asked, details=replace(asked.details, backup=backup))
     state = State(in_force.settled(asked, seen), seen)
