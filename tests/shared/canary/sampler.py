@@ -42,7 +42,7 @@ _CONFIG = re.compile(rb"--config=/proc/self/fd/(\d+)")
 def is_up(state: Path) -> bool:
     """Whether the running lab belongs to this folder."""
     try:
-        return bool(json.loads(ACTIVE_RECORD.read_text())["state"] == str(state))
+        return bool(json.loads(ACTIVE_RECORD.read_text())["state"] == str(state.resolve()))
     except FileNotFoundError:
         return False
 
