@@ -40,7 +40,7 @@ class CallbackModule(CallbackBase):
         line = {
             "host": host.get_name(),
             "task": task.get_name(),
-            "module": task.resolved_action or task.action,
+            "module": _module(task),
             "on": str(task.delegate_to or host.get_name()),
             "outcome": outcome,
             "changed": bool(returned.get("changed")),
@@ -69,6 +69,12 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._keep("unreachable", result)
+
+
+def _module(task: Any) -> str:
+    """In a task with a loop, Ansible resolves a module to the action plugin that meta/runtime.yml gives it."""
+    is_routed = task.resolved_action == "kubeadm.ha.yaml_library"
+    return str(task.action if is_routed else task.resolved_action or task.action)
 
 
 def _subjects(returned: dict[str, Any]) -> set[str]:
