@@ -1,5 +1,5 @@
 ---
-# A cluster for applications: a redundant endpoint, Calico, the hardened profile, backups, storage and a gateway.
+# A cluster for applications: a redundant endpoint, Calico, the hardened profile, backups in S3, storage and a gateway.
 # Addresses are examples. Keep the three backup_* variables in a file of ansible-vault.
 all:
   vars:
