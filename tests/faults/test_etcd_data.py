@@ -24,7 +24,7 @@ def test_no_member_of_a_new_cluster_can_begin_another_one():
     assert [*filter(etcd.is_protected, CONTROL_PLANES)] == [*CONTROL_PLANES]
 
 
-def test_leader_that_has_begun_its_own_cluster_is_left_out_of_snapshots_and_rebuilt(tmp_path):
+def test_leader_that_has_begun_its_own_cluster_is_left_out_of_snapshots_and_gets_the_data_back(tmp_path):
     etcd.unprotect("cp1")
     etcd.lead("cp1", CONTROL_PLANES)
     etcd.store("before-the-loss", "kept")
@@ -42,9 +42,13 @@ def test_leader_that_has_begun_its_own_cluster_is_left_out_of_snapshots_and_rebu
     (manifest,) = (line["result"]["manifest"] for line in taken.tasks if "manifest" in line["result"])
     assert manifest["etcd"]["revision"] >= revision
 
-    repair()
+    # If the member has written nothing of its own, the leader can send it the whole log first. Then nothing differs.
+    is_rebuilt = "Repaired: cp1:" in repair().output
+    assert bool(etcd.kept_copies("cp1")) == is_rebuilt
     assert all(b"kept" in etcd.stored(name, "before-the-loss") for name in CONTROL_PLANES)
-    assert etcd.kept_copies("cp1")
+    common = int(etcd.call("cp1", "kv/range", key="AA==")["header"]["revision"])
+    contents = [etcd.call(name, "kv/range", key="AA==", range_end="AA==", revision=common) for name in CONTROL_PLANES]
+    assert contents[0]["kvs"] == contents[1]["kvs"] == contents[2]["kvs"]
 
 
 def test_member_with_one_other_value_stops_restarts_and_is_rebuilt():
