@@ -49,6 +49,9 @@
 - name: Join the other nodes
   ansible.builtin.import_playbook: phases/joins.yml
 
+- name: Remove the rules for policies that nothing keeps up any more
+  ansible.builtin.import_playbook: phases/recover_policies.yml
+
 - name: Install the charts, clean up, and verify
   ansible.builtin.import_playbook: phases/finish.yml
 

@@ -34,10 +34,11 @@ options:
       - V(stop) stops the API server, the controller manager and the scheduler.
       - V(clear) moves kubeadm's files and etcd's data away, and puts the restored data and files in place.
       - V(connect) restarts the kubelet of a worker with the endpoint of the inventory.
+      - V(policies) removes the rules of a kube-router that the restored cluster does not have.
       - V(finish) records that the restored cluster is the live one.
     type: str
     required: true
-    choices: [look, mark, prepare, stop, clear, connect, finish]
+    choices: [look, mark, prepare, stop, clear, connect, policies, finish]
   snapshot:
     description:
       - With O(step=look), the path of a snapshot on this host that is not encrypted.
@@ -105,7 +106,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
 
-CHANGING_STEPS = ("mark", "prepare", "stop", "clear", "connect", "finish")
+CHANGING_STEPS = ("mark", "prepare", "stop", "clear", "connect", "policies", "finish")
 
 
 def main() -> None:

@@ -16,7 +16,7 @@ def test_leader_does_not_reboot_while_the_others_do_not_reach_each_other():
     before = etcd.pid("cp1")
     with cut("cp2", "cp3"):
         refused = playbook("-e", "reboot_force=true", "--limit", "cp1", book="playbooks/reboot.yml")
-        has_passed, guard = module("before_shutdown", "cp1", INVENTORY)
+        has_passed, guard = module("before_shutdown", "cp1", INVENTORY, timeout_seconds=60)
     assert (refused.code != 0, refused.changes, has_passed) == (True, set(), False)
     assert "no connection between cp2 and cp3" in flat(refused)
     assert "no connection between cp2 and cp3" in guard["msg"]

@@ -28,6 +28,7 @@ _CNI_SHARED = ("CNI-HOSTPORT-", "CNI-ADMIN", "CNI-FORWARD")
 _COMMENTS = ("cali:", "flanneld ", "allow outbound node port traffic on node interface", "NodeLocal DNS Cache:")
 # Interfaces and sets in rules of kube-router.
 _KUBE_ROUTER = ("kube-bridge", "kube-router-", "inet6:kube-router-")
+_POLICY_CHAINS = ("KUBE-ROUTER-", "KUBE-POD-FW-", "KUBE-NWPLCY-")
 # The comment of the plugins on rules for a container (containernetworking/plugins, utils.FormatComment).
 _CONTAINER = re.compile(r'name: "([^"]*)" id: "')
 # The chains that only one mode of kube-proxy has, and those that both have. KUBE-FIREWALL in filter is the kubelet's.
@@ -120,6 +121,16 @@ def of_other_modes(saved: str, mode: str) -> str:
             if words[1] not in chains
             and (_target(words) in chains or _JUMPS.get(_after(words, "--comment"), mode) != mode)
         ]
+        text += _without(table, chains, rules)
+    return text
+
+
+def of_policies(saved: str) -> str:
+    """Like ``removal``, for the rules with which kube-router enforces NetworkPolicy objects."""
+    text = ""
+    for table in _tables(saved):
+        chains = {chain for chain in table.chains if chain.startswith(_POLICY_CHAINS)}
+        rules = [line for words, line in table.rules if words[1] not in chains and _target(words) in chains]
         text += _without(table, chains, rules)
     return text
 

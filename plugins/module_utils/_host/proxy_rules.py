@@ -40,11 +40,7 @@ def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[t
     """
     if mode != "nftables":
         yield from tables()
-    for tool, saved in _saved(run):
-        if removal := iptables.of_other_modes(saved, mode):
-            argv = (f"{tool}-restore", "--noflush", "--wait=10")
-            remove = functools.partial(_change, run, *argv, data=removal)
-            yield Change(f"rules of {tool}", iptables.names(removal), "", remove)
+    yield from rules(run, functools.partial(iptables.of_other_modes, mode=mode))
     if mode != "ipvs":
         yield from sets()
     if mode != "ipvs" and os.path.exists(f"/sys/class/net/{_LINK}"):
@@ -56,6 +52,15 @@ def of_other_modes(run: Runner, mode: str, node_ports: Callable[[], Collection[t
                     f"IPVS entry {server.protocol} {server.address} port {server.port}", "there", "removed", delete
                 )
         yield Change(f"link {_LINK}", "there", "removed", lambda: _change(run, "ip", "link", "delete", _LINK))
+
+
+def rules(run: Runner, select: Callable[[str], str]) -> Iterator[Change]:
+    """Yield the removal of the rules of iptables that a function such as ``iptables.of_policies`` selects."""
+    for tool, saved in _saved(run):
+        if removal := select(saved):
+            argv = (f"{tool}-restore", "--noflush", "--wait=10")
+            remove = functools.partial(_change, run, *argv, data=removal)
+            yield Change(f"rules of {tool}", iptables.names(removal), "", remove)
 
 
 def tables(other_tables: Collection[str] = ()) -> Iterator[Change]:

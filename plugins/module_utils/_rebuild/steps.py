@@ -17,10 +17,10 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._common import constants, restore_record, upgrade_snapshots, yaml_text
+from .._common import constants, restore_record, upgrade_snapshots, wait, yaml_text
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
-from .._host import facts, static_pods, stopped_pods
+from .._host import facts, iptables, proxy_rules, static_pods, stopped_pods
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
@@ -131,6 +131,18 @@ class Steps:
         write_atomic(constants.KUBELET_CONF, kubeconfig.with_server(text, self._plan["server"]).encode(), mode)
         stopped_pods.restart_kubelet("", self._module.run_command)
         self._record(unfinished=False)
+        return {"changed": True}
+
+    def policies(self) -> Result:
+        """Remove the rules of a kube-router that the restored cluster lacks. They would block all new pods."""
+        run = self._module.run_command
+        if not any(proxy_rules.rules(run, iptables.of_policies)):
+            return {"changed": False}
+        # Until the kubelet has ended its pod, it writes them again. If it stays, it is one of the user.
+        if not wait.until(lambda: not any(static_pods.processes("kube-router")), 90):
+            return {"changed": False}
+        for change in proxy_rules.rules(run, iptables.of_policies):
+            change.apply()
         return {"changed": True}
 
     def finish(self) -> Result:

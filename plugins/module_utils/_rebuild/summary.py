@@ -12,6 +12,7 @@ from typing import Any
 
 from .._common import constants
 from .._host import cluster_facts
+from .._kubernetes.network_policies import ENFORCER
 from .._pki import x509
 from .._security import keys
 from .._snapshot import contents, database
@@ -20,6 +21,7 @@ from . import objects
 _ENCRYPTION_KEY = re.compile(rb"k8s:enc:(\w+):v\d+:([^:]{1,253}):")
 _NEEDED_KEYS = re.compile(
     r"(?P<prefix>.*?)/(?P<name>namespaces/kube-system|minions/[^/]+|secrets/[^/]+/[^/]+|\w+webhookconfigurations/[^/]+"
+    rf"|daemonsets/[^/]+/{ENFORCER}"
     r"|daemonsets/kube-system/kube-proxy|deployments/kube-system/coredns|configmaps/kube-system/(kubeadm-config"
     rf"|kubelet-config[-.\d]*|kube-proxy|extension-apiserver-authentication|{constants.NETWORK_RECORD_NAME}))"
 )
@@ -73,6 +75,7 @@ def of_data(data: contents.View) -> dict[str, Any]:
         "kube_proxy": config_maps.get("kube-proxy", {}).get("config.conf", ""),
         "kube_proxy_image": values.get("daemonsets/kube-system/kube-proxy"),
         "has_dns": "deployments/kube-system/coredns" in values,
+        "has_enforcer": ENFORCER in matching("daemonsets/"),
         "network": config_maps.get(constants.NETWORK_RECORD_NAME, {}).get("network", ""),
         "nodes": matching("minions/"),
         "used_keys": sorted({value for name, value in values.items() if name.startswith("secrets/")}),

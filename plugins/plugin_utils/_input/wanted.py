@@ -67,6 +67,7 @@ class Details:
         recovers: the plan is for recover.yml, which also works between two versions.
         only_repairs: it restores nothing, so that changed settings and labels wait for site.yml.
         first: the control plane on which a restore begins.
+        restored_kubelet: the configuration of all kubelets in the data of that restore.
         warnings: those that follow from the inventory alone.
     """
 
@@ -90,6 +91,7 @@ class Details:
     recovers: bool = False
     only_repairs: bool = False
     first: str = ""
+    restored_kubelet: str = ""
     warnings: tuple[Problem, ...] = ()
     removed_settings: tuple[str, ...] = ()
     kubelet_flags: Mapping[str, list[tuple[str, str]]] = field(default_factory=dict)

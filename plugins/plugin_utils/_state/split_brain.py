@@ -187,5 +187,6 @@ def cleared(observation: Observation) -> Observation:
     return Observation(
         **{name: getattr(observation, name) for name in _FIELDS_OF_THE_MACHINE},
         etcd=EtcdLook(restore={"reused": is_reused}),
+        kubelet={name: text for name, text in observation.kubelet.items() if name == "defaults"},
         security=replace(observation.security, faults={}, files={}, volumes={}, keyring=Keyring(), refused_pods={}),
     )

@@ -323,7 +323,8 @@ def _warnings(restore: Restore) -> Iterator[Problem]:
 def _plan_build(restore: Restore, request: Request) -> None:
     """Plan site.yml for the hosts as they will be when they are cleared."""
     wanted = restore.configuration.wanted
-    wanted = replace(wanted, details=replace(wanted.details, first=restore.first, recovers=True))
+    details = replace(wanted.details, first=restore.first, restored_kubelet=restore.source.kubelet, recovers=True)
+    wanted = replace(wanted, details=details)
     restore.seen = _predict_cleared_hosts(restore)
     plan = restore.built = site.make(wanted, restore.seen, request.looked_for_seconds)
     restore.refusals += plan.refusals

@@ -13,6 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import by_value, listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ..._input.wanted import Wanted
@@ -156,6 +157,7 @@ def result(restore: Restore, now: float, variables: Mapping[str, Any]) -> dict[s
         "differences": [*_differences(restore)],
         "steps": steps(restore),
         "hosts": hosts,
+        "lacks_enforcer": wanted.network in IGNORED_BY and not source.has_enforcer,
         "init": restore.configuration.for_init(),
         "plan": {
             "record": restore.record,

@@ -32,6 +32,7 @@ class Source:
         front_proxies: the same for the front proxy. A CA rotation does not change them.
         cluster: kubeadm's ClusterConfiguration as YAML, as are ``kubelet`` and ``kube_proxy``.
         kube_proxy_image: None without its DaemonSet.
+        has_enforcer: it has the DaemonSet of kube-router that enforces NetworkPolicy objects.
         network: the recorded pod network.
         nodes: by name, see ``objects.node``.
         used_keys: the labels of the keys of its Secrets.
@@ -59,6 +60,7 @@ class Source:
     kube_proxy: str = ""
     kube_proxy_image: str | None = None
     has_dns: bool = True
+    has_enforcer: bool = False
     network: str = ""
     nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     used_keys: Sequence[str] = ()

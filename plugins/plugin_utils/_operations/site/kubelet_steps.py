@@ -22,13 +22,19 @@ def decide(run: checks.Run) -> kubelets.Decision:
         if node is None:
             continue
         is_first = step.action in (phases.INITIALISE, phases.RESUME)
-        own = kubelets.own(wanted.details, host, node, run.source.settings.get("kubelet", ""), is_first=is_first)
+        shared = run.source.settings.get("kubelet") or wanted.details.restored_kubelet
+        own = kubelets.own(wanted.details, host, node, shared, is_first=is_first)
         if kubelets.allows_swap(own):
             decision.with_swap.add(host)
         if step.action == phases.NOTHING:
             continue
-        if wanted.details.recovers and node.has_run and kubelet_defaults.recorded(node) is None:
-            continue  # its pods may need all its memory
+        if wanted.details.recovers and (node.has_run or node.is_reused):
+            # Its pods may need all the memory that they had.
+            if (recorded := kubelet_defaults.recorded(node)) is not None:
+                decision.defaults[host] = recorded
+                continue
+            if node.has_run or not _all_have_defaults(run):
+                continue
         defaults = kubelet_defaults.of_new_node(node, own)
         if wanted.version.minor >= kubelet_defaults.FIRST_MINOR:
             decision.defaults[host] = defaults
@@ -38,6 +44,12 @@ def decide(run: checks.Run) -> kubelets.Decision:
         if gaps:
             decision.gaps[host] = ", and ".join(gaps)
     return decision
+
+
+def _all_have_defaults(run: checks.Run) -> bool:
+    """Return whether the running nodes show that a lost node had the defaults, too."""
+    running = [node for node in run.nodes.values() if node.has_run]
+    return bool(running) and all(kubelet_defaults.recorded(node) is not None for node in running)
 
 
 def _gaps(own: kubelet_defaults.Own, *, lacks_logind: bool) -> list[str]:

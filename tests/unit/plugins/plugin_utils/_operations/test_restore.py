@@ -394,3 +394,25 @@ def test_kubeadm_of_a_system_update_does_not_send_the_rollback_to_the_upgrade_be
     world.change("cp1", programs=programs("1.33.5"), versions={"control_planes": {"cp1": "1.33.4"}})
     world.etcd("cp1", snapshots=(f"/var/backups/kubeadm.ha/{ID}-20250101T000000Z-v1.32.1.db",))
     assert "roll back to 1.33.4" in rollback.of(wanted, world.seen, plan, "20260101T000000Z", []).advice
+
+
+def test_rebuilt_control_plane_keeps_the_defaults_of_its_kubelet_and_gets_no_others(world):
+    assert world.restore(f"{ID}-1").built.kubelets.defaults == {}
+    world.change("cp1", kubelet={"defaults": '{"shutdownGracePeriod": "45s"}'})
+    assert world.restore(f"{ID}-1").built.kubelets.defaults == {"cp1": {"shutdownGracePeriod": "45s"}}
+
+
+def test_new_machine_gets_no_default_for_what_the_kubelets_of_the_snapshot_set(world):
+    world.lose(*PLANES)
+    own = {"systemReserved": {"memory": "2Gi"}, "shutdownGracePeriod": "90s", "failSwapOn": False}
+    world.saved(kubelet=yaml.safe_dump({"kind": "KubeletConfiguration", **own}))
+    kubelets = world.restore().built.kubelets
+    assert kubelets.defaults["cp1"] == {"systemReserved": {"pid": "500"}}
+    assert "cp1" in kubelets.with_swap
+
+
+@pytest.mark.parametrize("has_enforcer", [True, False])
+def test_rules_for_policies_are_removed_only_if_the_snapshot_lacks_kube_router(world, has_enforcer):
+    world.wanted = replace(world.wanted, network="bridge")
+    world.saved(has_enforcer=has_enforcer)
+    assert report.result(world.restore(f"{ID}-1"), 0, {})["lacks_enforcer"] is not has_enforcer
