@@ -32,7 +32,7 @@ def test_diagnosis_fails_without_the_virtual_ip_and_succeeds_after_the_repair(cl
 
 
 def test_repair_that_also_brings_back_a_member_succeeds(cluster):
-    host("cp3").check_output("systemctl stop kubelet && pkill -x etcd")
+    host("cp3").check_output("systemctl stop kubelet && pkill -KILL -x kube-apiserver && pkill -x etcd")
     eventually(lambda: host("cp3").run("pgrep -x etcd").rc, "etcd has ended")
     assert "Not repaired" not in succeed(cluster.run("recover", recover_apply=True)).output
 
