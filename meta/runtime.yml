@@ -11,17 +11,17 @@ action_groups:
     - certificate_renew
     - certificate_request
     - certificate_timer
-    - certificates_plan
+    - internal.certificates_plan
     - cluster_backup
     - cluster_ca
     - cluster_ca_published
     - cluster_dns
     - cluster_endpoint
     - cluster_health
-    - cluster_manifests
+    - internal.cluster_manifests
     - cluster_node
-    - cluster_plan
-    - cluster_restore
+    - internal.cluster_plan
+    - internal.cluster_restore
     - cluster_snapshot
     - cluster_snapshot_info
     - cluster_snapshot_open
@@ -31,30 +31,30 @@ action_groups:
     - control_plane_settings
     - coredns_settings
     - drain_plan
-    - encryption_keys
-    - encryption_plan
+    - internal.encryption_keys
+    - internal.encryption_plan
     - etcd_authority
-    - etcd_former_data
+    - internal.etcd_former_data
     - etcd_image
     - etcd_maintenance
     - etcd_member
     - etcd_member_info
-    - etcd_protection
+    - internal.etcd_protection
     - etcd_restore
     - etcd_snapshot
     - etcd_static_pod
     - etcd_wipe
     - export_info
     - export_inventory
-    - health_report
+    - internal.health_report
     - held_packages
     - helm_release
     - host_firewall
     - host_packages
-    - host_prepared
+    - internal.host_prepared
     - interrupted_packages
     - join_credentials
-    - kube_proxy_mode
+    - internal.kube_proxy_mode
     - kube_proxy_settings
     - kube_vip_handover
     - kube_vip_upgrade
@@ -69,10 +69,10 @@ action_groups:
     - kubelet_settings
     - kubelet_upgrade
     - kubernetes_objects
-    - kubespray_etcd
-    - kubespray_node
-    - latest_snapshot
-    - local_backup
+    - internal.kubespray_etcd
+    - internal.kubespray_node
+    - internal.latest_snapshot
+    - internal.local_backup
     - local_proxy
     - network_agent
     - node_drain
@@ -84,38 +84,38 @@ action_groups:
     - node_settings
     - offline_bundle
     - open_snapshot
-    - operation
+    - internal.operation
     - pki_export
     - pki_import
     - pod_addresses
     - pod_bridge
-    - pod_probe
+    - internal.pod_probe
     - reboot_info
-    - reboot_plan
-    - recover_plan
+    - internal.reboot_plan
+    - internal.recover_plan
     - rehearse_restore
-    - remove_node_plan
-    - reset_plan
-    - rollback_snapshot
+    - internal.remove_node_plan
+    - internal.reset_plan
+    - internal.rollback_snapshot
     - self_hosting
     - service_config
     - snapshot_etcd_key
     - snapshot_key
     - static_pod_restart
-    - support_bundle
-    - upgrade_plan
-    - upgrade_settings
+    - internal.support_bundle
+    - internal.upgrade_plan
+    - internal.upgrade_settings
     - user_access
     - verified_binaries
     - virtual_ip_info
-    - yaml_library
+    - internal.yaml_library
 # Ansible requires a removal version. Old names stay in every release: see docs/compatibility.md.
 plugin_routing:
   action:
     recovery_plan:
-      redirect: kubeadm.ha.recover_plan
+      redirect: kubeadm.ha.internal.recover_plan
     removal_plan:
-      redirect: kubeadm.ha.remove_node_plan
+      redirect: kubeadm.ha.internal.remove_node_plan
   callback:
     phases:
       deprecation:
@@ -123,17 +123,17 @@ plugin_routing:
         warning_text: Use kubeadm.ha.compact. No removal is planned.
   modules:
     cluster_snapshot_info:
-      action_plugin: kubeadm.ha.yaml_library
+      action_plugin: kubeadm.ha.internal.yaml_library
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.open_snapshot in check mode. No removal is planned.
     cluster_snapshot_open:
-      action_plugin: kubeadm.ha.yaml_library
+      action_plugin: kubeadm.ha.internal.yaml_library
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
     kubeadm_config:
-      action_plugin: kubeadm.ha.yaml_library
+      action_plugin: kubeadm.ha.internal.yaml_library
       deprecation:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.kubeadm_init or kubeadm.ha.kubeadm_join. No removal is planned.
@@ -142,18 +142,18 @@ plugin_routing:
         removal_version: 99.0.0
         warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
     recovery_plan:
-      redirect: kubeadm.ha.recover_plan
+      redirect: kubeadm.ha.internal.recover_plan
       deprecation:
         removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.recover_plan. No removal is planned.
+        warning_text: Use kubeadm.ha.internal.recover_plan. No removal is planned.
     removal_plan:
-      redirect: kubeadm.ha.remove_node_plan
+      redirect: kubeadm.ha.internal.remove_node_plan
       deprecation:
         removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.remove_node_plan. No removal is planned.
+        warning_text: Use kubeadm.ha.internal.remove_node_plan. No removal is planned.
     # Each module without an action plugin of its own. This one gives PyYAML to a host that lacks it.
     api_server_etcd: &with_yaml
-      action_plugin: kubeadm.ha.yaml_library
+      action_plugin: kubeadm.ha.internal.yaml_library
     before_shutdown: *with_yaml
     bundle_packages: *with_yaml
     certificate_info: *with_yaml
@@ -172,14 +172,14 @@ plugin_routing:
     control_plane_pods: *with_yaml
     control_plane_settings: *with_yaml
     coredns_settings: *with_yaml
-    encryption_keys: *with_yaml
+    internal.encryption_keys: *with_yaml
     etcd_authority: *with_yaml
-    etcd_former_data: *with_yaml
+    internal.etcd_former_data: *with_yaml
     etcd_image: *with_yaml
     etcd_maintenance: *with_yaml
     etcd_member: *with_yaml
     etcd_member_info: *with_yaml
-    etcd_protection: *with_yaml
+    internal.etcd_protection: *with_yaml
     etcd_restore: *with_yaml
     etcd_snapshot: *with_yaml
     etcd_static_pod: *with_yaml
@@ -187,10 +187,10 @@ plugin_routing:
     export_info: *with_yaml
     held_packages: *with_yaml
     host_firewall: *with_yaml
-    host_prepared: *with_yaml
+    internal.host_prepared: *with_yaml
     interrupted_packages: *with_yaml
     join_credentials: *with_yaml
-    kube_proxy_mode: *with_yaml
+    internal.kube_proxy_mode: *with_yaml
     kube_proxy_settings: *with_yaml
     kube_vip_handover: *with_yaml
     kube_vip_upgrade: *with_yaml
@@ -203,8 +203,8 @@ plugin_routing:
     kubelet_settings: *with_yaml
     kubelet_upgrade: *with_yaml
     kubernetes_objects: *with_yaml
-    kubespray_etcd: *with_yaml
-    kubespray_node: *with_yaml
+    internal.kubespray_etcd: *with_yaml
+    internal.kubespray_node: *with_yaml
     local_proxy: *with_yaml
     network_agent: *with_yaml
     node_drain: *with_yaml
@@ -217,12 +217,12 @@ plugin_routing:
     pki_import: *with_yaml
     pod_addresses: *with_yaml
     pod_bridge: *with_yaml
-    pod_probe: *with_yaml
+    internal.pod_probe: *with_yaml
     reboot_info: *with_yaml
     self_hosting: *with_yaml
     service_config: *with_yaml
     snapshot_etcd_key: *with_yaml
     static_pod_restart: *with_yaml
-    upgrade_settings: *with_yaml
+    internal.upgrade_settings: *with_yaml
     user_access: *with_yaml
     virtual_ip_info: *with_yaml

@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: certificates
+    __operation_plan: _certificates/tasks/plan.yml
 
 - name: Renew certificates with kubeadm
   hosts: certificates_kubeadm
@@ -131,7 +132,7 @@
   any_errors_fatal: true
   tasks:
     - name: Renew them with a bootstrap token
-      ansible.builtin.import_tasks: tasks/renew_kubelet_certificate.yml
+      ansible.builtin.import_tasks: _shared/tasks/renew_kubelet_certificate.yml
       vars:
         __kubelet_api_host: "{{ groups.control_plane | difference(groups.cluster_dead | default([])) | first }}"
         __kubelet_days: "{{ certificates_days | default(30) }}"
@@ -167,7 +168,7 @@
   any_errors_fatal: true
   tasks:
     - name: End a run that has lost a host
-      kubeadm.ha.operation:
+      kubeadm.ha.internal.operation:
         step: gate
       run_once: true
 
@@ -181,7 +182,7 @@
   any_errors_fatal: true
   tasks:
     - name: Run a pod on each of them
-      ansible.builtin.include_tasks: tasks/probe.yml
+      ansible.builtin.include_tasks: _shared/tasks/probe.yml
       vars:
         __probe_node: "{{ certificates_made.hosts[inventory_hostname].node }}"
         __probe:
@@ -218,4 +219,4 @@
       run_once: true
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

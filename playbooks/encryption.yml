@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: encryption
+    __operation_plan: _encryption/tasks/plan.yml
 
 - name: Change encryption at rest
   hosts: control_plane:!cluster_dead
@@ -26,4 +27,4 @@
       run_once: true
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: etcd_maintenance
+    __operation_plan: _etcd_maintenance/tasks/plan.yml
 
 - name: Maintain etcd
   hosts: control_plane:!cluster_dead
@@ -21,4 +22,4 @@
       run_once: true
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

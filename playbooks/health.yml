@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: health
+    __operation_plan: _health/tasks/plan.yml
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: open_snapshot
+    __operation_plan: _open_snapshot/tasks/plan.yml
 
 - name: Open a snapshot
   hosts: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_host') or [] }}"
@@ -12,4 +13,4 @@
     - role: kubeadm.ha.open_snapshot
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

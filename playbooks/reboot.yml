@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: reboot
+    __operation_plan: _reboot/tasks/plan.yml
 
 - name: Wait for the hosts of an interrupted run
   hosts: reboot_end
@@ -20,7 +21,7 @@
       when: reboot_made.cordoned | length > 0
 
 - name: Finish what an earlier run has begun
-  ansible.builtin.import_playbook: phases/resume.yml
+  ansible.builtin.import_playbook: _shared/resume.yml
   vars:
     __resume_plan: "{{ reboot_made }}"
 
@@ -43,7 +44,7 @@
   max_fail_percentage: 0
   tasks: &host
     - name: Drain and reboot the hosts
-      ansible.builtin.import_tasks: tasks/drain_and_reboot.yml
+      ansible.builtin.import_tasks: _reboot/tasks/drain_and_reboot.yml
       vars:
         __drain: >-
           {{ dict(reboot_made, owner='reboot', healthy=reboot_made.nodes, seconds=reboot_drain_timeout_seconds | default(300)) }}
@@ -64,7 +65,7 @@
   max_fail_percentage: 0
   tasks:
     - name: End a run that has lost a host or its lease
-      kubeadm.ha.operation:
+      kubeadm.ha.internal.operation:
         step: gate
 
     - name: Wait until the endpoint and the cluster are healthy
@@ -72,7 +73,7 @@
       delegate_to: "{{ reboot_made.api_host }}"
 
     - name: Reboot the host
-      ansible.builtin.import_tasks: tasks/reboot_node.yml
+      ansible.builtin.import_tasks: _reboot/tasks/reboot_node.yml
 
 - name: Verify
   hosts: reboot_end
@@ -111,4 +112,4 @@
       when: ansible_play_hosts == ansible_play_hosts_all
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: recover
+    __operation_plan: _recover/tasks/plan.yml
 
 - name: Delete snapshots that earlier runs have decrypted
   hosts: control_plane:etcd:!cluster_dead
@@ -10,62 +11,62 @@
   any_errors_fatal: true
   tasks:
     - name: Delete the decrypted snapshot
-      ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
+      ansible.builtin.import_tasks: _recover/tasks/delete_decrypted_snapshot.yml
 
 - name: Repair members and nodes, or restore etcd in place if the control planes cannot be rebuilt
-  ansible.builtin.import_playbook: phases/recover_repairs.yml
+  ansible.builtin.import_playbook: _recover/repairs.yml
 
 - name: Plan the rest of a repair
-  ansible.builtin.import_playbook: phases/recover_plan.yml
+  ansible.builtin.import_playbook: _recover/rest_of_repair.yml
 
 # From here on, these are the phases of site.yml, with those of a restore between them.
 - name: Begin the restore
-  ansible.builtin.import_playbook: phases/recover_begin.yml
+  ansible.builtin.import_playbook: _recover/begin.yml
 
 - name: Prepare the hosts
-  ansible.builtin.import_playbook: phases/hosts.yml
+  ansible.builtin.import_playbook: _site/hosts.yml
 
 - name: Run the load balancers and the virtual IP
-  ansible.builtin.import_playbook: phases/load_balancers.yml
+  ansible.builtin.import_playbook: _site/load_balancers.yml
 
 - name: Prepare the nodes (preflight, container runtime, binaries)
-  ansible.builtin.import_playbook: phases/nodes.yml
+  ansible.builtin.import_playbook: _site/nodes.yml
 
 - name: Restore the data
-  ansible.builtin.import_playbook: phases/recover_data.yml
+  ansible.builtin.import_playbook: _recover/data.yml
 
 - name: Run etcd on its own hosts
-  ansible.builtin.import_playbook: phases/etcd.yml
+  ansible.builtin.import_playbook: _site/etcd.yml
 
 - name: Build the first control plane on the restored data
-  ansible.builtin.import_playbook: phases/recover_control_plane.yml
+  ansible.builtin.import_playbook: _recover/control_plane.yml
 
 - name: Change the settings of the running nodes
-  ansible.builtin.import_playbook: phases/settings.yml
+  ansible.builtin.import_playbook: _site/settings.yml
 
 - name: Complete the first control plane
-  ansible.builtin.import_playbook: phases/first_control_plane.yml
+  ansible.builtin.import_playbook: _site/first_control_plane.yml
 
 - name: Join the other nodes
-  ansible.builtin.import_playbook: phases/joins.yml
+  ansible.builtin.import_playbook: _site/joins.yml
 
 - name: Remove the rules for policies that nothing keeps up any more
-  ansible.builtin.import_playbook: phases/recover_policies.yml
+  ansible.builtin.import_playbook: _recover/policies.yml
 
 - name: Install the charts, clean up, and verify
-  ansible.builtin.import_playbook: phases/finish.yml
+  ansible.builtin.import_playbook: _site/finish.yml
 
 - name: Report no success after the loss of a host
-  ansible.builtin.import_playbook: phases/recover_gate.yml
+  ansible.builtin.import_playbook: _recover/gate.yml
 
 - name: Restart pods with stale addresses
-  ansible.builtin.import_playbook: phases/recover_pod_addresses.yml
+  ansible.builtin.import_playbook: _recover/pod_addresses.yml
 
 - name: Encrypt the former data of etcd
-  ansible.builtin.import_playbook: phases/recover_encrypt.yml
+  ansible.builtin.import_playbook: _recover/encrypt.yml
 
 - name: Check what the repair has left
-  ansible.builtin.import_playbook: phases/recover_check.yml
+  ansible.builtin.import_playbook: _recover/check.yml
 
 - name: Report the repair
   # The other hosts only show whether they have failed. An inventory can have a node with the name localhost.
@@ -93,8 +94,8 @@
 
     - name: Print a summary
       ansible.builtin.debug:
-        msg: "{{ lookup('ansible.builtin.template', 'recover_summary.j2').splitlines() }}"
+        msg: "{{ lookup('ansible.builtin.template', '_recover/summary.j2').splitlines() }}"
       when: made.applied
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

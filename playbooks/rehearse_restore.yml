@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: rehearse_restore
+    __operation_plan: _rehearse_restore/tasks/plan.yml
 
 - name: Find the latest snapshot
   hosts: control_plane:!cluster_dead
@@ -28,4 +29,4 @@
         __rehearse_restore_latest: "{{ __snapshot_latest | default('') }}"
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: remove_node
+    __operation_plan: _remove_node/tasks/plan.yml
 
 # First, because a run that is repeated may no longer contact the host.
 - name: Copy the backups that the cluster still needs to a host that stays
@@ -20,7 +21,7 @@
       when: remove_node_made.rollback_snapshots is truthy
 
     - name: Copy the snapshots for a rollback
-      ansible.builtin.include_tasks: tasks/move_rollback_snapshot.yml
+      ansible.builtin.include_tasks: _remove_node/tasks/move_rollback_snapshot.yml
       loop: "{{ remove_node_made.rollback_snapshots }}"
       loop_control:
         loop_var: __path
@@ -47,7 +48,7 @@
   gather_facts: false
   tasks:
     - name: Run the hook
-      ansible.builtin.include_tasks: tasks/hook.yml
+      ansible.builtin.include_tasks: _shared/tasks/hook.yml
       loop: [before_drain]
       loop_control:
         loop_var: __hook
@@ -76,7 +77,7 @@
     - name: Drain the node, or restore the load balancers
       block:
         - name: Evict its pods
-          ansible.builtin.import_tasks: tasks/drain_for_removal.yml
+          ansible.builtin.import_tasks: _remove_node/tasks/drain_for_removal.yml
           vars:
             __drain:
               owner: remove_node
@@ -176,7 +177,7 @@
   gather_facts: false
   tasks:
     - name: Run the hook
-      ansible.builtin.include_tasks: tasks/hook.yml
+      ansible.builtin.include_tasks: _shared/tasks/hook.yml
       loop: [after_node]
       loop_control:
         loop_var: __hook
@@ -238,4 +239,4 @@
           + (remove_node_reset_result is unreachable) | ternary([remove_node_made.host ~ ': not reset, because it no longer answers.'], []) }}
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

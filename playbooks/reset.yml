@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: reset
+    __operation_plan: _reset/tasks/plan.yml
 
 - name: Reset the hosts
   hosts: control_plane:workers:etcd:load_balancers:!cluster_dead
@@ -32,8 +33,8 @@
 
     - name: Print the summary
       ansible.builtin.debug:
-        msg: "{{ lookup('ansible.builtin.template', 'reset_summary.j2').splitlines() }}"
+        msg: "{{ lookup('ansible.builtin.template', '_reset/summary.j2').splitlines() }}"
       run_once: true
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

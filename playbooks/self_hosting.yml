@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: self_hosting
+    __operation_plan: _self_hosting/tasks/plan.yml
 
 # All at once: the kubelet of one host may need the API server of another one.
 - name: Start the control planes that have stopped
@@ -29,4 +30,4 @@
       when: __self_hosting_look.was_ready
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,32 +1,33 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: site
+    __operation_plan: _site/tasks/plan.yml
 
 - name: Prepare the hosts (takeover, package manager, firewall)
-  ansible.builtin.import_playbook: phases/hosts.yml
+  ansible.builtin.import_playbook: _site/hosts.yml
 
 - name: Run the load balancers and the virtual IP
-  ansible.builtin.import_playbook: phases/load_balancers.yml
+  ansible.builtin.import_playbook: _site/load_balancers.yml
 
 - name: Prepare the nodes (preflight, container runtime, binaries)
-  ansible.builtin.import_playbook: phases/nodes.yml
+  ansible.builtin.import_playbook: _site/nodes.yml
 
 - name: Run etcd on its own hosts
-  ansible.builtin.import_playbook: phases/etcd.yml
+  ansible.builtin.import_playbook: _site/etcd.yml
 
 - name: Change the settings of a running cluster
-  ansible.builtin.import_playbook: phases/settings.yml
+  ansible.builtin.import_playbook: _site/settings.yml
 
 - name: Create the first control plane
-  ansible.builtin.import_playbook: phases/first_control_plane.yml
+  ansible.builtin.import_playbook: _site/first_control_plane.yml
 
 - name: Join the other nodes
-  ansible.builtin.import_playbook: phases/joins.yml
+  ansible.builtin.import_playbook: _site/joins.yml
 
 - name: Install the charts, clean up, and verify
-  ansible.builtin.import_playbook: phases/finish.yml
+  ansible.builtin.import_playbook: _site/finish.yml
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

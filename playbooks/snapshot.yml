@@ -1,8 +1,9 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: snapshot
+    __operation_plan: _snapshot/tasks/plan.yml
 
 - name: Take a snapshot
   hosts: snapshot_source
@@ -13,4 +14,4 @@
       snapshot_etcd_hosts: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) | sort }}"
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,20 +1,21 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: take_over_etcd
+    __operation_plan: _take_over_etcd/tasks/plan.yml
 
 - name: Prepare the members of kubespray's etcd
   hosts: control_plane
   gather_facts: false
   any_errors_fatal: true
   module_defaults: &options
-    kubeadm.ha.kubespray_etcd:
+    kubeadm.ha.internal.kubespray_etcd:
       cluster_id: "{{ take_over_confirm | default('') | string }}"
       settings: "{{ cluster_configuration.etcd.local | default({}, true) }}"
   tasks:
     - name: Create the certificates of the etcd member, and pull the image of etcd
-      kubeadm.ha.kubespray_etcd:
+      kubeadm.ha.internal.kubespray_etcd:
         step: prepare
         recorded: "{{ __take_over_etcd.recorded | default('{}') | from_yaml }}"
 
@@ -27,7 +28,7 @@
   module_defaults: *options
   tasks:
     - name: Replace the etcd service with a static pod
-      kubeadm.ha.kubespray_etcd:
+      kubeadm.ha.internal.kubespray_etcd:
         step: move
 
 - name: Let the API servers use their own members, one at a time
@@ -49,7 +50,7 @@
   module_defaults: *options
   tasks:
     - name: Change kubeadm-config
-      kubeadm.ha.kubespray_etcd:
+      kubeadm.ha.internal.kubespray_etcd:
         step: record
       run_once: true
 
@@ -60,4 +61,4 @@
       run_once: true
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

@@ -1,11 +1,12 @@
 ---
 - name: Plan
-  ansible.builtin.import_playbook: phases/open.yml
+  ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: upgrade
+    __operation_plan: _upgrade/tasks/plan.yml
 
 - name: Finish what an earlier run has begun
-  ansible.builtin.import_playbook: phases/resume.yml
+  ansible.builtin.import_playbook: _shared/resume.yml
   vars:
     __resume_plan: "{{ upgrade_made }}"
 
@@ -40,7 +41,7 @@
   any_errors_fatal: true
   tasks:
     - name: Pull the images
-      kubeadm.ha.upgrade_settings:
+      kubeadm.ha.internal.upgrade_settings:
         step: pull
         images: "{{ upgrade_made.pulls[inventory_hostname] }}"
         ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
@@ -52,7 +53,7 @@
   any_errors_fatal: true
   tasks:
     - name: Ask the new programs about the flags, and keep changes by hand
-      kubeadm.ha.upgrade_settings:
+      kubeadm.ha.internal.upgrade_settings:
         questions: "{{ upgrade_made.questions[inventory_hostname] | default([]) }}"
         patches: "{{ cluster_patches | to_json if cluster_patches | default({}, true) else omit }}"
         ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
@@ -112,7 +113,7 @@
       delegate_to: "{{ item.0.key }}"
 
 - name: Upgrade kube-vip and the pod network
-  ansible.builtin.import_playbook: phases/upgrade_network.yml
+  ansible.builtin.import_playbook: _upgrade/network.yml
 
 - name: Pull a newer patch release of etcd for members that are too old for the next minor version
   hosts: upgrade_old_etcd:upgrade_old_etcd_last
@@ -251,7 +252,7 @@
   gather_facts: false
   tasks:
     - name: Apply the manual changes of CoreDNS and kube-proxy again
-      kubeadm.ha.upgrade_settings:
+      kubeadm.ha.internal.upgrade_settings:
         step: end
       delegate_to: "{{ upgrade_made.api_host }}"
 
@@ -282,7 +283,7 @@
     - name: Upgrade the nodes, or say how to roll back
       block:
         - name: Drain and upgrade the hosts
-          ansible.builtin.import_tasks: tasks/drain_and_upgrade.yml
+          ansible.builtin.import_tasks: _upgrade/tasks/drain_and_upgrade.yml
           vars:
             __drain: >-
               {{ dict(upgrade_made, owner='upgrade', healthy=upgrade_made.control_planes, seconds=upgrade_drain_timeout_seconds | default(300)) }}
@@ -327,14 +328,14 @@
   max_fail_percentage: 0
   tasks:
     - name: Protect the etcd member
-      kubeadm.ha.etcd_protection:
+      kubeadm.ha.internal.etcd_protection:
         restart: true
 
 - name: Encrypt the Secrets of a cluster that stores them as plain text
-  ansible.builtin.import_playbook: phases/upgrade_encryption.yml
+  ansible.builtin.import_playbook: _upgrade/encryption.yml
 
 - name: Enforce NetworkPolicy objects
-  ansible.builtin.import_playbook: phases/upgrade_policies.yml
+  ansible.builtin.import_playbook: _upgrade/policies.yml
 
 - name: Verify
   hosts: upgrade_end
@@ -361,7 +362,7 @@
 
         - name: Print a summary
           ansible.builtin.debug:
-            msg: "{{ lookup('ansible.builtin.template', 'upgrade_summary.j2').splitlines() }}"
+            msg: "{{ lookup('ansible.builtin.template', '_upgrade/summary.j2').splitlines() }}"
       rescue: *advice
 
 - name: Record the new versions, so that the next site.yml does not prepare these hosts again
@@ -369,7 +370,7 @@
   gather_facts: false
   tasks:
     - name: Update the record of the host's preparation
-      kubeadm.ha.host_prepared:
+      kubeadm.ha.internal.host_prepared:
         settings: "{{ lookup('kubeadm.ha.host_settings') | string }}"
         upgraded: "{{ ['kubernetes'] + (['container_runtime'] if inventory_hostname in upgrade_made.runtimes else []) }}"
       vars:
@@ -388,4 +389,4 @@
       when: ansible_play_hosts == ansible_play_hosts_all
 
 - name: Return the result
-  ansible.builtin.import_playbook: phases/close.yml
+  ansible.builtin.import_playbook: _shared/close.yml

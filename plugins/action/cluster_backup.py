@@ -9,8 +9,8 @@ import json
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import backup_settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import backup_settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 

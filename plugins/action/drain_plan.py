@@ -13,9 +13,8 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import refuse
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import unmanaged_pods
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes, unmanaged_pods
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 

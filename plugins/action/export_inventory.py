@@ -19,13 +19,8 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, leave, module_errors, refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import (
-    PlanAction,
-    leave,
-    module_errors,
-    refuse,
-)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import export, hosts, writing
 
 _CONNECTION_VARIABLES = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAPPING.values())

@@ -13,8 +13,8 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import redaction
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.agents import PAUSED_DIGEST
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.platforms import ARCHITECTURE
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import presets
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import ABSENT, Release
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory

@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.apt import LOCKED
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages.apt import LOCKED
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import PACKAGE, Artifact
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 

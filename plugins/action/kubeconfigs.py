@@ -25,8 +25,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import dump
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import git_ignore
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 try:

@@ -20,9 +20,10 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, report
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, bundle_options
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.bundle import bundle_options
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
     debs,
     needs,

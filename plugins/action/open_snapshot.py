@@ -14,7 +14,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.encrypted import chosen, read_manifest
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.encrypted import (
+    chosen,
+    read_manifest,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 

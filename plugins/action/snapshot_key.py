@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import un
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import NO_CRYPTOGRAPHY
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption, format1
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import encrypted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import encrypted
 
 
 class ActionModule(ActionBase):

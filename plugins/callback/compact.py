@@ -32,7 +32,7 @@ from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.progress_lines import Watch
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.progress_lines import Watch
 
 MESSAGES = ("debug", "ansible.builtin.debug")
 # The values of a task that failed with a message, and returned nothing else. The first task on a host also has a fact,
@@ -112,7 +112,7 @@ class CallbackModule(Default):
     def v2_runner_item_on_failed(self, result: Any) -> None:
         if not self._display.verbosity and _values(result).get("unreachable"):
             self._display_unreachable(result)
-        elif not self._display.verbosity and _task(result).action == "kubeadm.ha.operation":
+        elif not self._display.verbosity and _task(result).action == "kubeadm.ha.internal.operation":
             self._display.display(_values(result).get("msg", ""), color=C.COLOR_ERROR)
         else:
             super().v2_runner_item_on_failed(result)

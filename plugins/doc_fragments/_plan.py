@@ -7,7 +7,7 @@ from __future__ import annotations
 
 
 class ModuleDocFragment:
-    """Options that several plans have: CLUSTER_OPTIONS in plugin_utils/_operations/action.py."""
+    """Options that several plans have: CLUSTER_OPTIONS in plugin_utils/_frame/action.py."""
 
     DOCUMENTATION = r"""
 options:
@@ -42,7 +42,7 @@ options:
         time since then.
     type: float
   network_objects:
-    description: Names of the objects in the pod network's manifests, from M(kubeadm.ha.cluster_plan).
+    description: Names of the objects in the pod network's manifests, from M(kubeadm.ha.internal.cluster_plan).
     type: list
     elements: str
     default: []

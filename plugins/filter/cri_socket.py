@@ -45,7 +45,7 @@ from collections.abc import Callable
 from ansible.errors import AnsibleFilterError
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
 
 def cri_socket(runtime: str, version: str, socket: str | None = None) -> str:

@@ -40,7 +40,7 @@ from collections.abc import Callable
 
 from ansible.errors import AnsibleFilterError
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import RUNTIMES
 
 
 def runtime_packages(runtime: str, format: str = "deb") -> list[str]:

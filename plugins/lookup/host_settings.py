@@ -15,12 +15,12 @@ author:
   - The kubeadm.ha developers (@kubeadm-ha)
 options:
   _terms:
-    description: The digest of the collection from M(kubeadm.ha.cluster_plan).
+    description: The digest of the collection from M(kubeadm.ha.internal.cluster_plan).
 """
 
 EXAMPLES = r"""
 - name: Record that the host is prepared
-  kubeadm.ha.host_prepared:
+  kubeadm.ha.internal.host_prepared:
     settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
 """
 

@@ -37,8 +37,8 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.records import OPERATIONS
 
 _NO_HOSTS = "all:!all"
 

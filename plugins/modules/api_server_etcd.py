@@ -60,12 +60,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints as etcd_endpoints
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, guarded, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, static_pods
 
 MANIFEST = constants.POD_MANIFESTS[0]
 

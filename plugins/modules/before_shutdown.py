@@ -54,7 +54,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, guarded, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers
 
 
 def lock(patience: float, *, check_mode: bool) -> str:

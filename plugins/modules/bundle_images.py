@@ -75,8 +75,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import socket_path
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import socket_path
 
 
 def main() -> None:

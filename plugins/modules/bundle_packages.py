@@ -71,8 +71,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, machine, platforms
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import machine
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 
 APT_TIMEOUT_SECONDS = 600
 

@@ -91,14 +91,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    certificates,
-    cluster_ca,
-    own_node,
-    pod_restart,
-    self_hosted,
-    static_pods,
-)
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import cluster_ca, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import certificates, own_node, self_hosted, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 

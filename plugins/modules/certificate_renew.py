@@ -55,8 +55,9 @@ renewed:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import certificates, signing
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import signing
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import certificates
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 

@@ -55,9 +55,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import systemd, timers, zip_application
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed, job
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import systemd, timers, zip_application
 
 SERVICE = f"""{WRITTEN}
 [Unit]

@@ -153,7 +153,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, cluster_facts, own_node, pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import (
     awaited_pods,
     blocked_network,
@@ -164,6 +164,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import (
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders, network_policies, pods, users
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 

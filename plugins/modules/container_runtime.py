@@ -154,17 +154,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import (
     container_runtimes,
     containerd_imports,
     containerd_kept,
-    own_node,
     runtime_files,
     runtime_releases,
     toml,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, DOCKER
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service, ServiceFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, CRIO, DOCKER
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.systemd import Service, ServiceFailed
 
 PATIENCE_SECONDS = 20.0
 

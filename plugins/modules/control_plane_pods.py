@@ -66,9 +66,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore, restore_steps
 

@@ -115,18 +115,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import patch_removal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    api_servers,
-    facts,
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import (
     guarded,
     init_phase,
     manifest_rewrite,
     pod_restart,
     stacked_etcd,
-    static_pods,
-    stopped_pods,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import patch_removal
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import etcd_patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
@@ -137,6 +134,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     missing_names,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, static_pods, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]

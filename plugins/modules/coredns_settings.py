@@ -20,7 +20,7 @@ extends_documentation_fragment:
   - kubeadm.ha._attributes.actor
 options:
   settings:
-    description: The value of C(cluster_coredns), which M(kubeadm.ha.cluster_plan) checks.
+    description: The value of C(cluster_coredns), which M(kubeadm.ha.internal.cluster_plan) checks.
     type: dict
     required: true
   timeout_seconds:
@@ -54,8 +54,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed, settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns.change import Change, diffs, obstacle
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
 
 
 def main() -> None:

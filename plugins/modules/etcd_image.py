@@ -62,11 +62,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import images, pod_restart, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import images
 
 
 def restart(module: AnsibleModule, manifest: str, image: str) -> None:

@@ -126,8 +126,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.restore import Restorer, Wanted
 

@@ -58,7 +58,7 @@ options:
   initial_cluster:
     description:
       - The value of etcd's C(--initial-cluster), with all first members of a new cluster. Set it only if
-        M(kubeadm.ha.cluster_plan) has found no existing cluster.
+        M(kubeadm.ha.internal.cluster_plan) has found no existing cluster.
       - The module then does not wait for the other members.
     type: str
   endpoints:
@@ -103,20 +103,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import manifest_rewrite, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, membership, space
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    etcd_first_start,
-    images,
-    manifest_rewrite,
-    pod_restart,
-    static_pods,
-)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import etcd_first_start, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import images
 
 
 class StaticPod:

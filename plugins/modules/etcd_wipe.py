@@ -69,13 +69,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    manifest_rewrite,
-    own_node,
-    static_pods,
-    stopped_pods,
-)
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import manifest_rewrite
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, static_pods, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore, restore_steps
 
 PODS = (stopped_pods.ETCD, *stopped_pods.CONTROL_PLANE)

@@ -92,8 +92,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
     file_change,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, openpgp
-from ansible_collections.kubeadm.ha.plugins.module_utils._packages import errors, sources
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, openpgp, sources
 
 KEY_SIZE_LIMIT = 1 << 20
 

@@ -34,7 +34,7 @@ options:
     default: default
   planned:
     description:
-      - One of RV(kubeadm.ha.cluster_plan#module:charts). The module then takes all other options from the inventory,
+      - Only for C(site.yml), a step of its plan. The module then takes all other options from the inventory,
         and copies Helm and the chart from the controller.
     type: dict
   state:

@@ -13,7 +13,7 @@ description:
   - Adds rules to firewalld and ufw if they are active, for now and for the next boot. It never starts or reloads them.
   - Removes the rules that it has added before, and that the options no longer ask for. It never changes other rules.
   - Records its rules in C(/var/lib/kubeadm.ha/firewall.json). M(kubeadm.ha.kubeadm_reset) removes them.
-  - M(kubeadm.ha.cluster_plan) returns the options for each host.
+  - M(kubeadm.ha.internal.cluster_plan) returns the options for each host.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -97,9 +97,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import firewall, opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.request import Request
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import firewall
 
 _PORTS = re.compile(r"([1-9][0-9]*)(?:-([1-9][0-9]*))?/(?:tcp|udp)")
 

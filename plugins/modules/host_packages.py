@@ -56,8 +56,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
-from ansible_collections.kubeadm.ha.plugins.module_utils._packages import errors, sources
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, sources
 
 
 def main() -> None:

@@ -35,7 +35,7 @@ RETURN = r""" # """
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
 
 
 def main() -> None:

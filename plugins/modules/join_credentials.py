@@ -131,12 +131,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply as kube_objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import join_tokens
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.users import bindings_path, cluster_binding
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 
 # A token is renewed this long before its end, or for a short lifetime, when this part of it is left.

@@ -44,7 +44,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, kube_vip
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import kube_vip
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers
 
 
 def main() -> None:

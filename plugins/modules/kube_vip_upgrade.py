@@ -48,13 +48,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    images,
-    kube_vip,
-    kube_vip_change,
-    kube_vip_manifest,
-)
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.virtual_ip_probe import KUBE_VIP_MANIFEST
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import kube_vip_change
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import kube_vip, kube_vip_manifest
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer.virtual_ip_probe import KUBE_VIP_MANIFEST
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import images
 
 
 def main() -> None:

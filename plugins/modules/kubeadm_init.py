@@ -18,7 +18,7 @@ description:
     API server has already used these files, the module does not rename them.
   - From kubeadm 1.31 on, the timeout of API calls is that of the control plane's start, by default four minutes. To
     change it, set C(timeouts.kubernetesAPICall) in O(node).
-  - It looks only at this host. Use M(kubeadm.ha.cluster_plan) first to check that no other host has a cluster.
+  - It looks only at this host. Use M(kubeadm.ha.internal.cluster_plan) first to check that no other host has a cluster.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -113,7 +113,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir as etcd_data
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.join import data_dir
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts, etcd_first_start, own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -127,6 +127,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.join_tokens import new_token
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.users import ADMINS
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import etcd_first_start, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 

@@ -116,16 +116,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import cluster_ca, manifest_rewrite
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    cluster_ca,
-    manifest_rewrite,
-    own_node,
-    stopped_pods,
-)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
@@ -139,6 +134,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.phases import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments as extra_arguments
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import join_check, join_tokens
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 

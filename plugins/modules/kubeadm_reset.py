@@ -115,28 +115,24 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.yaml_text import Malformed
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    cilium_bpf,
-    container_runtimes,
-    etcd_protection,
-    iptables,
-    kube_vip,
-    leftovers,
-    local_proxy,
-    logind,
-    mounts,
-    network_removal,
-    own_node,
-    systemd,
-)
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import kube_vip, local_proxy
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import (
+    cilium_bpf,
+    iptables,
+    leftovers,
+    network_removal,
+)
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import etcd_protection, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER, APPROVER_UNIT
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import copies
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind, mounts, systemd
 
 BOOTSTRAP_CONF = f"{constants.KUBERNETES}/bootstrap-kubelet.conf"
 KUBE_VIP = f"{constants.MANIFESTS}/kube-vip.yaml"

@@ -74,23 +74,21 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed, settings, trial
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    certificates,
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import (
     guarded,
-    images,
     init_phase,
-    own_node,
     pod_restart,
     signing,
     stacked_etcd,
-    static_pods,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed, settings, trial
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone, flags
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, dns, kept_changes
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import certificates, own_node, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import images
 
 _IGNORES_PULL = {"imagepull", "all"}
 

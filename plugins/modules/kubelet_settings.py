@@ -106,12 +106,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, guarded, logind, own_node, static_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._node.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind
 
 PATH = constants.KUBELET_CONFIGURATION
 

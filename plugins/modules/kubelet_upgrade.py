@@ -74,13 +74,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded, logind, own_node, pod_restart
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.retired import KUBELET_FLAGS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._node.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node as security
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind
 
 
 def without_removed(flags: str, version: versions.Version) -> str:

@@ -74,12 +74,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WR
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address, is_loopback_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import local_proxy
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import local_proxy_servers as servers
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply as kube_objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import bridge
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import local_proxy
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import local_proxy_servers as servers
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.systemd import Service
 
 PERMISSIONS = bridge.OF_PROXIES
 ActionsAndDiffs = tuple[list[str], list[dict[str, str]]]

@@ -59,16 +59,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    endpoint_use,
-    facts,
-    guarded,
-    own_node,
-    pod_restart,
-)
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
 
 
 def write(path: str, server: str) -> None:

@@ -37,7 +37,7 @@ options:
     type: str
   local_proxy:
     description:
-      - What to find out if O(endpoint) is a proxy on each node. M(kubeadm.ha.cluster_plan) returns it. The default of
+      - What to find out if O(endpoint) is a proxy on each node. C(site.yml) sets it. The default of
         O(address) is then the source address of connections to a control plane.
     type: dict
     version_added: 1.1.0
@@ -57,7 +57,7 @@ options:
     default: {}
   security:
     description:
-      - What to find out on a control plane for the security profile. M(kubeadm.ha.cluster_plan) returns it.
+      - What to find out on a control plane for the security profile. M(kubeadm.ha.internal.cluster_plan) returns it.
     type: dict
     version_added: 1.1.0
     default: {}
@@ -102,7 +102,7 @@ options:
     version_added: 1.1.0
   settings:
     description:
-      - The host's settings, as M(kubeadm.ha.host_prepared) takes them. They are compared with those of the last run.
+      - The host's settings, as C(site.yml) records them. They are compared with those of the last run.
     type: str
     version_added: 1.0.0
   packages:
@@ -346,7 +346,7 @@ self_hosted:
   type: bool
   version_added: 1.1.0
 health:
-  description: What runs and works, for M(kubeadm.ha.health_report). Its form may change. None without O(health).
+  description: What runs and works, for C(health.yml). Its form may change. None without O(health).
   returned: success
   type: dict
   version_added: 1.1.0
@@ -425,29 +425,21 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installe
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, repeated, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
-from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts, machine, preparation
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import firewall, opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
-    cilium_bpf,
-    download_check,
-    facts,
-    firewall,
-    flag_check,
-    machine,
-    node_address,
-    package_check,
-    preparation,
-    programs,
-    runtime_paths,
-    virtual_ip_probe,
-)
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import patch_files
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import virtual_ip_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
-from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import cilium_bpf, descriptions
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import flag_check, programs
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import download_check, package_check
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_paths
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import node_address
 
 
 def main() -> None:

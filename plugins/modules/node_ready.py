@@ -59,9 +59,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 

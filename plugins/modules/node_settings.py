@@ -120,7 +120,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed, file_change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import (
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import (
     logind,
     platforms,
     settings,

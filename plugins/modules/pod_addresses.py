@@ -35,7 +35,7 @@ options:
     type: int
     default: 300
 seealso:
-  - module: kubeadm.ha.recover_plan
+  - module: kubeadm.ha.internal.recover_plan
 """
 
 EXAMPLES = r"""
@@ -63,12 +63,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.sandboxes import Sandbox, Sandboxes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import network, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import leases, reservations
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._node.sandboxes import Sandbox, Sandboxes
 
 
 def pods_by_uid() -> dict[str, Document]:

@@ -30,7 +30,7 @@ options:
     description: The socket of the container runtime. By default, that in the configuration of crictl.
     type: str
 seealso:
-  - module: kubeadm.ha.recover_plan
+  - module: kubeadm.ha.internal.recover_plan
 """
 
 EXAMPLES = r"""
@@ -52,7 +52,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.pod_bridge import NAME, PodBridge
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.pod_bridge import NAME, PodBridge
 
 
 def main() -> None:

@@ -61,9 +61,11 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, facts, reboot, runtime_releases
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
-from ansible_collections.kubeadm.ha.plugins.module_utils._packages import errors, sources
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import reboot
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, sources
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
 
 
 def updates(module: AnsibleModule) -> list[str]:

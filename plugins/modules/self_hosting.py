@@ -65,9 +65,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import systemd
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting import control_plane, decisions, lost_manifests
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import systemd
 
 STATES = {"daemon_sets": decisions.to_daemon_sets, "static_pods": decisions.to_static_pods}
 

@@ -140,8 +140,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN, read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.systemd import Service, ServiceFailed, runs
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import hand_edits
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.systemd import Service, ServiceFailed, runs
 
 
 def listens(place: str) -> bool:

@@ -49,8 +49,9 @@ pods:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers
 
 
 def main() -> None:

@@ -122,7 +122,7 @@ from ansible.module_utils.urls import make_context
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 
 PAUSE_SECONDS = 2.0
 

@@ -70,7 +70,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import virtual_ip_probe
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import virtual_ip_probe
 
 # Machines in the same network answer within milliseconds.
 ASK_SECONDS = 0.4

@@ -66,7 +66,7 @@ def test_kubernetes_deletes_the_probe_of_a_run_that_never_ends_it():
         "-i",
         INVENTORY,
         "-m",
-        "kubeadm.ha.pod_probe",
+        "kubeadm.ha.internal.pod_probe",
         "-a",
         "step=start nodes=w1 timeout_seconds=1",
     ]

@@ -15,9 +15,9 @@ import pytest
 from conftest import EtcdKind
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import agreement, examination, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import stream
 
 # Debian's releases have 3.4 and 3.5.

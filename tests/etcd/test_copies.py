@@ -14,7 +14,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import contents, copies
-from ansible_collections.kubeadm.ha.plugins.modules import etcd_former_data, etcd_snapshot, kubeadm_reset
+from ansible_collections.kubeadm.ha.plugins.modules import etcd_snapshot, kubeadm_reset
+from ansible_collections.kubeadm.ha.plugins.modules.internal import etcd_former_data
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates, protobuf
 
 CA = certificates.authority("kubernetes").pem

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, protobuf
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import etcd_first_start, own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import etcd_first_start, own_node
 
 HEAD_RECORDS = {1, 4, 5}
 

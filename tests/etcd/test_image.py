@@ -13,8 +13,8 @@ from conftest import LocalEtcd, Member
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import command
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.modules import etcd_image
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import patch_module_args
 

@@ -7,9 +7,9 @@ import pytest
 from conftest import EtcdKind, LocalEtcd
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import guarded
 from ansible_collections.kubeadm.ha.plugins.modules.etcd_member import needed
 
 OPTIONS = {"state": "present", "name": "", "id": "", "peer_urls": []}

@@ -11,7 +11,7 @@ from test_look import ExternalEtcd, client_files
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import remove_node
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
 

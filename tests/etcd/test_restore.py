@@ -20,7 +20,7 @@ from kubelet import Kubelet
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore as etcd_restorer

@@ -15,7 +15,7 @@ from ansible.plugins.action import ActionBase  # type: ignore[import-untyped]
 from ansible_collections.kubeadm.ha.plugins.action import real_recover_plan  # type: ignore[attr-defined]
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 

@@ -18,7 +18,7 @@ import yaml
 from support import Run, playbook
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, describe
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import input_problems
 from inventories import load
 
 INVENTORY: dict[str, Any] = {

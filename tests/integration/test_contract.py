@@ -8,7 +8,7 @@ import pytest
 from support import ROOT, playbook
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import ALWAYS, NEVER, OPERATIONS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.records import ALWAYS, NEVER, OPERATIONS
 
 BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
 OFFLINE = ("artifacts", "bundle")

@@ -10,7 +10,7 @@ import pytest
 import yaml
 from support import ROOT
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import input_problems
 from inventories import load
 
 INVENTORIES = ROOT / "inventories"

@@ -43,5 +43,5 @@ def test_play_for_one_host_after_the_other_does_not_touch_the_next_one(tmp_path,
 
 @pytest.mark.parametrize("hosts", ["lost", "all"])
 def test_restore_ends_at_the_next_gate(tmp_path, hosts):
-    gate = {"ansible.builtin.import_playbook": str(ROOT / "playbooks/phases/recover_gate.yml")}
+    gate = {"ansible.builtin.import_playbook": str(ROOT / "playbooks/_recover/gate.yml")}
     assert "[UnfinishedRestore]" in run(tmp_path, {"hosts": hosts, "any_errors_fatal": True, **PING}, gate).output

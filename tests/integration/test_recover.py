@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import IS_OLD
 
 FAKED = ("cluster_plan", "recover_plan", "open_snapshot", "etcd_restore", "control_plane_pods", "kubelet_restart")
-LOOK = "- {kubeadm.ha.cluster_plan: {}, register: cluster_plan_check, run_once: true}"
+LOOK = "- {kubeadm.ha.internal.cluster_plan: {}, register: cluster_plan_check, run_once: true}"
 
 
 @dataclass(frozen=True)

@@ -22,7 +22,7 @@ from unittest import mock
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt, openpgp, package_check
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, openpgp, package_check
 from ansible_collections.kubeadm.ha.plugins.modules import held_packages
 
 # Servers and apt compare modification times in whole seconds.

@@ -22,8 +22,8 @@ import yaml
 from ansible_collections.kubeadm.ha.plugins.action import open_snapshot
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, constants, wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption, rehearsal
 from ansible_collections.kubeadm.ha.plugins.modules import cluster_snapshot

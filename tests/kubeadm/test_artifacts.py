@@ -9,7 +9,7 @@ from kubelab.cache import Cache
 from kubelab.settings import STATE, cache_directory
 from release import RELEASE
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import bundle_options
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.bundle import bundle_options
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.store import Store, sha256
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory

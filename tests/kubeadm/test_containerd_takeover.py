@@ -9,7 +9,7 @@ import pytest
 from kubelab import chroot
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes, runtime_files
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes, runtime_files
 from ansible_collections.kubeadm.ha.plugins.modules import container_runtime
 
 pytestmark = pytest.mark.on_demand  # it downloads two packages

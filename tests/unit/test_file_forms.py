@@ -16,12 +16,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, environment_file, yaml_text
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import cluster_ca
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import corefile
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_ca, cluster_facts, facts, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts, facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import kubelet_start, next_start, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, kubeconfig, published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import settings

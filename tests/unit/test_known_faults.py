@@ -4,14 +4,14 @@
 import re
 from pathlib import Path
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import known_faults
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health import known_faults
 
 ROOT = Path(__file__).parents[2]
 CODES = {*re.findall(r"(?m)^\| `(\w+)", (ROOT / "docs/messages.md").read_text())}
 # The report runs its own checks, and the whole plan of site.yml.
 REPORT = """
 plugin_utils/_health/*.py module_utils/_inspection/*.py plugin_utils/_state/*.py plugin_utils/_operations/site/*.py
-plugin_utils/_operations/action.py plugin_utils/_subjects/hosts/*.py plugin_utils/_subjects/network/*.py
+plugin_utils/_frame/action.py plugin_utils/_subjects/hosts/*.py plugin_utils/_subjects/network/*.py
 plugin_utils/_subjects/control_plane/etcd_hosts.py plugin_utils/_subjects/control_plane/settings.py
 plugin_utils/_subjects/control_plane/certificates.py module_utils/_etcd/external.py
 module_utils/_snapshot/restore_tool.py

@@ -13,8 +13,8 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -13,7 +13,7 @@ import pytest
 PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
 COLLECTION = "ansible_collections.kubeadm.ha.plugins."
 # A package may import those to its right.
-OF_CONTROLLER = ("_operations", "_health", "_subjects", "_state", "_input")
+OF_CONTROLLER = ("_operations", "_frame", "_health", "_subjects", "_state", "_input")
 LAYERS = (
     *OF_CONTROLLER,
     "_backup",
@@ -29,10 +29,15 @@ LAYERS = (
     "_manifests",
     "_helm",
     "_offline",
+    "_control_plane",
+    "_facts",
+    "_load_balancer",
+    "_node",
     "_packages",
-    "_host",
+    "_runtime",
     "_networks",
     "_firewall",
+    "_system",
     "_etcd",
     "_kubernetes",
     "_kubeadm",
@@ -89,7 +94,7 @@ def test_packages_within_a_layer_do_not_import_each_other_in_a_circle():
     for name, others in IMPORTS.items():
         own, *used = (tuple(one.split(".")[:3]) for one in (name, *others))
         parts.add(own, *{*used} - {own})
-    assert ("plugin_utils", "_operations", "restore") in [*parts.static_order()]
+    assert ("plugin_utils", "_operations", "recover") in [*parts.static_order()]
 
 
 def test_each_package_imports_only_those_below_it() -> None:

@@ -42,7 +42,7 @@ def texts() -> Iterator[tuple[str, str]]:
 
 def test_other_errors_and_warnings_have_a_code() -> None:
     # The callers of toml.py add the code. A wrong name for a filter is an error in a role.
-    internal = ("plugins/module_utils/_host/toml.py", "plugins/filter/")
+    internal = ("plugins/module_utils/_runtime/toml.py", "plugins/filter/")
     lacking = [place for place, text in texts() if not re.search(r" \[([A-Z]\w+|{.+})]", text)]
     assert [place for place in lacking if not place.startswith(internal)] == []
 

@@ -25,7 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import (
     pem_keys,
 )
 from ansible_collections.kubeadm.ha.plugins.modules import cluster_snapshot_info, cluster_snapshot_open
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import encrypted
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import encrypted
 
 SAMPLES = Path(__file__).parent / "fixtures/snapshots"
 CLUSTER, UID, PASSPHRASE = "8b3ca1ea017b", "0a6de3b4-94cf-4a1d-b1c2-4f3c54d1a7f0", "throwaway"

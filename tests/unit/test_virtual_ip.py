@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import kube_vip_manifest, virtual_ip_probe
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import kube_vip_manifest, virtual_ip_probe
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
 
 GOLDEN = Path(__file__).parent / "fixtures" / "keepalived"

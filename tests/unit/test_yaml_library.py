@@ -15,7 +15,7 @@ import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import zip_application
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import zip_application
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 ROOT = Path(__file__).resolve().parents[2]

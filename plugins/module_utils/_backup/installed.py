@@ -16,8 +16,8 @@ from typing import Any
 
 from .._common.changes import Change
 from .._common.files import find_program
-from .._host import systemd, timers
 from .._snapshot import restore_tool
+from .._system import systemd, timers
 from . import catalog
 
 NAME = "kubeadm-ha-backup"

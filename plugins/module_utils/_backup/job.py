@@ -28,8 +28,8 @@ from .._common.https_json import Document
 from .._common.problems import Failure, Problem, Refusal, message
 from .._etcd import client as etcd
 from .._etcd.lock import Lock
-from .._host import timers
 from .._snapshot import archive, contents, restore_tool, stream, taking
+from .._system import timers
 from . import catalog, installed, local, stores
 from .record import Record, adopted
 

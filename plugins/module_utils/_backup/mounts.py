@@ -13,7 +13,7 @@ from collections.abc import Collection
 from pathlib import Path
 
 from .._common.problems import Problem
-from .._host import commands
+from .._system import commands
 
 _OF_THE_SYSTEM = ("/", "/usr", "/var", "/var/lib")
 

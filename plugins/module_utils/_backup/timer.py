@@ -16,7 +16,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._common.changes import difference
 from .._common.files import WRITTEN
-from .._host import systemd, timers, zip_application
+from .._system import systemd, timers, zip_application
 from . import installed, job, local
 
 _CREDENTIAL_KEYS = ("access_key", "secret_key")

@@ -17,11 +17,11 @@ from typing import Any
 from .._common import repeated
 from .._common.https_json import Document, NoAnswer, RequestFailed
 from .._common.problems import CLUSTER, Problem
-from .._host import kube_vip
 from .._kubernetes import client as kube_api
 from .._kubernetes import disruptions, dns
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
+from .._load_balancer import kube_vip
 from .._networks import descriptions
 from . import components, permissions, preset_probes, stuck_pods
 

@@ -15,11 +15,11 @@ from .._common import constants
 from .._common.files import read_text
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
-from .._host import static_pods
 from .._kubernetes import client as kube_api
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
 from .._kubernetes.leaders import LEASES
+from .._node import static_pods
 from . import logs, pod_evidence
 
 _CRITICAL = ("system-node-critical", "system-cluster-critical")

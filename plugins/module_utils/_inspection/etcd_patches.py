@@ -12,10 +12,10 @@ from typing import Any
 from .._common import constants, versions, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal, listed
-from .._host import static_pods
 from .._kubeadm import patches
 from .._kubeadm.control_plane import ETCD_FOLDER, FIXED_FOR_ETCD
 from .._kubernetes import object_diff
+from .._node import static_pods
 from . import patch_files, rewrites
 
 

@@ -22,11 +22,14 @@ from .._common import constants, versions
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
 from .._common.scrubber import Scrubber
-from .._host import certificates, commands, local_proxy, own_node, reboot, runtime_releases, static_pods
-from .._host.container_runtimes import DOCKER, RUNTIMES
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
+from .._load_balancer import local_proxy
+from .._node import certificates, own_node, reboot, static_pods
 from .._pki import x509
+from .._runtime import runtime_releases
+from .._runtime.container_runtimes import DOCKER, RUNTIMES
+from .._system import commands
 from . import limits, logs, network, next_start, node_network, probes, startup
 
 _PORTS = {"kube-controller-manager": 10257, "kube-scheduler": 10259}

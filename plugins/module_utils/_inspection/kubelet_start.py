@@ -13,7 +13,7 @@ import subprocess
 from .._common import environment_file
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands
+from .._system import commands
 
 
 def command_line(unit: str) -> list[str]:

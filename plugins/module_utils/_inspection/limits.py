@@ -14,8 +14,8 @@ from collections.abc import Iterator
 
 from .._common import constants
 from .._common.files import read_text
-from .._host import static_pods
 from .._networks.leases import LEASES
+from .._node import static_pods
 from . import network
 
 Use = tuple[str, int, int, str]

@@ -10,7 +10,7 @@ import os
 import re
 
 from .._common import constants
-from .._host import pod_logs
+from .._node import pod_logs
 
 _LONGEST_LINE = 300
 _READ_BYTES = 64 * 1024

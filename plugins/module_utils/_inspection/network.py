@@ -12,9 +12,9 @@ from typing import Any
 
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
-from .._host import own_node
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
+from .._node import own_node
 from . import probes
 
 # Others, such as Cilium, can implement host ports themselves.

@@ -16,7 +16,9 @@ from collections.abc import Collection, Iterator
 from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, kube_vip, logind, settings, static_pods, sysctls, systemd, virtual_ip_probe
+from .._load_balancer import kube_vip, virtual_ip_probe
+from .._node import static_pods
+from .._system import commands, logind, settings, sysctls, systemd
 from . import kubelet_start
 
 _FILES = {

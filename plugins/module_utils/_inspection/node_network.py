@@ -17,9 +17,10 @@ from typing import Any
 
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, verified_context
-from .._host import commands, own_node
 from .._kubernetes import kubeconfig, pods
 from .._networks import descriptions, leases, reservations
+from .._node import own_node
+from .._system import commands
 from . import probes
 
 

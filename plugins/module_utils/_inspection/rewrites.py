@@ -24,11 +24,12 @@ from .._common.files import find_program, read_text
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import Problem, Refusal
 from .._common.proxy import without_proxy
-from .._host import cluster_ca, own_node, static_pods
+from .._control_plane import cluster_ca
 from .._kubeadm import patches
 from .._kubernetes import components, object_diff
 from .._kubernetes.client import KubeApi
 from .._kubernetes.kept_changes import ADDONS
+from .._node import own_node, static_pods
 
 TARGETS = {"coredns": patches.COREDNS, "kube-proxy": "kubeproxydaemonset"}
 FIRST_MINOR = 27  # older phases lack --dry-run or --print-manifest

@@ -14,8 +14,11 @@ from collections.abc import Collection, Iterator
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import commands, local_proxy, runtime_releases, static_pods
 from .._kubernetes import kubeconfig
+from .._load_balancer import local_proxy
+from .._node import static_pods
+from .._runtime import runtime_releases
+from .._system import commands
 from . import network
 
 _RESTORE = "Restore it from a backup. Or remove the host with remove_node.yml, and add it again with site.yml."

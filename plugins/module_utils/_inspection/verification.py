@@ -10,9 +10,9 @@ from dataclasses import replace
 from typing import Any
 
 from .._common.problems import CLUSTER, Problem, some
-from .._host import own_node
 from .._kubernetes import leaders
 from .._kubernetes.client import KubeApi
+from .._node import own_node
 from . import cluster, components, probes
 
 _PROBE_SECONDS = 3.0

@@ -21,7 +21,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import WRITTEN, read_text, write_atomic
-from .._host import platforms, runtime_releases, systemd
+from .._runtime import runtime_releases
+from .._system import platforms, systemd
 
 FOLDER = "/var/lib/kubeadm.ha/images"
 """It has KEY.tar for each image, and KEY.names with its names. The last name has the digest."""

@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._host import apt
+from .._packages import apt
 from . import images
 
 

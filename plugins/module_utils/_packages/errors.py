@@ -10,8 +10,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from .._common.problems import Problem, without_secrets
-from .._host import apt
-from . import sources
+from . import apt, sources
 
 _SHOWN_LINES = 10
 # Progress, and warnings about sources that work.

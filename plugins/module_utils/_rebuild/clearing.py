@@ -23,10 +23,13 @@ from ansible.module_utils.basic import AnsibleModule
 from .._common import constants
 from .._common.files import finish_together, read_text, write_atomic
 from .._etcd import data_dir as etcd_data
-from .._host import container_runtimes, endpoint_use, leftovers, own_node, static_pods, stopped_pods
-from .._host.virtual_ip_probe import KUBE_VIP_MANIFEST
+from .._load_balancer import endpoint_use
+from .._load_balancer.virtual_ip_probe import KUBE_VIP_MANIFEST
+from .._networks import leftovers
+from .._node import own_node, static_pods, stopped_pods
 from .._pki import files as pki
 from .._pki import x509
+from .._runtime import container_runtimes
 from .._snapshot import restore
 from . import new_data
 

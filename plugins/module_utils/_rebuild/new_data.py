@@ -26,9 +26,10 @@ from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
 from .._etcd import static_pod
-from .._host import container_runtimes, images, stopped_pods
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm.command import Kubeadm
+from .._node import stopped_pods
+from .._runtime import container_runtimes, images
 from .._snapshot import restore, restore_steps, stream
 from . import adaptation
 

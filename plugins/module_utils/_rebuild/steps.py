@@ -20,10 +20,12 @@ from ansible.module_utils.basic import AnsibleModule
 from .._common import constants, restore_record, upgrade_snapshots, wait, yaml_text
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
-from .._host import facts, iptables, proxy_rules, static_pods, stopped_pods
+from .._facts import facts
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
+from .._networks import iptables, proxy_rules
+from .._node import static_pods, stopped_pods
 from .._pki import sealing
 from .._security import encryption, files, keys
 from . import clearing, new_data, summary

@@ -11,7 +11,7 @@ import socket
 from typing import Any
 
 from .._common import constants
-from .._host import cluster_facts
+from .._facts import cluster_facts
 from .._kubernetes.network_policies import ENFORCER
 from .._pki import x509
 from .._security import keys

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .._common.changes import Change
-from .._host import systemd, timers
+from .._system import systemd, timers
 
 VARIABLE = "cluster_certificate_renewal"
 NAME = "kubeadm-ha-certificates"

@@ -23,11 +23,13 @@ from pathlib import Path
 from .._common import constants, restore_record
 from .._common.files import read_text, write_atomic
 from .._common.problems import Failure, Problem, Refusal, message, refuse
+from .._control_plane import pod_restart, signing
 from .._etcd import lock
 from .._etcd.cluster import EtcdCluster
-from .._host import api_servers, certificates, own_node, pod_restart, signing, timers
 from .._kubeadm.command import Kubeadm, alone
+from .._node import api_servers, certificates, own_node
 from .._pki import expiry
+from .._system import timers
 from . import etcd_ca, installed, lease
 
 LOCK_SECONDS = 1800

@@ -16,7 +16,7 @@ from typing import Any
 
 from .._common import lease_file
 from .._common.problems import Refusal
-from .._host import commands
+from .._system import commands
 
 
 @contextlib.contextmanager

@@ -21,8 +21,10 @@ from .._common import constants, wait
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._common.problems import CLUSTER, Problem, Refusal, some
-from .._host import api_servers, pod_restart, static_pods, stopped_pods, systemd
+from .._control_plane import pod_restart
 from .._kubernetes import client as kube_api
+from .._node import api_servers, static_pods, stopped_pods
+from .._system import systemd
 from . import keys
 
 FLAG = "encryption-provider-config"

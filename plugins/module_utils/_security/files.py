@@ -19,7 +19,7 @@ from .._common import constants
 from .._common.changes import difference
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal
-from .._host import own_node, static_pods
+from .._node import own_node, static_pods
 from .._pki import sealing
 
 LARGEST = 1 << 20

@@ -20,8 +20,9 @@ from .._common import constants
 from .._common.changes import Change, ChangeFailed, file_change
 from .._common.files import WRITTEN, find_program, read_text
 from .._common.https_json import verified_context
-from .._host import own_node, static_pods, systemd
+from .._node import own_node, static_pods
 from .._pki.expiry import KUBELET_REQUESTED_SERVING
+from .._system import systemd
 from . import keys
 
 BENCHMARK, KUBELET_CERTIFICATES = "CIS benchmark", "kubelet certificates"

@@ -15,8 +15,10 @@ from typing import Any
 from .._common import constants
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
-from .._host import own_node, package_check, static_pods, systemd
 from .._kubernetes import client as kube_api
+from .._node import own_node, static_pods
+from .._packages import package_check
+from .._system import systemd
 from . import encryption, files, node, pod_security, user_backups
 from .encryption import Keyring
 

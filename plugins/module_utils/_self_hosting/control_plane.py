@@ -20,12 +20,14 @@ from .._common import constants, wait
 from .._common.files import read_text
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import Problem, Refusal
-from .._host import api_servers, guarded, pod_logs, pod_restart, self_hosted, stopped_pods, systemd
-from .._host.self_hosted import DAEMON_SETS, PODS, PREFIX, SELECTOR
+from .._control_plane import guarded, pod_restart
 from .._kubernetes import client as kube_api
 from .._kubernetes import components
+from .._node import api_servers, pod_logs, self_hosted, stopped_pods
+from .._node.self_hosted import DAEMON_SETS, PODS, PREFIX, SELECTOR
 from .._pki import files as pki
 from .._pki import x509
+from .._system import systemd
 from . import daemon_sets, decisions
 from .decisions import COMPONENTS, Observation, Plan
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, Refusal, some
-from .._host.self_hosted import PREFIX
+from .._node.self_hosted import PREFIX
 
 MADE_FROM = "kubeadm.ha/static-pods"
 """An annotation: by node, the kubelet's digest of the static pod from which the template was made."""

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from .._common import constants
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, Refusal, refuse
-from .._host import self_hosted, static_pods
+from .._node import self_hosted, static_pods
 from . import daemon_sets
 
 COMPONENTS = constants.CONTROL_PLANE_PODS

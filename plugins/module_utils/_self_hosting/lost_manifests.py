@@ -14,12 +14,13 @@ from .._common import constants, https_json, wait
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
+from .._control_plane import init_phase
 from .._etcd import client as etcd
 from .._etcd import protobuf
-from .._host import api_servers, init_phase, own_node
 from .._kubeadm import patches
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import kubeconfig
+from .._node import api_servers, own_node
 
 _KEY = "/registry/configmaps/kube-system/kubeadm-config"
 

@@ -22,7 +22,7 @@ from .._common import constants
 from .._common.age import AgeError
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
-from .._host import self_hosted, static_pods
+from .._node import self_hosted, static_pods
 from .._pki import files as pki
 
 MANIFEST, ETCD = "manifest.json", "etcd.db"

@@ -17,8 +17,9 @@ from collections.abc import Collection
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Refusal
-from .._host import mounts, static_pods, stopped_pods
+from .._node import static_pods, stopped_pods
 from .._pki import files as pki
+from .._system import mounts
 from . import contents, database
 
 _TIME = r"\d{8}T\d{6}Z"

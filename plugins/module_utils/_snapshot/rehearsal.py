@@ -29,8 +29,8 @@ from .._common import constants, wait
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
-from .._host import pod_logs, self_hosted, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
+from .._node import pod_logs, self_hosted, static_pods, stopped_pods
 from .._pki import files as pki
 from .._security import encryption, keys
 from . import comparison, database, decryption, restore, restore_steps, restore_tool, stream

@@ -29,9 +29,10 @@ from .._common.https_json import JsonClient, RequestFailed, url
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
-from .._host import images, pod_logs, static_pods, stopped_pods
 from .._kubernetes import client as kube_api
+from .._node import pod_logs, static_pods, stopped_pods
 from .._pki import x509
+from .._runtime import images
 from .._security import encryption
 from . import database, restore_steps, restore_tool
 from .restore_steps import FINISH, PREPARE, SNAPSHOT, START, STOP, TAKE

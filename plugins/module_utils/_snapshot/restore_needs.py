@@ -11,7 +11,7 @@ import shutil
 from .._common import constants
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._host import static_pods
+from .._node import static_pods
 from . import restore_steps, restore_tool, stream
 
 

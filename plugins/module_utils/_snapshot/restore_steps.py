@@ -25,8 +25,8 @@ from .._common.problems import Problem
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
 from .._etcd import static_pod as etcd_pod
-from .._host import pod_logs, static_pods
 from .._kubeadm import config as kubeadm_config
+from .._node import pod_logs, static_pods
 from .._pki import files as pki
 
 DATA, SNAPSHOT = "data", "snapshot"

@@ -19,7 +19,9 @@ from collections.abc import Iterator
 from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
-from .._host import commands, runtime_releases, static_pods, systemd
+from .._node import static_pods
+from .._runtime import runtime_releases
+from .._system import commands, systemd
 
 PROGRAM = "/usr/local/bin/etcdutl"
 MOUNT_POINT = "/run/kubeadm.ha-etcdutl"

@@ -20,7 +20,7 @@ from .._common import age, constants, yaml_text
 from .._common.files import read_each, read_text, replacing
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
-from .._host import stopped_pods
+from .._node import stopped_pods
 from .._pki import files as pki
 from .._pki import x509
 from .._security import files as mounted

@@ -12,7 +12,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._common.files import find_program, read_text
-from .._host import runtime_files, runtime_releases, systemd, toml
+from .._runtime import runtime_files, runtime_releases, toml
+from .._system import systemd
 from .secrecy import has_secret
 
 _PRIVATE_TABLES = ("configs", "auths", "headers", "header")

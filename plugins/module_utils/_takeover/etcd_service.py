@@ -19,24 +19,16 @@ from .._common import constants, wait
 from .._common.changes import Change
 from .._common.files import read_text, write_atomic
 from .._common.problems import Failure, Problem, Refusal, some
+from .._control_plane import guarded, init_phase, stacked_etcd
 from .._etcd import client as etcd
 from .._etcd import membership, static_pod
-from .._host import (
-    api_servers,
-    cluster_facts,
-    facts,
-    guarded,
-    init_phase,
-    own_node,
-    stacked_etcd,
-    static_pods,
-    stopped_pods,
-    systemd,
-)
+from .._facts import cluster_facts, facts
 from .._kubeadm import control_plane
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import client as kube_api
+from .._node import api_servers, own_node, static_pods, stopped_pods
 from .._pki import files as pki
+from .._system import systemd
 from . import etcd_settings, kubelet
 from .etcd_settings import CODE
 

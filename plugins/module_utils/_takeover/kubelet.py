@@ -18,8 +18,9 @@ from .._common import constants, yaml_text
 from .._common.changes import Change, file_change
 from .._common.files import read_text
 from .._common.problems import Problem, Refusal
-from .._host import own_node, programs, static_pods, stopped_pods, systemd
 from .._kubeadm import kubelet_flags
+from .._node import own_node, programs, static_pods, stopped_pods
+from .._system import systemd
 
 UNIT = "/etc/systemd/system/kubelet.service"
 DROP_IN = f"{UNIT}.d/10-kubeadm.conf"

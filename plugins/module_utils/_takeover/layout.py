@@ -12,7 +12,7 @@ from functools import partial
 
 from .._common import constants, wait
 from .._common.changes import Change
-from .._host import kubespray_proxy
+from .._load_balancer import kubespray_proxy
 from .._pki import files as pki
 
 

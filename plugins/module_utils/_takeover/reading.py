@@ -17,27 +17,19 @@ from .._common import constants, versions, yaml_text
 from .._common.files import WRITTEN, read_text
 from .._common.https_json import RequestFailed
 from .._coredns import installed as coredns
+from .._facts import cluster_facts, facts, preparation
 from .._helm import preset_objects
 from .._helm import releases as helm_releases
-from .._host import (
-    cluster_facts,
-    facts,
-    kubespray_proxy,
-    local_proxy,
-    own_node,
-    preparation,
-    programs,
-    runtime_releases,
-    settings,
-    static_pods,
-    systemd,
-)
 from .._kubeadm import patches
 from .._kubernetes import client as kube_api
 from .._kubernetes import users
+from .._load_balancer import kubespray_proxy, local_proxy
 from .._manifests import record as manifest_record
+from .._node import own_node, programs, static_pods
 from .._renewal import installed as renewal
+from .._runtime import runtime_releases
 from .._security import files, node
+from .._system import settings, systemd
 from . import containerd
 from .secrecy import has_secret
 

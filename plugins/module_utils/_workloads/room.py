@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from .._common.https_json import Document, RequestFailed
-from .._host import own_node
 from .._inspection.probes import as_kubelet
 from .._kubernetes import pods
+from .._node import own_node
 from . import placement
 
 

@@ -10,9 +10,9 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import pod_routes
 
 from .._state.observation import Observation
 from .._subjects.hosts import firewalls, machine_checks, open_firewalls

@@ -11,10 +11,10 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
 
 from .._state.observation import Observation
 from .._subjects.control_plane import kubelet_defaults, settings

@@ -10,11 +10,11 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components, verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 
 from .._state import conflicts, unfinished
 from .._subjects.hosts import host_changes

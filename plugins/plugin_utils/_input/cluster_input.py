@@ -19,11 +19,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address, is_dns_name, is_node_name
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, alike, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import check as config_check
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import users
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
 from . import (
     calico,

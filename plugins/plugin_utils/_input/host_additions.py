@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.settings import same_value, sysctl_path
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.settings import same_value, sysctl_path
 
 from . import value_formats
 

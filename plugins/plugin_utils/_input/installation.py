@@ -16,8 +16,8 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.programs import FLAGS_FILE, FOLDERS
+from ansible_collections.kubeadm.ha.plugins.module_utils._node.programs import FLAGS_FILE, FOLDERS
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
 
 from . import advice
 

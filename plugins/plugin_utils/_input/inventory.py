@@ -21,7 +21,7 @@ from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
 from . import (
     backup,

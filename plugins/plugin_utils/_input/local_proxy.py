@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import is_loopback_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.local_proxy_servers import OTHERS
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer.local_proxy_servers import OTHERS
 
 from . import virtual_ip
 

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import parse_mirrors
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import parse_mirrors
 
 
 def check(variables: Mapping[str, Any], names: Iterable[str]) -> list[Problem]:

@@ -14,16 +14,16 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes, runtime_files
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import (
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes, runtime_files
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import (
     CONTAINERD,
     CRIO,
     DOCKER,
     RuntimeVersion,
     parse_version,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.containerd_imports import CRI_V1
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_releases import fits
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.containerd_imports import CRI_V1
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.runtime_releases import fits
 
 VERSION = "cluster_container_runtime_version"
 _ROLE_SOURCES = ("container_runtime_packages", "container_runtime_repository")

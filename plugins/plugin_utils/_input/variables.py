@@ -25,7 +25,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     by_value,
     some,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import (
     TYPES,
     Type,
@@ -33,6 +32,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
     like,
     show,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
 from . import advice, calico, installation, limits, misspelt_names, pod_network, value_formats, virtual_ip
 

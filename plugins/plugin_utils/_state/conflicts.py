@@ -22,8 +22,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, alarm_problem, hexadecimal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
 from .._input import advice as advise
 from .._input.machine_needs import OWN_ADDRESS

@@ -9,7 +9,7 @@ import hashlib
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.preparation import INTERRUPTED
 
 MOST_NAMED = 3
 """How many differences the plan names for each host."""

@@ -14,9 +14,10 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use, self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import agents
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from . import conflicts, split_brain

@@ -25,6 +25,6 @@ class HostAction(ActionBase):
             if not any(yaml_library.CODE in str(result.get(key)) for key in _PLACES_OF_ERRORS):
                 return result
         sent: dict[str, Any] = super()._execute_module(
-            "kubeadm.ha.yaml_library", {"files": yaml_library.sources()}, task_vars=options.get("task_vars")
+            "kubeadm.ha.internal.yaml_library", {"files": yaml_library.sources()}, task_vars=options.get("task_vars")
         )
         return sent if sent.get("failed") else super()._execute_module(*arguments, **options)

@@ -5,7 +5,7 @@
   ignore_unreachable: true # the plan names all hosts that do not answer
 
 - name: Plan their renewal
-  kubeadm.ha.certificates_plan:
+  kubeadm.ha.internal.certificates_plan:
     hosts: "{{ ansible_play_hosts_all }}"
     look: __certificates_found
     days: "{{ certificates_days }}"

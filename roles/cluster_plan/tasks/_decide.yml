@@ -1,6 +1,6 @@
 ---
 - name: Decide what each host needs
-  kubeadm.ha.cluster_plan:
+  kubeadm.ha.internal.cluster_plan:
     control_plane: "{{ cluster_plan_control_plane }}"
     workers: "{{ cluster_plan_workers }}"
     load_balancers: "{{ cluster_plan_load_balancers }}"

@@ -1,6 +1,6 @@
 ---
 - name: Create the key on one control plane
-  kubeadm.ha.encryption_keys:
+  kubeadm.ha.internal.encryption_keys:
     stage: create
     target: "{{ __encryption_made.options.target }}"
   run_once: true
@@ -14,29 +14,29 @@
         name: python3-cryptography
 
     - name: Create a key pair for copying the keys
-      kubeadm.ha.encryption_keys:
+      kubeadm.ha.internal.encryption_keys:
         stage: request
       register: __encryption_request
 
     - name: Encrypt the keys for each control plane
-      kubeadm.ha.encryption_keys:
+      kubeadm.ha.internal.encryption_keys:
         stage: export
         receivers: "{{ __encryption_receivers }}"
       register: __encryption_exported
 
     - name: Add the keys for reading
-      kubeadm.ha.encryption_keys:
+      kubeadm.ha.internal.encryption_keys:
         stage: share
         needed: "{{ __encryption_made.options.needed }}"
         envelopes: "{{ __encryption_envelopes }}"
 
 - name: Wait until the API server can read with all keys
-  kubeadm.ha.encryption_keys:
+  kubeadm.ha.internal.encryption_keys:
     stage: read
   when: "'read' in __encryption_made.stages"
 
 - name: Let the API server write with the new key
-  kubeadm.ha.encryption_keys:
+  kubeadm.ha.internal.encryption_keys:
     stage: write
     <<: &planned
       target: "{{ __encryption_made.options.target }}"
@@ -45,14 +45,14 @@
   when: "'write' in __encryption_made.stages"
 
 - name: Rewrite all Secrets
-  kubeadm.ha.encryption_keys:
+  kubeadm.ha.internal.encryption_keys:
     stage: rewrite
     target: "{{ __encryption_made.options.target }}"
   run_once: true
   when: "'rewrite' in __encryption_made.stages"
 
 - name: Drop the former keys, if no value in etcd needs them
-  kubeadm.ha.encryption_keys:
+  kubeadm.ha.internal.encryption_keys:
     stage: drop
     <<: *planned
   when: "'drop' in __encryption_made.stages"

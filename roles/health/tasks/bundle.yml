@@ -1,6 +1,6 @@
 ---
 - name: Choose the hosts for the support bundle
-  kubeadm.ha.support_bundle:
+  kubeadm.ha.internal.support_bundle:
     step: start
     directory: "{{ health_directory | default(omit, true) }}"
     report: "{{ __health_made.report }}"
@@ -9,7 +9,7 @@
 
 # One host at a time, so that the limits of the whole bundle leave out the least important hosts.
 - name: Collect logs and configurations, for at most 10 minutes
-  kubeadm.ha.support_bundle:
+  kubeadm.ha.internal.support_bundle:
     step: collect
     api: "{{ item in health_control_plane }}"
   loop: "{{ __health_bundle.hosts }}"
@@ -23,7 +23,7 @@
     ansible_pipelining: true # otherwise Ansible writes the passwords to a temporary file on the host
 
 - name: Write the support bundle
-  kubeadm.ha.support_bundle:
+  kubeadm.ha.internal.support_bundle:
     step: write
     directory: "{{ health_directory }}"
     report: "{{ __health_made.report }}"

@@ -4,7 +4,7 @@
   when: health_probe_pods | bool and not ansible_check_mode
 
 - name: Read the last backup again
-  kubeadm.ha.latest_snapshot:
+  kubeadm.ha.internal.latest_snapshot:
     step: verify
   register: __health_backup
   timeout: 300 # a dead NFS server blocks its readers
@@ -13,7 +13,7 @@
   when: lookup('ansible.builtin.vars', health_observation, default={}).backup.installed | default(false)
 
 - name: Evaluate the health of the cluster, and write the report
-  kubeadm.ha.health_report:
+  kubeadm.ha.internal.health_report:
     control_plane: "{{ health_control_plane }}"
     workers: "{{ health_workers }}"
     load_balancers: "{{ health_load_balancers }}"

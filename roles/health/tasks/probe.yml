@@ -11,7 +11,7 @@
     __health_node: "{{ lookup('ansible.builtin.vars', health_observation).node_name | default('') }}"
   block:
     - name: probe | Start a pod on each node
-      kubeadm.ha.pod_probe:
+      kubeadm.ha.internal.pod_probe:
         step: start
         nodes: "{{ ansible_play_hosts | map('extract', hostvars) | map(attribute=health_observation ~ '.node_name', default='') | list }}"
         timeout_seconds: 45
@@ -21,7 +21,7 @@
       when: __health_api_host is truthy
 
     - name: probe | Send requests from the pod
-      kubeadm.ha.pod_probe:
+      kubeadm.ha.internal.pod_probe:
         step: try
         pod: "{{ __health_started.pods[__health_node] }}"
         timeout_seconds: 10
@@ -29,7 +29,7 @@
       when: __health_node in __health_started.pods | default({})
 
     - name: probe | Delete the probe pods
-      kubeadm.ha.pod_probe:
+      kubeadm.ha.internal.pod_probe:
         step: end
         name: "{{ __health_started.name }}"
       delegate_to: "{{ __health_api_host or 'localhost' }}"

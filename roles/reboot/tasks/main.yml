@@ -8,7 +8,7 @@
   ignore_errors: true # noqa: ignore-errors
 
 - name: Plan the reboots
-  kubeadm.ha.reboot_plan:
+  kubeadm.ha.internal.reboot_plan:
     control_plane: "{{ reboot_control_plane }}"
     workers: "{{ reboot_workers }}"
     load_balancers: "{{ reboot_load_balancers }}"

@@ -1,6 +1,6 @@
 ---
 - name: Find the problems, and plan the repair
-  kubeadm.ha.recover_plan:
+  kubeadm.ha.internal.recover_plan:
     control_plane: "{{ recover_control_plane }}"
     workers: "{{ recover_workers }}"
     load_balancers: "{{ recover_load_balancers }}"

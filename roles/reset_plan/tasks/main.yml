@@ -1,6 +1,6 @@
 ---
 - name: Check the variables
-  kubeadm.ha.reset_plan:
+  kubeadm.ha.internal.reset_plan:
     scope: "{{ ansible_play_hosts_all }}"
   delegate_to: localhost # a host's own connection variables can have undefined names
   run_once: true
@@ -46,7 +46,7 @@
   ignore_errors: true # noqa: ignore-errors
 
 - name: Plan the reset
-  kubeadm.ha.reset_plan:
+  kubeadm.ha.internal.reset_plan:
     confirm: "{{ reset_plan_confirm }}"
     scope: "{{ ansible_play_hosts_all }}"
     load_balancers: "{{ reset_plan_load_balancers }}"

@@ -1,6 +1,6 @@
 ---
 - name: hand_over | Find the local backups that can be read
-  kubeadm.ha.latest_snapshot:
+  kubeadm.ha.internal.latest_snapshot:
     step: look
     src: ""
   register: __snapshot_known
@@ -14,13 +14,13 @@
       delegate_to: "{{ __snapshot_heir }}"
 
     - name: hand_over | Get the public key of that host
-      kubeadm.ha.local_backup:
+      kubeadm.ha.internal.local_backup:
         step: key
       delegate_to: "{{ __snapshot_heir }}"
       register: __snapshot_heir_key
 
     - name: hand_over | Fetch the backup, encrypted for that host
-      kubeadm.ha.local_backup:
+      kubeadm.ha.internal.local_backup:
         step: fetch
         name: "{{ __snapshot_known.local | last }}"
         public_key: "{{ __snapshot_heir_key.public_key }}"
@@ -28,7 +28,7 @@
       when: not ansible_check_mode
 
     - name: hand_over | Store it there
-      kubeadm.ha.local_backup:
+      kubeadm.ha.internal.local_backup:
         step: store
         name: "{{ __snapshot_known.local | last }}"
         path: "{{ __snapshot_fetched.path | default('none in check mode') }}"

@@ -1,13 +1,13 @@
 ---
 - name: latest | Ask the control planes for their cluster and their snapshots
-  kubeadm.ha.latest_snapshot:
+  kubeadm.ha.internal.latest_snapshot:
     step: look
   register: __snapshot_known
   ignore_unreachable: true # no host has to be left
   ignore_errors: true # noqa: ignore-errors
 
 - name: latest | Choose the newest snapshot
-  kubeadm.ha.latest_snapshot:
+  kubeadm.ha.internal.latest_snapshot:
     step: choose
     looks: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__snapshot_known'))) }}"
     cluster_id: "{{ __snapshot_latest_of | default('', true) | string }}"
@@ -18,7 +18,7 @@
   register: __snapshot_chosen
 
 - name: latest | Fetch the newest snapshot from its host
-  kubeadm.ha.latest_snapshot:
+  kubeadm.ha.internal.latest_snapshot:
     step: fetch
     src: "{{ __snapshot_chosen.src }}"
     dest: "{{ __snapshot_chosen.path }}"
@@ -27,7 +27,7 @@
   when: __snapshot_chosen.host is truthy and __snapshot_chosen.local is falsy
 
 - name: latest | Fetch the local backup, encrypted for a key of this run
-  kubeadm.ha.local_backup:
+  kubeadm.ha.internal.local_backup:
     step: fetch
     name: "{{ __snapshot_chosen.local }}"
   delegate_to: "{{ __snapshot_chosen.host | default('localhost', true) }}"

@@ -9,7 +9,7 @@
   when: not __snapshot_is_off and __snapshot_packages is truthy
 
 - name: timer | Get the public key of this host, for the key of etcd's CA
-  kubeadm.ha.local_backup:
+  kubeadm.ha.internal.local_backup:
     step: key
   register: __snapshot_own_key
   failed_when: false # the module cluster_backup names the reason

@@ -1,6 +1,6 @@
 ---
 - name: Find the minor versions between the present one and the target
-  kubeadm.ha.upgrade_plan: &plan
+  kubeadm.ha.internal.upgrade_plan: &plan
     control_plane: "{{ upgrade_control_plane }}"
     workers: "{{ upgrade_workers }}"
     load_balancers: "{{ upgrade_load_balancers }}"
@@ -33,7 +33,7 @@
   failed_when: false # the plan names each version that is missing
 
 - name: Plan the upgrade
-  kubeadm.ha.upgrade_plan: *plan
+  kubeadm.ha.internal.upgrade_plan: *plan
   run_once: true
   register: upgrade_made
 

@@ -36,7 +36,7 @@ short_description: record the start of each task, and stop at one
 description: For tests that kill a run between two tasks.
 """
 
-SILENT_CHANGES = ("kubeadm.ha.before_shutdown", "kubeadm.ha.host_prepared")
+SILENT_CHANGES = ("kubeadm.ha.before_shutdown", "kubeadm.ha.internal.host_prepared")
 """Modules that leave a lock or a record, and report no change."""
 
 

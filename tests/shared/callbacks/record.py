@@ -73,7 +73,7 @@ class CallbackModule(CallbackBase):
 
 def _module(task: Any) -> str:
     """In a task with a loop, Ansible resolves a module to the action plugin that meta/runtime.yml gives it."""
-    is_routed = task.resolved_action == "kubeadm.ha.yaml_library"
+    is_routed = task.resolved_action == "kubeadm.ha.internal.yaml_library"
     return str(task.action if is_routed else task.resolved_action or task.action)
 
 

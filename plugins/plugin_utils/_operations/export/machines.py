@@ -12,10 +12,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, pod_manifest, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.containerd_imports import CRI_IMAGES, CRI_RUNTIME, CRI_V1
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_files import CONTAINERD_HOSTS, merged
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.containerd_imports import (
+    CRI_IMAGES,
+    CRI_RUNTIME,
+    CRI_V1,
+)
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.runtime_files import CONTAINERD_HOSTS, merged
 
 from ..._input import installation
 from . import fields

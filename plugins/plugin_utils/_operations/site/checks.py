@@ -19,11 +19,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import maintenance, membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import POLICIES
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import pod_routes
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._health import checks as health

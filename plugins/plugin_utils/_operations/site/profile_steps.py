@@ -13,10 +13,10 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.static_pods import READS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
+from ansible_collections.kubeadm.ha.plugins.module_utils._node.static_pods import READS
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
 

@@ -19,11 +19,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     report,
     some,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
 
+from ..._frame import rolling
 from ..._input import pod_network, variables, virtual_ip
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
@@ -33,7 +34,6 @@ from ..._subjects.charts import preset_conflicts
 from ..._subjects.control_plane import additions, certificates, settings
 from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls, selinux
 from ..._subjects.network import coredns, endpoint_move, proxy_move
-from .. import rolling
 from . import backups, build, checks, etcd_protection, kubelet_steps, kubespray, own_settings, profile_steps
 from .effective import Effective, entry
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
 
 from . import tools
 from .artifacts import PACKAGE, Artifact, Platform

@@ -14,7 +14,7 @@ from urllib.parse import quote
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.platforms import ARCHITECTURE
 
 from ..host_action import HostAction
 from . import artifacts

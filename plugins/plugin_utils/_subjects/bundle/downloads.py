@@ -12,8 +12,8 @@ from dataclasses import replace
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, RUNTIMES
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.platforms import ARCHITECTURE, KERNEL_PACKAGE
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.platforms import ARCHITECTURE, KERNEL_PACKAGE
 
 from ..._input.inventory import Inventory
 from ..._input.profile_parts import ENCRYPTION

@@ -26,7 +26,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import Mirror
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import Mirror
 
 from . import tools
 from .artifacts import IMAGE, Artifact, Reference

@@ -11,8 +11,8 @@ from typing import Any
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, CRIO, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, CRIO, RUNTIMES
 
 from ..._input import backup, installation, local_proxy, runtimes, variables, virtual_ip
 from ..._input.inventory import Inventory

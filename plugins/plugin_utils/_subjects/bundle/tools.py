@@ -15,7 +15,8 @@ from typing import Any
 from ansible import constants
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes, platforms
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 
 
 class Failed(Exception):

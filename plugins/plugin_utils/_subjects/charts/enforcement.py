@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.preparation import INTERRUPTED
 
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation

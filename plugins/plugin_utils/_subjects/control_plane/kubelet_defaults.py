@@ -14,9 +14,9 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.logind import SERVICE as LOGIND
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, find
+from ansible_collections.kubeadm.ha.plugins.module_utils._system.logind import SERVICE as LOGIND
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.placement import thousandths
 
 from ..._state.observation import Observation

@@ -10,10 +10,10 @@ from typing import Any, NamedTuple
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import DOCKER, RUNTIMES
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import FIREWALLS
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.machine import FIREWALLS
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import DOCKER, RUNTIMES
 
 from ..._input import pod_network
 from ..._input.etcd_settings import METRICS_PORT

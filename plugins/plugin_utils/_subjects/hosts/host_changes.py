@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import RESOLVER
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.machine import RESOLVER
 
 from ..._input.machine_needs import OWN_ADDRESS
 from ..._input.wanted import Wanted

@@ -9,8 +9,8 @@ from collections.abc import Collection, Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, DOCKER, RUNTIMES
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.runtime_paths import BASE_SPEC
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, DOCKER, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.runtime_paths import BASE_SPEC
 
 from ..._input import installation
 from ..._input.wanted import Wanted

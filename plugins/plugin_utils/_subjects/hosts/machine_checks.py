@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import is_node_name
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, alike
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import RESOLVER, TIME_SERVICES
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.machine import RESOLVER, TIME_SERVICES
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_host_address
 
 from ..._input.etcd_settings import METRICS_PORT, EtcdSettings

@@ -11,9 +11,9 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.machine import FIREWALLS
+from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.request import Request
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.machine import FIREWALLS
 
 from ..._input import machine_needs, pod_network
 from ..._input.wanted import Wanted

@@ -9,7 +9,7 @@ import datetime
 from collections.abc import Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import CONTAINERD, parse_version
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, parse_version
 
 from ..._input import runtimes
 from ..._input.wanted import Wanted

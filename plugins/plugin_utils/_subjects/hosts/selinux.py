@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import listed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.preparation import INTERRUPTED
 
 from ..._state.observation import Observation
 

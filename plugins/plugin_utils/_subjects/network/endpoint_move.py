@@ -14,10 +14,10 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import missing_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, is_address
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
 
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.local_proxy import PROXY
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer.local_proxy import PROXY
 
 from ..._input.local_proxy import ENDPOINT
 from ..._input.wanted import Wanted

@@ -11,10 +11,10 @@ import pytest
 from ansible.errors import AnsibleActionFail
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.action import cluster_plan, recover_plan
+from ansible_collections.kubeadm.ha.plugins.action.internal import cluster_plan, recover_plan
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import input_problems
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import ENDPOINT, SimulatedCluster

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.action import health_report
+from ansible_collections.kubeadm.ha.plugins.action.internal import health_report
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 PROBE_TASKS = Path(__file__).resolve().parents[4] / "roles/health/tasks/probe.yml"

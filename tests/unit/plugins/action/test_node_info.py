@@ -10,7 +10,8 @@ import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.action import cluster_plan, node_info
+from ansible_collections.kubeadm.ha.plugins.action import node_info
+from ansible_collections.kubeadm.ha.plugins.action.internal import cluster_plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.action import recover_plan
+from ansible_collections.kubeadm.ha.plugins.action.internal import recover_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import Action, Recovery
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.recover import Action, Recovery
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
 
 WANTED = build.Wanted(

@@ -7,10 +7,14 @@ from typing import Any
 
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.action import remove_node_plan
+from ansible_collections.kubeadm.ha.plugins.action.internal import remove_node_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import CONTROL_PLANE, Removal, Target
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import input_problems
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node.remove_node import (
+    CONTROL_PLANE,
+    Removal,
+    Target,
+)
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 CLUSTER = {"cluster_kubernetes_version": "1.20.2", "cluster_control_plane_endpoint": "192.0.2.10:6443"}

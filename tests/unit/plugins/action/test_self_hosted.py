@@ -9,7 +9,7 @@ import pytest
 from ansible.errors import AnsibleActionFail
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.action import (
+from ansible_collections.kubeadm.ha.plugins.action.internal import (
     certificates_plan,
     cluster_plan,
     encryption_plan,

@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import tarfile
 
-from ansible_collections.kubeadm.ha.plugins.action import support_bundle
+from ansible_collections.kubeadm.ha.plugins.action.internal import support_bundle
 
 
 def unpacked(parts, folder):

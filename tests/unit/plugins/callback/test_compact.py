@@ -11,7 +11,7 @@ import pytest
 from ansible.executor.stats import AggregateStats
 
 from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModule, _grouped, durations
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import progress_lines
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import progress_lines
 
 
 @pytest.fixture
@@ -37,7 +37,7 @@ def test_unreachable_host_is_one_line(shown: tuple[CallbackModule, list[str]]) -
 def test_refusal_of_the_lease_is_printed_once(shown):
     callback, lines = shown
     refusal = result("cp1", msg="Nothing was changed.", item="cp1")
-    refusal.task.action = "kubeadm.ha.operation"
+    refusal.task.action = "kubeadm.ha.internal.operation"
     callback.v2_runner_item_on_failed(refusal)
     assert lines == ["Nothing was changed."]
 

@@ -21,12 +21,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.x509 import Certificate
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
-from ansible_collections.kubeadm.ha.plugins.modules.encryption_keys import labels_after
+from ansible_collections.kubeadm.ha.plugins.modules.internal.encryption_keys import labels_after
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, recover, remove_node, upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import diagnosis
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.source import Source
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import diagnosis
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.source import Source
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import ca_rotation, key_rotation
 

@@ -19,8 +19,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import api_servers, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, own_node
 from ansible_collections.kubeadm.ha.plugins.modules import api_server_etcd
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates, https_server
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with

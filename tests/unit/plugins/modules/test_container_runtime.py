@@ -11,8 +11,8 @@ from unittest import mock
 import pytest
 import tomllib
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_files, toml
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RuntimeVersion
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_files, toml
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import RuntimeVersion
 from ansible_collections.kubeadm.ha.plugins.modules import container_runtime
 
 # Output of ``ctr plugins ls`` from containerd 1.6, 1.7 and 2.1.

@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore
 from ansible_collections.kubeadm.ha.plugins.modules import control_plane_pods, etcd_wipe
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with

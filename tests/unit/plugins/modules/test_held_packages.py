@@ -17,7 +17,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
 from ansible_collections.kubeadm.ha.plugins.modules import held_packages
 
 URL = "https://mirror.example.com/v1.34/deb/"

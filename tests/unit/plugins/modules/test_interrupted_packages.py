@@ -9,7 +9,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import apt
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
 from ansible_collections.kubeadm.ha.plugins.modules import interrupted_packages
 
 

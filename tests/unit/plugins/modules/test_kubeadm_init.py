@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import own_node
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init
 

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.action import health_report
+from ansible_collections.kubeadm.ha.plugins.action.internal import health_report
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 

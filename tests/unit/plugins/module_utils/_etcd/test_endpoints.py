@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints as etcd_endpoints
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 
 URLS = tuple(f"https://10.0.0.{number}:2379" for number in (1, 2, 3))

@@ -13,8 +13,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 
 PLACE = etcd_pod.Place(name="etcd1", address="10.0.0.1")
 # The manifest of kubeadm 1.20.2.

@@ -11,9 +11,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts, static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, logs, network, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client, kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.manifests import pod as pod_with
 

@@ -5,8 +5,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_logs, systemd
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import host, logs
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import pod_logs
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import systemd
 
 pytestmark = pytest.mark.parametrize(
     "line",

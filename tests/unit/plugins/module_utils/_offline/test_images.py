@@ -9,8 +9,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import platforms
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 
 
 def run(argv):

@@ -36,7 +36,7 @@ def test_program_runs_without_ansible(tmp_path):
     code = f"""
 import sys
 sys.path[:] = {sys.path!r}
-from {root}._host import zip_application
+from {root}._system import zip_application
 from {root}._renewal import job
 sys.stdout.buffer.write(zip_application.build(job))
 """

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import self_hosted
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting import daemon_sets
 from ansible_collections.kubeadm.ha.plugins.module_utils._self_hosting.decisions import (
     COMPONENTS,

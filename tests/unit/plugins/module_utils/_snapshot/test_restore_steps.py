@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_logs, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import pod_logs, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.restore_steps import (
     DATA,

@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import static_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore, restore_steps, restore_tool
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import restorable
 

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import cluster_facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import etcd_settings
 
 ADDRESSES = ["192.0.2.11", "192.0.2.12", "192.0.2.13"]

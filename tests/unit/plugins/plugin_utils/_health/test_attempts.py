@@ -17,14 +17,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import repeated
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed, verified_context
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client, kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import probe_traffic, temporary
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import attempts, checks, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import https_server, observations
 

@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import Program
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, standby
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import VirtualIp
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
 
 from .test_checks import HOST, NODES, PLANES, PROXY, WANTED, state
 

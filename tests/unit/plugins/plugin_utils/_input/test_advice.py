@@ -5,7 +5,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import input_problems
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory
 
 KEY = age.recipient_of(age.new_identity())

@@ -11,9 +11,9 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.template import Templar
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import documents, limits, pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import helm, manifests
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import IS_OLD
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import authority

@@ -22,8 +22,10 @@ from ansible.parsing.splitter import parse_kv
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import kube_vip_manifest, runtime_files, settings
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.container_runtimes import RuntimeVersion
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import kube_vip_manifest
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_files
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import RuntimeVersion
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import settings
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import (
     advice,
     passed_through,

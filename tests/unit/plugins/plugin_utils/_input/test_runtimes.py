@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.action import upgrade_plan
+from ansible_collections.kubeadm.ha.plugins.action.internal import upgrade_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import runtimes, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.runtimes import VERSION, Runtime
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support

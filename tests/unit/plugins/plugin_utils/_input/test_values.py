@@ -12,7 +12,8 @@ from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import input_problems
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import (
     cluster_input,
     misspelt_names,
@@ -20,7 +21,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import (
     variables,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import input_problems
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import certificates
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars

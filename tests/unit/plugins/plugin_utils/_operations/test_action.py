@@ -9,8 +9,8 @@ import pytest
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars

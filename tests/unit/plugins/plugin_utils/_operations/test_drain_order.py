@@ -6,9 +6,9 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import drain_order
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 WORKERS = ("w1", "w2", "w3", "w4")

@@ -7,11 +7,13 @@ from dataclasses import replace
 
 import pytest
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, etcd_members
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot, recover, upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import steps
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import etcd_protection, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import Damaged
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_etcd_hosts import (

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, approval, records, rules
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.approval import Step
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice, approval, records, rules
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.approval import Change
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 
-PLAN = [Step("cp1", "change the kubelet's settings"), Step("w3", "join", rebuilds=True)]
+PLAN = [Change("cp1", "change the kubelet's settings"), Change("w3", "join", rebuilds=True)]
 APPROVED = approval.digest("inventory", "id", PLAN)
 
 
@@ -30,9 +30,9 @@ def test_only_the_same_plan_begins():
 
 def test_interrupted_plan_continues_but_does_nothing_else():
     stored = approval.record(APPROVED, PLAN)
-    assert not refused([Step("w3", "finish the join", rebuilds=True), Step("cp1", "prepare the host")], stored)
-    assert "Not approved: cp1: join." in refused([Step("cp1", "join", rebuilds=True)], stored)[0].action
-    assert refused([Step("cp2", "prepare the host")], stored)
+    assert not refused([Change("w3", "finish the join", rebuilds=True), Change("cp1", "prepare the host")], stored)
+    assert "Not approved: cp1: join." in refused([Change("cp1", "join", rebuilds=True)], stored)[0].action
+    assert refused([Change("cp2", "prepare the host")], stored)
     assert refused(PLAN[:1], stored, goal="changed")
     assert refused(PLAN[:1], stored | {"digest": "of another approval"})
 

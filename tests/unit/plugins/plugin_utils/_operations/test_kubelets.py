@@ -13,9 +13,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import drift
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import kubelets as protection
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import kubelet_steps, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade.protections import kubelets as protection
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import (
     additions,

@@ -8,7 +8,8 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import kubespray_proxy, runtime_paths
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import kubespray_proxy
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_paths
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import comparison, kubelet
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import installation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details

@@ -10,8 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file, wait
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import run_notes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import lease, strategy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import lease, run_notes, strategy
 
 
 def shell(command):

@@ -11,13 +11,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import user_backups
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import FILES_WITH_SETTINGS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import rolling
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import ENCRYPTION, VARIABLES
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import rolling
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import encryption, plan
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.configuration import Configuration
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.source import Source
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.configuration import Configuration
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.source import Source
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import Effective
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade.protections import encryption, plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import in_force
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 

@@ -10,12 +10,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.kubeadm.ha.plugins.action import reboot_plan
+from ansible_collections.kubeadm.ha.plugins.action.internal import reboot_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.virtual_ip import VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reboot
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 CONTROL_PLANES, WORKERS, ETCD = ("cp1", "cp2", "cp3"), ("w1", "w2"), ("etcd1", "etcd2", "etcd3")

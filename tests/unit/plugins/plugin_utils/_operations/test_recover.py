@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     Damaged,

@@ -17,8 +17,13 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer, Look
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import COMMON, ETCD_CA, SIGNING_CA
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import VirtualIp
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import remove_node
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import Host, Removal, Request, Target
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import remove_node
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node.remove_node import (
+    Host,
+    Removal,
+    Request,
+    Target,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 CA = "sha256:" + "a" * 64

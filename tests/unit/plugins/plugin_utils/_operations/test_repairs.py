@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import subnets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._operations.test_recover import Damaged
 

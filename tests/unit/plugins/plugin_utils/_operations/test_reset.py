@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import reset
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reset import Look
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reset import reset
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reset.reset import Look
 
 OURS, THEIRS = "3f8a6c01d2e4", "aaaaaaaaaaaa"
 NODES = ("cp1", "cp2", "cp3", "w1")

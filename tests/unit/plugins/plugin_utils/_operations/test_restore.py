@@ -13,10 +13,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import subnets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover, upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore import diagnosis, report, rollback
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.source import Source
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import diagnosis, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.source import Source
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import rollback, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import split_brain
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import ENDPOINT, SimulatedCluster

@@ -14,10 +14,10 @@ from steps import FAULTS, OPERATIONS, READING, Step
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice, records, rules
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.advice import Command
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import capacity, checks, drift, liveness
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import FAIL, WARN, State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, records, rules
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.advice import Command
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_life import Life
 

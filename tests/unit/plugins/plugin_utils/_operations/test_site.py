@@ -13,8 +13,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import module_errors
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, VirtualIp, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.action import module_errors
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, checks, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import approval, steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import approval, steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
@@ -57,7 +57,7 @@ def test_bridge_has_a_step_if_its_objects_differ(applied, count):
 def test_manifests_have_a_step_and_a_finished_command_can_still_be_repeated():
     record = {"network": "calico", "objects": ["a"]}
     (step,) = steps_for({"network": record}, network="calico", network_objects=frozenset("a"))
-    approved = approval.digest("goal", "id", [step, approval.Step("w1", "join", rebuilds=True)])
+    approved = approval.digest("goal", "id", [step, approval.Change("w1", "join", rebuilds=True)])
     assert not approval.check(approved, approval.digest("goal", "id", [step]), [step], {})
     assert approval.check(approved, approval.digest("other manifests", "id", [step]), [step], {})
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import recover, recover_outcome
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import success
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame.records import OPERATIONS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import success
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.records import OPERATIONS
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, recover_outcome
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.findings import FAIL, UNKNOWN, WARN, Finding
 
 ROOT = Path(__file__).resolve().parents[5]

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An approval covers the pods without a controller that its plan has named, and no others."""
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.frame import advice, approval, unmanaged_pods
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice, approval, unmanaged_pods
 
 
 def plan(*pods):
-    steps = [approval.Step("w1", "reboot"), *unmanaged_pods.steps(pods)]
+    steps = [approval.Change("w1", "reboot"), *unmanaged_pods.steps(pods)]
     return approval.digest("goal", "cluster", steps), steps
 
 

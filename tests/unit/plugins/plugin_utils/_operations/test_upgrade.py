@@ -14,10 +14,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import drain_order
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.machine_needs import Needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import drain_order, new_version, reboot, upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.restore.plan import among
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.plan import among
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import new_version, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 NEWEST = {minor: Version(minor, 9) for minor in range(20, 39)}

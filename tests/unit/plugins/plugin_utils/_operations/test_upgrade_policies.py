@@ -11,9 +11,11 @@ import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import enforcer_place
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, default_enforcer, upgrade
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.protections import network_policies, plan
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import default_enforcer
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade.protections import network_policies, plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import helm
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory

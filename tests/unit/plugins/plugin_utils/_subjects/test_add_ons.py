@@ -8,7 +8,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import preset_objects as objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import artifacts, helm
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts import chart_steps, preset_conflicts

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import bundle_options
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.bundle import bundle_options
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
     artifacts,

@@ -11,12 +11,12 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import charts as health
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import pod_network
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts import presets
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.charts.release import Release
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import helm, manifests
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts import chart_steps as steps

@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import dnf_check
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import dnf_check
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads

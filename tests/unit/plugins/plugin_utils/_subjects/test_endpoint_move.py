@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation

@@ -7,12 +7,16 @@ from dataclasses import asdict, replace
 import pytest
 import yaml
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.preparation import INTERRUPTED
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
-from ansible_collections.kubeadm.ha.plugins.module_utils._host.preparation import INTERRUPTED
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import preset_checks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import action, charts_and_images, default_enforcer
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import (
+    build,
+    charts_and_images,
+    default_enforcer,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import helm
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.charts import preset_conflicts

@@ -8,7 +8,9 @@ import pytest
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import download_check, preparation, runtime_releases
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import preparation
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages import download_check
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.runtimes import DEFAULT_CONTAINERD, VERSION, Runtime
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted

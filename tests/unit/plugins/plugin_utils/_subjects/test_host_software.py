@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import 
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
-SITE = Path(__file__).resolve().parents[5] / "playbooks/phases/nodes.yml"
+SITE = Path(__file__).resolve().parents[5] / "playbooks/_site/nodes.yml"
 RESOLVED = {"services": ["systemd-resolved"]}
 
 

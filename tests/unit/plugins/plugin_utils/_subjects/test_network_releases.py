@@ -8,18 +8,14 @@ import pytest
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import machine
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import Revision
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import machine
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import preset_checks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations import (
-    action,
-    charts_and_images,
-    network_upgrade,
-    upgrade,
-)
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, charts_and_images
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import network_upgrade, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.network import rollout
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.inventories import inventory

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
-from ansible_collections.kubeadm.ha.plugins.modules.encryption_keys import labels_after
+from ansible_collections.kubeadm.ha.plugins.modules.internal.encryption_keys import labels_after
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation
 
 HOSTS = ("cp1", "cp2", "cp3")

@@ -10,7 +10,7 @@ import pytest
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
-from ansible_collections.kubeadm.ha.plugins.module_utils._host import pod_routes
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import pod_routes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import machine_needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site

@@ -1,0 +1,71 @@
+---
+- name: Read the state of every host
+  ansible.builtin.import_role:
+    name: kubeadm.ha.internal.cluster_plan
+    tasks_from: look
+    rolespec_validate: false # it would run on each host before the variables are checked
+
+# After reading the hosts, because a repair without a quorum does not wait. With a quorum, another run is a reason to refuse.
+- name: Check that no other run changes the cluster
+  ansible.builtin.import_tasks: ../../_shared/tasks/lease.yml
+  vars:
+    __operation_has_looked: true
+    __operation_lease_hosts: >-
+      {{ cluster_plan_control_plane | zip(cluster_plan_control_plane | map('extract', hostvars, '__cluster_plan_observation'))
+      | selectattr('1.kubeadm_files', 'defined') | map('first') }}
+
+- name: Find the newest snapshot
+  ansible.builtin.include_role:
+    name: kubeadm.ha.snapshot
+    tasks_from: latest
+  vars:
+    __snapshot_latest_of: "{{ (recover_confirm | default('', true) | string).partition('-')[0] }}"
+    __snapshot_has_key: "{{ recover_private_key | default('') is truthy }}"
+    __snapshot_named: "{{ '' if recover_snapshot == 'latest' else recover_snapshot }}"
+  when: recover_snapshot | default('', true) | string is match('latest$|/var/backups/kubeadm.ha-local/')
+
+- name: Get the encrypted snapshot that an upgrade or a repair has left on a host
+  ansible.builtin.include_tasks: fetch_upgrade_snapshot.yml
+  when:
+    - recover_private_key | default('') is truthy
+    - recover_snapshot | default('', true) | string is match('/var/backups/kubeadm.ha/.*[.]age$')
+    - recover_snapshot is not file
+
+- name: Read the data that a host could restore
+  kubeadm.ha.internal.cluster_restore:
+    step: look
+    snapshot: "{{ omit if key else named or omit }}"
+    data_dir: "{{ omit if named or not is_down else stacked_folder or cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
+  register: __recover_data_observation
+  ignore_unreachable: true
+  vars:
+    named: "{{ recover_snapshot | default('', true) }}"
+    key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"
+    # After an interrupted restore, no manifest names the folder.
+    stacked_folder: "{{ cluster_configuration.etcd.local.dataDir | default('', true) }}"
+    seen: "{{ __cluster_plan_observation }}"
+    members: "{{ seen.etcd.members | default([]) }}"
+    is_down: "{{ not members or members | rejectattr('healthy') is truthy or seen.etcd_files.restore.unfinished | default(false) }}"
+  when:
+    - inventory_hostname in cluster_plan_control_plane + cluster_plan_etcd and seen.kubeadm_files is defined
+    - (seen.security.keyring.configuration is truthy or not key) if named else is_down
+
+- name: Find the problems of the cluster, and plan the repair
+  ansible.builtin.import_role:
+    name: kubeadm.ha.recover
+    rolespec_validate: false # each host would check the list of all hosts; the check of the inventory has these variables
+  vars:
+    recover_control_plane: "{{ cluster_plan_control_plane }}"
+    recover_workers: "{{ cluster_plan_workers }}"
+    recover_load_balancers: "{{ cluster_plan_load_balancers }}"
+    recover_etcd: "{{ cluster_plan_etcd }}"
+    recover_observation: __cluster_plan_observation
+    recover_looked_since: "{{ cluster_plan_check.checked_at }}"
+    recover_network_objects: "{{ cluster_plan_check.network_objects }}"
+    __recover_waivers: "{{ health_waivers | default({}, true) }}"
+    __recover_sources:
+      observation: __recover_data_observation
+      snapshot: "{{ __snapshot_latest | default(recover_snapshot | default('', true)) }}"
+      origin: "{{ __snapshot_chosen.src if __snapshot_key | default('') else '' }}"
+      is_latest: "{{ recover_snapshot | default('') == 'latest' }}"
+      private_key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"

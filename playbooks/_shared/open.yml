@@ -1,0 +1,49 @@
+---
+# Each playbook begins with this file. plugins/plugin_utils/_frame/records.py has its rules.
+- name: Check the groups and the command line
+  # Ansible skips a play without hosts silently. localhost is last, because templates of the group all can fail for it.
+  hosts: "{{ (ansible_limit is defined) | ternary('all:localhost', 'control_plane:workers:etcd:localhost:!cluster_dead') }}"
+  gather_facts: false
+  tags: always
+  tasks:
+    - name: Check the groups and the command line, and return a refusal
+      delegate_to: localhost # a host's own connection variables can have undefined names
+      run_once: true
+      block:
+        - name: Refuse groups and options with which the run would skip work
+          kubeadm.ha.internal.operation:
+            step: open
+            name: "{{ __operation }}"
+          register: __operation_opened
+      always:
+        - name: Return the refusal to AWX and other programs
+          kubeadm.ha.internal.operation:
+            step: report
+          when: __operation_opened is failed
+
+# Without any_errors_fatal, which would end the run before the plan names the hosts that do not answer.
+- name: Plan
+  hosts: "{{ lookup('kubeadm.ha.operation', __operation | default('site')) }}"
+  gather_facts: false
+  vars:
+    cluster_plan_control_plane: "{{ groups.control_plane | default([]) | difference(groups.cluster_dead | default([])) }}"
+    cluster_plan_workers: "{{ groups.workers | default([]) | difference(groups.cluster_dead | default([])) }}"
+    cluster_plan_load_balancers: "{{ groups.load_balancers | default([]) | difference(groups.cluster_dead | default([])) }}"
+    cluster_plan_etcd: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) }}"
+  tasks:
+    - name: Plan the operation, and return the result in any case
+      block:
+        - name: Make the plan of this operation
+          ansible.builtin.import_tasks: "../{{ __operation_plan | default('_site/tasks/plan.yml') }}"
+
+        - name: Check that the plan may begin
+          kubeadm.ha.internal.operation:
+            step: approve
+          delegate_to: localhost
+          run_once: true
+      always:
+        - name: Return the plan or the refusal to AWX and other programs
+          kubeadm.ha.internal.operation:
+            step: report
+          delegate_to: localhost
+          run_once: true

@@ -1,0 +1,279 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What all action plugins that make a plan have in common."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    report,
+    without_secrets,
+)
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import self_hosted
+
+from .._input import (
+    cluster_input,
+    coredns,
+    etcd_settings,
+    installation,
+    local_proxy,
+    machine_needs,
+    old_plans,
+    profile_input,
+    runtimes,
+    schedules,
+    subnets,
+    variables,
+    virtual_ip,
+)
+from .._input.charts import presets
+from .._input.charts.release import ABSENT
+from .._input.inventory import GROUPS, Inventory
+from .._input.wanted import Details, Wanted
+from .._state.foreign_etcd_data import without_foreign_data
+from .._state.node_registration import without_unissued_certificates
+from .._state.observation import Observation
+from .._subjects.bundle import downloads
+from . import run_notes
+from .plan import UNCHANGED, Plan
+
+# The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
+CLUSTER_OPTIONS: dict[str, Any] = {
+    **{group: {"type": "list", "elements": "str", "required": True} for group in GROUPS},
+    "etcd": {"type": "list", "elements": "str", "default": []},
+    "scope": {"type": "list", "elements": "str", "required": True},
+    "observation": {"type": "str"},
+    "looked_since": {"type": "float"},
+    "network_objects": {"type": "list", "elements": "str", "default": []},
+    "outside_scope": {"type": "list", "elements": "dict", "default": []},
+}
+
+
+class PlanAction(ActionBase):
+    """An action plugin that makes a plan on the controller. It contacts no host.
+
+    Attributes:
+        OPTIONS: its argument spec. The module with the same name documents them.
+    """
+
+    TRANSFERS_FILES = False
+    _requires_connection = False
+    _supports_check_mode = True
+    OPTIONS: Mapping[str, Any]
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        module, called = (name.rpartition(".")[2] for name in (type(self).__module__, self._task.action))
+        _validated, options = self.validate_argument_spec({**self.OPTIONS, **old_plans.OPTIONS.get(module, {})})
+        for warning in old_plans.warnings(module, called, self._task.args):
+            Display().warning(warning)
+        return {**result, **old_plans.result(module, called, self.plan(options, task_vars or {}))}
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        """Print the plan, and return the values that the module documents.
+
+        Raises:
+            AnsibleActionFail: see ``refuse``.
+        """
+        raise NotImplementedError
+
+
+def publish(plan: Plan) -> dict[str, Any]:
+    """Print a plan, note its steps for the approval, and return what its plays read.
+
+    Raises:
+        AnsibleActionFail: the plan has refusals.
+    """
+    if plan.text:
+        Display().display(plan.text)
+    refuse(plan.refusals, plan.heading)
+    run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests, published=True)
+    return {**plan.values, "groups": plan.groups}
+
+
+def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
+    """End the run if there are errors.
+
+    Raises:
+        AnsibleActionFail: there are some.
+    """
+    if problems:
+        note_errors(problems)
+        raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
+
+
+def leave(problems: Collection[Problem]) -> None:
+    """Let the run go on, and fail at its end if there are errors. A later call replaces these errors."""
+    run_notes.add(left=[vars(problem) for problem in problems])
+
+
+def note_errors(problems: Collection[Problem]) -> None:
+    """For ``operation_result``."""
+    found = map(vars, sorted({*problems}))
+    run_notes.add(errors=[{name: without_secrets(str(text)) for name, text in one.items()} for one in found])
+
+
+def refuse_self_hosted(results: Iterable[Mapping[str, Any] | None]) -> None:
+    """End the run if the result of a host shows a self-hosted control plane. Plans would take it for a broken one."""
+    refuse([self_hosted.problem()] if any(one and one.get("self_hosted") for one in results) else [])
+
+
+def input_problems(inventory: Inventory, *, first: bool = True) -> list[Problem]:
+    """All problems of the inventory.
+
+    Args:
+        inventory: the inventory.
+        first: also compare all its hosts. Once in a run is enough.
+    """
+    cluster = inventory.cluster
+    version = cluster["cluster_kubernetes_version"]
+    problems = cluster_input.check(cluster, inventory.groups, inventory.configurations())
+    if first:
+        problems += cluster_input.check_hosts(inventory.places())
+        with contextlib.suppress(ValueError):  # cluster_input.check reports it
+            virtual = virtual_ip.of(cluster)
+            problems += inventory.virtual_ip(virtual.address) if virtual else []
+    problems += cluster_input.check_runtimes(inventory.runtimes, version)
+    problems += etcd_settings.check(inventory.etcd, version)
+    kubernetes = versions.find(version)
+    for host, settings in inventory.installations.items():
+        if kubernetes:
+            problems += runtimes.check_inventory(host, inventory.values(host, runtimes.VARIABLES), kubernetes)
+        problems += installation.check_inventory(host, settings, str(version))
+    for host, node in inventory.nodes.items():
+        problems += node_labels.check(host, node["labels"], node["taints"])
+        problems += cluster_input.check_proxy(host, inventory.value(host, "cluster_proxy") or {})
+    # A variable with an invalid value counts as not set. Leave out the problems that follow from that.
+    wrong = {(problem.subject, problem.host) for problem in inventory.problems}
+    others = [
+        problem
+        for problem in problems
+        if not any(
+            subject == problem.subject and (CLUSTER in (host, problem.host) or host == problem.host)
+            for subject, host in wrong
+        )
+    ]
+    found = inventory.problems + variables.merge(others, inventory.scope)
+    if found or not kubernetes:
+        return found
+    return [
+        *profile_input.check(inventory.profile, kubernetes, inventory.applied),
+        *coredns.conflicts(cluster),
+        *presets.check(cluster, inventory.charts),
+    ]
+
+
+def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
+    """The cluster that the inventory describes."""
+    cluster = inventory.cluster
+    external = cluster["cluster_etcd_topology"] == "external"
+    skipped = kubeadm_config.skipped_phases(cluster["cluster_configuration"], cluster["cluster_kubeadm_skip_phases"])
+    version = versions.parse(cluster["cluster_kubernetes_version"])
+    return Wanted(
+        version=version,
+        endpoint=cluster["cluster_control_plane_endpoint"],
+        local_proxy=local_proxy.is_on(cluster),
+        external_endpoint=(local_proxy.external(cluster) or "") if local_proxy.is_on(cluster) else "",
+        **inventory.groups,
+        addresses=inventory.addresses(),
+        node_names=inventory.node_names(),
+        etcd_settings={
+            host: etcd_settings.EtcdSettings.from_variables(found) for host, found in inventory.etcd.items()
+        },
+        cri_sockets=cluster_input.cri_sockets(inventory.runtimes, cluster["cluster_kubernetes_version"]),
+        external_etcd=external,
+        foreign_etcd=external_etcd.described(cluster),
+        skip_phases=frozenset(skipped),
+        pods=subnets.parse(cluster["cluster_pod_subnet"]),
+        services=subnets.parse(cluster["cluster_service_subnet"]),
+        network=cluster["cluster_network"],
+        network_objects=frozenset(options["network_objects"]),
+        needs=machine_needs.Needs.of(cluster, external_etcd=external),
+        scope=frozenset(options["scope"]),
+        installations=inventory.installations,
+        runtimes=downloads.runtimes_of(inventory, version),
+        virtual_ip=virtual_ip.of(cluster),
+        profile=inventory.profile,
+        charts=tuple(release for release in inventory.charts if not release.is_default),
+        default_enforcer=next((release for release in inventory.charts if release.is_default), None),
+        ignores_policies=cluster["cluster_network_policy"] is False,
+        manifests=tuple(entry.name for entry in inventory.manifests if entry.state != ABSENT),
+        coredns=cluster[coredns.VARIABLE],
+        certificate_renewal=schedules.of_renewal(cluster["cluster_certificate_renewal"]),
+        details=Details(dead=inventory.dead, nodes=inventory.nodes),
+    )
+
+
+def cluster_state(
+    inventory: Inventory, options: Mapping[str, Any], task_vars: Mapping[str, Any], problems: list[Problem]
+) -> tuple[Wanted, dict[str, Observation | None]]:
+    """The cluster that the inventory describes, and the state of its hosts, to change an existing cluster.
+
+    Raises:
+        AnsibleActionFail: there are such problems, others in the inventory, or hosts on which ``node_info`` failed.
+    """
+    problems = problems + input_problems(inventory, first=False)
+    looks = registered(options, task_vars)
+    refuse_self_hosted([*looks.values(), *options.get("outside_scope", ())])
+    refuse(problems + module_errors(looks))
+    return wanted_of(options, inventory), gather(options, task_vars)
+
+
+def gather(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Observation | None]:
+    """The state of each host: in scope from its registered result, and outside from the results of a delegated task."""
+    seen = {host: observation(look) for host, look in registered(options, task_vars).items()}
+    seen.update((look["item"], observation(look)) for look in options.get("outside_scope", ()))
+    workers = {*options.get("workers", ())}.difference(options.get("control_plane", ()), options.get("etcd", ()))
+    return without_unissued_certificates(without_foreign_data(seen, workers))
+
+
+def registered(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
+    """The result of ``node_info`` for each host in scope, or empty."""
+    hostvars, name = task_vars["hostvars"], options["observation"]
+    # A result has no templates, and hostvars[host] would search each of its values for them.
+    found = {host: hostvars.raw_get(host).get(name) for host in options["scope"]}
+    return {host: (hostvars[host][name] if isinstance(one, str) else one) or {} for host, one in found.items()}
+
+
+def module_errors(
+    looks: Mapping[str, Mapping[str, Any]], module: str = "node_info", value: str = "kubeadm_files"
+) -> list[Problem]:
+    """Hosts that answer, but on which the module failed, so that its result does not have this value."""
+    return [
+        _module_error(host, module, str(look.get("msg") or "").strip())
+        for host, look in looks.items()
+        if not look.get("unreachable") and value not in look
+    ]
+
+
+def _module_error(host: str, module: str, message: str) -> Problem:
+    """Keep the code and the advice of a module that has explained its failure."""
+    explained = re.fullmatch(r"\S+: ([^\n]+?): found ([^\n]+), expected ([^\n]+) \[(\w+)]\. ([^\n]+)", message)
+    if explained:
+        subject, found, expected, code, action = explained.groups()
+        return Problem(host, subject, found, expected, action, code)
+    action = "Check that Ansible can run modules there as root: python3, become, and free space in /tmp."
+    found = message or "a failure without a message"
+    return Problem(host, f"module {module}", found, "a result", action, "ModuleFailed")
+
+
+def observation(look: Mapping[str, Any] | None) -> Observation | None:
+    """The state of a host from the result of ``node_info``, or None without a result."""
+    if not look or look.get("unreachable") or look.get("failed") or "kubeadm_files" not in look:
+        return None
+    return Observation.from_result(look)

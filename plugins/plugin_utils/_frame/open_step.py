@@ -1,0 +1,80 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The step ``open``: begin the notes of an operation, and check its groups, its command line and its safeguards."""
+
+from __future__ import annotations
+
+import contextlib
+import getpass
+import os
+import socket
+import time
+
+from ansible.utils.display import Display
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report, some
+
+from .._input.inventory import GROUPS, Inventory
+from . import approval, lease, records, run_notes, safeguards
+from .action import refuse
+from .current_run import Run
+
+
+def begin_notes(run: Run, *, is_open_step: bool) -> None:
+    """Replace the shared notes with those of a new operation.
+
+    If the step ``open`` was left out, a later step calls this. It keeps what the plan has noted until then.
+    """
+    follows_other_operation = "lease" in run.notes  # a playbook of the user can import several operations
+    if follows_other_operation:
+        lease.release(run.notes["lease"])
+    new_lease = lease.new(run.name, _owner(run))
+    if follows_other_operation or is_open_step:
+        run_notes.clear()
+    run_notes.add(operation=run.name, lease=new_lease, began=time.time(), status="refused")
+    widened_by = run.record.widened_by
+    run_notes.add(widened=bool(widened_by) and (widened_by not in run.variables or run.is_on(widened_by)))
+    if is_open_step:
+        run_notes.write(run_notes.DRAIN_ORDER)
+    run.notes = run_notes.current()
+
+
+def _owner(run: Run) -> str:
+    """Return who has started the run and where, for the message of another run that waits for it."""
+    user = f"user {os.getuid()}"
+    with contextlib.suppress(KeyError, OSError):  # the user of a container can lack a name
+        user = run.value("awx_user_name") or getpass.getuser()
+    if job := run.value("awx_job_id"):
+        return f"{user} in job {job}"
+    return f"{user} on {socket.gethostname()}"
+
+
+def check_input(run: Run) -> None:
+    """Refuse a run that cannot begin with this inventory and command line, and print the warnings."""
+    limit = run.play_hosts if "ansible_limit" in run.variables else None
+    refuse(list(records.check(run.record, run.groups, limit, run.variables["ansible_run_tags"])))
+    needs_cluster = bool(run.record.groups)
+    if needs_cluster:
+        _check_safeguards(run, limit)
+        if dead := run.groups.get(records.DEAD):
+            Display().display(f"Hosts in the group {records.DEAD}, which this run does not contact: {some(dead)}")
+    if run.record.names_misspelt:
+        for line in report(run.inventory.misspelt(unknown=True)):
+            Display().display(line)
+
+
+def _check_safeguards(run: Run, limit: list[str] | None) -> None:
+    hosts = {host for group in GROUPS for host in run.groups.get(group, ())}
+    hosts -= set(run.groups.get(records.DEAD, ()))
+    if limit is not None:
+        hosts &= set(limit)
+    inventory = Inventory.of_run(sorted(hosts), run.variables, run.templar)
+    errors = safeguards.errors(run.name, inventory) if run.changes_cluster else []
+    if not run.check_mode:
+        refuse(errors)
+    # Check mode warns of what would stop the real run, except for the approval: the user has no digest yet.
+    warnings = [problem for problem in errors if problem.subject != approval.VARIABLE]
+    warnings += safeguards.warnings(run.name, inventory)
+    for line in report(warnings):
+        Display().display(line)

@@ -1,0 +1,83 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The value that the ``plan()`` of each operation returns. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+
+from .approval import Change
+
+UNCHANGED = "Nothing was changed."
+
+
+@dataclass(frozen=True)
+class Step:
+    """One piece of work, with its description and its condition.
+
+    Attributes:
+        description: what happens, in words for people. A step without one only completes other steps.
+        hosts: the condition. The step is due on these hosts, and without any it is no part of the plan. A step that no
+            play does on its own can name another subject here, such as ``CLUSTER``.
+        group: the plan puts the hosts into this group, by which the step's play selects them.
+        subject: the plan names this once, instead of each host.
+        rebuilds: it creates or destroys its subject.
+        is_routine: each run has it, so it is no sign that the cluster has changed.
+    """
+
+    description: str
+    hosts: Collection[str]
+    group: str = ""
+    subject: str = ""
+    rebuilds: bool = False
+    is_routine: bool = False
+
+    @property
+    def changes(self) -> list[Change]:
+        """What a person approves of this step."""
+        if not self.description or not self.hosts:
+            return []
+        subjects = [self.subject] if self.subject else self.hosts
+        return [Change(subject, self.description, self.rebuilds, self.is_routine) for subject in subjects]
+
+
+@dataclass(frozen=True)
+class Plan:
+    """All that an operation has decided.
+
+    Attributes:
+        steps: the work of the run.
+        text: what the run prints.
+        refusals: why the run must not begin.
+        heading: the line above the refusals.
+        values: what the plays read from the registered result.
+        digests: of charts and manifests. The approval covers their content, which no step shows.
+    """
+
+    steps: Sequence[Step] = ()
+    text: str = ""
+    refusals: Collection[Problem] = ()
+    heading: str = UNCHANGED
+    values: Mapping[str, Any] = field(default_factory=dict)
+    digests: Sequence[str | None] | None = None
+
+    @property
+    def changes(self) -> list[Change]:
+        """What a person approves, each change once."""
+        return list(dict.fromkeys(change for step in self.steps for change in step.changes))
+
+    @property
+    def groups(self) -> dict[str, list[str]]:
+        """The groups of each host that has any."""
+        groups: dict[str, list[str]] = {}
+        for step in self.steps:
+            for host in step.hosts if step.group else ():
+                names = groups.setdefault(host, [])
+                if step.group not in names:
+                    names.append(step.group)
+        return groups

@@ -1,0 +1,213 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Completes the plans of site.yml and upgrade.yml with the part that reads files and servers.
+
+This file decides which parts a run needs. ``chart_plan.py``, ``manifest_plan.py`` and ``image_plan.py`` make them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+
+from ..._input import pod_network
+from ..._input.charts import presets
+from ..._input.charts.release import ABSENT, Release
+from ..._input.inventory import Inventory
+from ..._input.wanted import Wanted
+from ..._state import unfinished
+from ..._state.findings import FAIL, WARN, Finding, each
+from ..._state.observation import Observation
+from ..._subjects import manifest_steps
+from ..._subjects.bundle import manifests, needs
+from ..._subjects.bundle.store import Store
+from ..._subjects.charts import chart_steps, preset_conflicts
+from ..._subjects.network import calico_releases, proxy_move, rollout
+from ..upgrade import upgrade
+from ..upgrade.network_upgrade import NetworkStep
+from . import build, chart_plan, image_plan, manifest_plan
+from .content_plan import ContentPlan
+
+Observations = Mapping[str, Observation | None]
+
+
+def _cluster_state(observations: Observations, api_host: str | None) -> Observation:
+    """Return the state of the control plane that shows the cluster, or an empty one if there is none yet."""
+    return observations.get(api_host or "") or Observation("", "")
+
+
+def add_to_site(
+    plan: build.Plan,
+    inventory: Inventory,
+    wanted: Wanted,
+    observations: Observations,
+    *,
+    repairs: bool,
+    restores: bool = False,
+) -> None:
+    """Complete a plan of site.yml. A run that ``restores`` changes charts, unless one of them would stop it."""
+    content = of_site(inventory, wanted, observations, plan, repairs=repairs and not restores)
+    if restores and content.errors:
+        for error in content.errors:
+            plan.warnings.append(replace(error, action=f"{error.action} Charts and manifests wait for site.yml."))
+        content = of_site(inventory, wanted, observations, plan, repairs=True)
+    plan.refusals += content.errors
+    plan.warnings += content.warnings
+    plan.charts = content.charts
+    plan.manifests = content.manifests
+    plan.images = content.images
+    plan.supply_lines = content.lines
+    for host, groups in plan.groups.items():
+        groups += _site_groups(content, host, plan.steps[host].role)
+
+
+def _site_groups(content: ContentPlan, host: str, role: str) -> list[str]:
+    """Return the groups through which the plays for images, charts and manifests get this host."""
+    groups = [f"plan_{name}" for name in content.groups.get(host, ())]
+    if content.charts and role in (build.CONTROL_PLANE, build.WORKER):
+        groups.append("plan_charts")
+    if content.manifests and role == build.CONTROL_PLANE:
+        groups.append("plan_manifests")
+        if any(step["early"] for step in content.manifests["steps"]):
+            groups.append("plan_early_manifests")
+    return groups
+
+
+def of_site(
+    inventory: Inventory, wanted: Wanted, observations: Observations, plan: build.Plan, *, repairs: bool
+) -> ContentPlan:
+    """Return the part for site.yml. If the run ``repairs`` a cluster, it changes no chart, so that none can stop it."""
+    content = ContentPlan()
+    api_host = build.choose_api_host(build.nodes_of(wanted, observations), wanted.control_plane)
+    cluster = _cluster_state(observations, api_host)
+    releases = chart_steps.kept(wanted.charts, chart_steps.installed(cluster))
+    content.warnings += pod_network.outdated(inventory.cluster, cluster.network)
+    for work in unfinished.network_upgrade(cluster):
+        content.add(each(WARN if repairs else FAIL, work.problems), wanted)
+    content.warnings += _envoy_loop(releases, cluster)
+    if plan.api_host and wanted.network == pod_network.CALICO:
+        # A repair goes on, because it only replaces what the cluster has had.
+        findings = _calico_findings(inventory, wanted, observations, cluster)
+        content.add(each(WARN if repairs else FAIL, (finding.problem for finding in findings)), wanted)
+    if plan.api_host and not cluster.api_answers and not repairs:
+        content.warnings += proxy_move.new_calico(wanted, inventory.cluster)
+    if not (releases or inventory.manifests or inventory.cluster["cluster_bundle"]):
+        return content
+    try:
+        store = Store.of(inventory.cluster)
+    except Refusal as refusal:
+        return ContentPlan(errors=refusal.problems)
+
+    is_postponed = repairs
+    if plan.api_host and not repairs:
+        pool = inventory.cluster["cluster_metallb_addresses"]
+        content.errors += chart_steps.pool_conflicts(pool, wanted, plan.addresses)
+        content.add(preset_conflicts.taken_ports(wanted, observations), wanted)
+        managed = [release for release in releases if not manifest_steps.is_chart_handed_over(release, cluster)]
+        charts_wait = chart_plan.add_steps(content, inventory, wanted, cluster, managed, store)
+        manifests_wait = manifest_plan.add_steps(content, inventory, wanted, cluster, store)
+        is_postponed = charts_wait or manifests_wait
+    if store.online:
+        return content
+
+    image_plan.add_images(
+        content,
+        inventory,
+        wanted,
+        observations,
+        cluster=cluster,
+        store=store,
+        request=needs.Request({}, [wanted.version], releases=releases),
+        changing_hosts=[host for host, step in plan.steps.items() if not step.prepared],
+    )
+    if is_postponed:  # the images of a postponed chart may differ from those that run, so none is deleted
+        content.groups = {
+            host: [group for group in groups if group != "old_images"] for host, groups in content.groups.items()
+        }
+    return content
+
+
+def _envoy_loop(releases: Iterable[Release], cluster: Observation) -> Iterator[Problem]:
+    installed = chart_steps.installed(cluster)
+    for release in releases:
+        if release.key in installed:
+            yield from rollout.envoy_loop(release, installed[release.key].version, cluster.network)
+
+
+def _calico_findings(
+    inventory: Inventory, wanted: Wanted, observations: Observations, cluster: Observation
+) -> Iterable[Finding]:
+    """Check the release of Calico that site.yml applies, from manifests or from a chart."""
+    nodes = {host: node for host, node in build.nodes_of(wanted, observations).items() if host in wanted.scope}
+    if not calico_releases.can_object(cluster.network, nodes):
+        return ()
+    running = cluster.network.get("release", "")
+    if chart := next((release for release in wanted.charts if release.is_network), None):
+        revision = chart_steps.installed(cluster).get(chart.key)
+        release, running = chart.version, revision.version if revision else running
+    elif pod_network.kept_for(inventory.cluster, cluster.network):
+        release = running
+    else:
+        release = rollout.calico_release(manifests.load(inventory.cluster, inventory.folder)[0])
+    return calico_releases.check(release, running, cluster.network, nodes)
+
+
+def of_upgrade(
+    inventory: Inventory,
+    wanted: Wanted,
+    observations: Observations,
+    plan: upgrade.Upgrade,
+    network: NetworkStep | None = None,
+) -> ContentPlan:
+    """Return the part for upgrade.yml, which changes no other chart than that of the pod network."""
+    content = ContentPlan()
+    cluster = _cluster_state(observations, plan.api_host)
+    installed = chart_steps.installed(cluster)
+    # The warnings and the bundle concern the release of the pod network after its upgrade.
+    if network and network.chart:
+        key = f"{network.namespace}/{network.chart['name']}"
+        installed[key] = replace(installed[key], version=network.chart["version"])
+    elif network:
+        cluster = replace(cluster, network={})
+    content.warnings += pod_network.outdated(inventory.cluster, cluster.network)
+    if not network:
+        content.warnings += _envoy_loop(wanted.charts, cluster)
+    for release in wanted.charts:
+        if release.key in installed and release.state != ABSENT:
+            content.warnings += presets.unsupported(release, installed[release.key].version, wanted.version)
+    if not inventory.cluster["cluster_bundle"]:
+        return content
+    try:
+        store = Store.of(inventory.cluster)
+    except Refusal as refusal:
+        return ContentPlan(errors=refusal.problems)
+
+    request = needs.Request(
+        platforms={},
+        versions=[wanted.version],
+        between=[version for version in plan.path if version != wanted.version],
+        releases=chart_steps.kept(wanted.charts, installed),
+        etcd_images={host: [image] for host, image in plan.etcd_images.items()},
+    )
+    changing_hosts = {*plan.kubelets, *plan.order.later, *plan.etcd}.union(*plan.rounds)
+    if network:
+        changing_hosts.update(plan.names)
+    image_plan.add_images(
+        content,
+        inventory,
+        wanted,
+        observations,
+        cluster=cluster,
+        store=store,
+        request=request,
+        changing_hosts=changing_hosts,
+    )
+    if plan.path and (left_out := sorted(wanted.workers - wanted.scope)):
+        expected = "all nodes in the run, because each needs the new image of kube-proxy"
+        action = "Run without --limit. upgrade_batch sets how many workers are upgraded at once."
+        problem = Problem(CLUSTER, "--limit", f"{some(left_out)} left out", expected, action, "HostLeftOut")
+        content.add([Finding(FAIL, problem)], wanted)
+    return content
