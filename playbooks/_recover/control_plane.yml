@@ -78,7 +78,7 @@
   tasks:
     - name: Decide what each host needs
       ansible.builtin.import_role:
-        name: kubeadm.ha.internal.cluster_plan
+        name: kubeadm.ha.cluster_plan
         rolespec_validate: false # the variables are checked already
       vars:
         cluster_plan_control_plane: "{{ groups.control_plane | default([]) | intersect(groups.restore_hosts) }}"

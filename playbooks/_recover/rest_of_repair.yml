@@ -6,7 +6,7 @@
   tasks:
     - name: Decide what each host needs
       ansible.builtin.import_role:
-        name: kubeadm.ha.internal.cluster_plan
+        name: kubeadm.ha.cluster_plan
         rolespec_validate: false # it would run on each host before the variables are checked
       vars:
         cluster_plan_control_plane: "{{ groups.control_plane | difference(groups.cluster_dead | default([])) }}"

@@ -585,7 +585,7 @@ def test_calls_return_all_documented_values(results: Results, module: str) -> No
 
 def test_plan_returns_all_documented_values(tmp_path: Path) -> None:
     run = recorded(book="playbooks/plan.yml", log=tmp_path / "plan.log")
-    ours = [line["result"] for line in run.tasks if line["task"].startswith("kubeadm.ha.internal.cluster_plan")]
+    ours = [line["result"] for line in run.tasks if line["task"].startswith("kubeadm.ha.cluster_plan")]
     returned = {key for result in ours for key in result}
     assert documented("cluster_plan").keys() <= returned
 

@@ -11,7 +11,7 @@ from support import ROOT, playbook
 KEYWORDS = ("serial", "any_errors_fatal", "max_fail_percentage")
 PLAYS = [
     play
-    for pattern in ("*", "phases/*")
+    for pattern in ("*", "_*/*")
     for path in ROOT.glob(f"playbooks/{pattern}.yml")
     for play in yaml.safe_load(path.read_text())
 ]

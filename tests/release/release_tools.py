@@ -12,6 +12,8 @@ import surface
 ROOT = Path(__file__).parents[2]
 VERSION = surface.version(ROOT)
 ARCHIVE = f"kubeadm-ha-{VERSION}.tar.gz"
+# The lab asks for the containerd of the distribution. Before 2.0, that was the default, and had no name.
+BEFORE_2_0 = {"cluster_container_runtime_version": ""}
 TOOLS = dict(os.environ, PATH=f"{ROOT}/.venv/release/bin:{os.environ['PATH']}")
 TOOLS.pop("ANSIBLE_CONFIG", None)
 

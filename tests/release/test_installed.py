@@ -8,7 +8,7 @@ import time
 import pytest
 import s3
 from kubelab.settings import CONTROLLER_ADDRESS
-from release_tools import ARCHIVE, run
+from release_tools import ARCHIVE, BEFORE_2_0, run
 from restores import Cluster
 from support import host, lab
 
@@ -27,6 +27,7 @@ def install(folder, source, unknown=None):
         inventory = inventory or cluster.inventory()
         for file in inventory.rglob("*.yml") if unknown else ():
             file.write_text(re.sub(rf"(?m)^ *{unknown}: .*\n", "", file.read_text()))
+        given |= BEFORE_2_0 if folder.name == "earlier" else {}
         argv = (f"kubeadm.ha.{book}", "-i", str(inventory), "-e", json.dumps(given))
         return run(folder, "ansible-playbook", *argv, **alone)
 

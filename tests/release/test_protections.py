@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster of release 1.2.0 with an etcd host gets the timers without a restart, and a key from its next upgrade."""
 
+import json
 import re
 import subprocess
 
 import pytest
 from aging import age_etcd, days_left_for_etcd, fire_timers
 from release import upgrade_arguments
-from release_tools import ROOT, run
+from release_tools import BEFORE_2_0, ROOT, run
 from restores import Cluster
 from support import findings, host, lab, succeed
 
@@ -35,7 +36,8 @@ def cluster(lab_of_the_file, tmp_path_factory):
     cluster = Cluster(tmp_path_factory.mktemp("cluster"), GROUPS, cluster_control_plane_schedulable=True)
     cluster.variables |= {"cluster_etcd_topology": "external", "cluster_etcd_local": "{{ lab_etcd }}"}
     alone = {"ANSIBLE_COLLECTIONS_PATH": str(collections), "PYTHONPATH": "", "ANSIBLE_PIPELINING": "true"}
-    run(collections, "ansible-playbook", "kubeadm.ha.site", "-i", str(cluster.inventory()), **alone)
+    arguments = ("-i", str(cluster.inventory()), "-e", json.dumps(BEFORE_2_0))
+    run(collections, "ansible-playbook", "kubeadm.ha.site", *arguments, **alone)
     cluster.write("before")
     return cluster
 

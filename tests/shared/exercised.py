@@ -129,7 +129,7 @@ UNRECORDED = {
 
 
 def record(tasks):
-    RAN.update(line["module"].removeprefix("kubeadm.ha.") for line in tasks if line["outcome"] == "ok")
+    RAN.update(line["module"].rpartition(".")[2] for line in tasks if line["outcome"] == "ok")
 
 
 def expect_all_of(path):

@@ -35,8 +35,9 @@ TYPES = {"int": "integer", "bool": "multiplechoice"}
 
 
 def source(playbook):
-    """A playbook with its plan."""
-    return "".join(path.read_text() for path in ROOT.glob(f"playbooks/**/{playbook}"))
+    """A playbook with the files in its folder."""
+    path = ROOT / "playbooks" / playbook
+    return "".join(file.read_text() for file in (path, *path.with_name(f"_{path.stem}").rglob("*.yml")))
 
 
 def options(playbook: str) -> dict[str, dict[str, Any]]:

@@ -12,7 +12,7 @@ ONLY_READING = {"health.yml", "plan.yml", "rehearse_restore.yml"}
 
 
 def test_lists_have_exactly_the_modules_and_the_playbooks_that_change_something():
-    modules = {path.stem for path in ROOT.glob("plugins/modules/*.py")}
+    modules = {path.stem for path in ROOT.glob("plugins/modules/**/*.py")}
     playbooks = {path.name for path in ROOT.glob("playbooks/*.yml")} - ONLY_READING - set(WITHOUT_HOSTS)
     assert set().union(*BY_FILE.values(), *UNRECORDED.values()) == modules | playbooks
 

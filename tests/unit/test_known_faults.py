@@ -16,7 +16,7 @@ plugin_utils/_subjects/control_plane/etcd_hosts.py plugin_utils/_subjects/contro
 plugin_utils/_subjects/control_plane/certificates.py module_utils/_etcd/external.py
 module_utils/_snapshot/restore_tool.py
 """
-PLANS = "plugin_utils/_[os]*/**/*.py action/*_plan.py module_utils/_workloads/forecast.py"
+PLANS = "plugin_utils/_[os]*/**/*.py action/**/*_plan.py module_utils/_workloads/forecast.py"
 NO_FAULTS = {
     "the command line": "AmbiguousName DoubtfulValue MissingHosts MissingVariable TasksLeftOut UnknownVariable",
     "the run": "LeaseExpired OperationRunning PlanNotApproved UnsupportedStrategy",

@@ -22,12 +22,19 @@ from ansible.plugins.action import ActionBase
 
 ROOT = Path(__file__).resolve().parents[2]
 PLUGINS = ROOT / "plugins"
-MODULES = sorted(path.stem for path in (PLUGINS / "modules").glob("*.py"))
+
+
+def plugins(kind):
+    """The files by name, such as ``node_drain`` and ``internal.operation``."""
+    folder = PLUGINS / kind
+    return {".".join(path.relative_to(folder).with_suffix("").parts): path for path in folder.rglob("*.py")}
+
+
+MODULE_FILES = plugins("modules")
+MODULES = sorted(MODULE_FILES)
 # Modules that run completely on the controller. Other actions pass their options to the module, which checks them.
 ACTIONS = sorted(
-    path.stem
-    for path in (PLUGINS / "action").glob("*.py")
-    if "AnsibleModule" not in (PLUGINS / "modules" / path.name).read_text()
+    name for name in plugins("action") if name in MODULES and "AnsibleModule" not in MODULE_FILES[name].read_text()
 )
 # Templates in examples have no value here, so they get one by their type.
 SAMPLES = {"bool": True, "dict": {}, "float": 1.0, "int": 1, "list": [], "path": "/", "raw": "", "str": "text"}
@@ -51,7 +58,7 @@ def texts(path: Path) -> dict[str, str]:
 @functools.cache
 def options(module: str) -> dict[str, Any]:
     """The documented options, with those from documentation fragments."""
-    documentation = yaml.safe_load(texts(PLUGINS / "modules" / f"{module}.py")["DOCUMENTATION"])
+    documentation = yaml.safe_load(texts(MODULE_FILES[module])["DOCUMENTATION"])
     found = dict(documentation.get("options", {}))
     for name in documentation.get("extends_documentation_fragment", []):
         fragment, _dot, part = name.removeprefix("kubeadm.ha.").partition(".")
@@ -73,7 +80,7 @@ def spec(documented: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def examples(module: str) -> list[dict[str, Any]]:
-    return yaml.safe_load(texts(PLUGINS / "modules" / f"{module}.py")["EXAMPLES"])
+    return yaml.safe_load(texts(MODULE_FILES[module])["EXAMPLES"])
 
 
 def resolved(value: Any, option: Mapping[str, Any]) -> Any:
@@ -135,4 +142,4 @@ def test_action_accepts_the_documented_options(action: str, monkeypatch: pytest.
 
 def test_action_group_has_every_module() -> None:
     runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())
-    assert runtime["action_groups"]["all"] == MODULES
+    assert sorted(runtime["action_groups"]["all"]) == MODULES

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-PLAYBOOKS = sorted([*ROOT.glob("playbooks/*.yml"), *ROOT.glob("playbooks/phases/*.yml")])
+PLAYBOOKS = sorted([*ROOT.glob("playbooks/*.yml"), *ROOT.glob("playbooks/_*/*.yml")])
 DOWNLOADERS = {
     *(f"ansible.builtin.{name}" for name in ("apt", "dnf", "get_url", "package", "pip", "rpm_key", "uri")),
     *(f"kubeadm.ha.{name}" for name in ("held_packages", "host_packages", "verified_binaries")),
@@ -28,6 +28,7 @@ def load(path: Path) -> list[Task]:
 
 def matching(folder: Path, name: str) -> list[Path]:
     """The files that a name can mean. A template in it stands for any text."""
+    name = re.sub(r"{{ __operation_plan.*?}}", "_*/tasks/plan.yml", name)
     found = sorted(folder.glob(re.sub(r"{{.*?}}", "*", name)))
     assert found, f"{folder}/{name}"
     return found

@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(folder.name for folder in (ROOT / "roles").iterdir() if folder.is_dir())
-PHASES = sorted(path for folder in ("phases", "plans", "tasks") for path in ROOT.glob(f"playbooks/{folder}/*.yml"))
+PHASES = sorted(ROOT.glob("playbooks/_*/**/*.yml"))
 PLAYBOOKS = [ROOT / "site.yml", *sorted((ROOT / "playbooks").glob("*.yml")), *PHASES]
 VARIABLES = ROOT / "docs" / "variables.md"
 
@@ -186,9 +186,8 @@ def readers(names: Iterable[str]) -> dict[str, set[str]]:
     """The roles and playbooks that read each of these variables."""
     places = {role: {name for path in working_files(role) for name in names_read(path)} for role in ROLES}
     for playbook in PLAYBOOKS[1:]:
-        whole = "recover.yml" if playbook.name.startswith("recover") else "site.yml"
-        whole = playbook.name if playbook.parent.name == "plans" else whole
-        places.setdefault(whole if playbook in PHASES else playbook.name, set()).update(names_read(playbook))
+        whole = playbook.relative_to(ROOT / "playbooks").parts[0].removeprefix("_").removesuffix(".yml")
+        places.setdefault(f"{whole.replace('shared', 'site')}.yml", set()).update(names_read(playbook))
     return {name: {place for place, read in places.items() if name in read} for name in names}
 
 
@@ -332,8 +331,10 @@ def test_playbook_uses_modules_and_no_commands(playbook: Path) -> None:
 @by_operation
 def test_playbook_has_the_opening_and_the_closing(playbook: Path) -> None:
     plays = load(ROOT / "playbooks" / playbook.name)
-    assert [plays[end]["ansible.builtin.import_playbook"] for end in (0, -1)] == ["phases/open.yml", "phases/close.yml"]
-    assert plays[0]["vars"] == {"__operation": playbook.stem}
+    ends = [plays[end]["ansible.builtin.import_playbook"] for end in (0, -1)]
+    assert ends == ["_shared/open.yml", "_shared/close.yml"]
+    assert plays[0]["vars"]["__operation"] == playbook.stem
+    assert (ROOT / "playbooks" / plays[0]["vars"]["__operation_plan"]).is_file()
 
 
 @by_operation
@@ -353,7 +354,7 @@ def test_playbooks_use_existing_options_and_all_required_ones() -> None:
 
 def test_no_plan_lets_each_host_validate_the_list_of_all_workers():
     """The time for that grows with the square of the hosts."""
-    tasks = [task for plan in ROOT.glob("playbooks/plans/*.yml") for task in load(plan)]
+    tasks = [task for plan in ROOT.glob("playbooks/_*/tasks/plan.yml") for task in load(plan)]
     with_workers = [task for task in tasks if any(name.endswith("_workers") for name in task.get("vars", {}))]
     imports = [task["ansible.builtin.import_role"] for task in with_workers if "ansible.builtin.import_role" in task]
     assert imports

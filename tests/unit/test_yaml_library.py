@@ -19,7 +19,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._system import zip_appl
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 ROOT = Path(__file__).resolve().parents[2]
-ON_HOSTS = sorted(path.stem for path in (ROOT / "plugins/modules").glob("*.py") if "AnsibleModule" in path.read_text())
+MODULES = ROOT / "plugins/modules"
+ON_HOSTS = sorted(
+    ".".join(path.relative_to(MODULES).with_suffix("").parts)
+    for path in MODULES.rglob("*.py")
+    if "AnsibleModule" in path.read_text()
+)
 ROUTING = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())["plugin_routing"]["modules"]
 
 

@@ -143,7 +143,8 @@ def cluster(
 
 
 def test_takes_over_without_a_change_of_certificates_and_manifests(cluster: Cluster) -> None:
-    checksums = "find /etc/kubernetes/pki /etc/kubernetes/manifests -type f | sort | xargs sha256sum"
+    # The kubelet ignores files that begin with a dot. The watch on etcd's data keeps two of them beside the manifest.
+    checksums = "find /etc/kubernetes/pki /etc/kubernetes/manifests -type f ! -name '.etcd.*' | sort | xargs sha256sum"
     before = host(CONTROL_PLANE).check_output(checksums)
     assert f"did not create: {', '.join(NODES)}" in cluster.run("site.yml").output
     assert host(CONTROL_PLANE).check_output(checksums) == before

@@ -13,7 +13,7 @@
 
     - name: Read the state of every host
       ansible.builtin.import_role:
-        name: kubeadm.ha.internal.cluster_plan
+        name: kubeadm.ha.cluster_plan
         tasks_from: _observe
         rolespec_validate: false # it would run on each host
 

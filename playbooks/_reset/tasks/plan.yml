@@ -10,7 +10,7 @@
 
 - name: Plan the reset
   ansible.builtin.import_role:
-    name: kubeadm.ha.internal.reset_plan
+    name: kubeadm.ha.reset_plan
     rolespec_validate: false # it would run on each host before the variables are checked
   vars:
     reset_plan_confirm: "{{ reset_confirm | default('') }}"

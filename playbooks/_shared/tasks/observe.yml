@@ -1,7 +1,7 @@
 ---
 - name: Check the inventory
   ansible.builtin.import_role:
-    name: kubeadm.ha.internal.cluster_plan
+    name: kubeadm.ha.cluster_plan
     tasks_from: _check
 
 - name: Wait for other runs, so that the plan sees their changes
@@ -9,5 +9,5 @@
 
 - name: Read the state of every host
   ansible.builtin.import_role:
-    name: kubeadm.ha.internal.cluster_plan
+    name: kubeadm.ha.cluster_plan
     tasks_from: _observe

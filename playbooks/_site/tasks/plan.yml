@@ -6,7 +6,7 @@
 
 - name: Decide what each host needs
   ansible.builtin.import_role:
-    name: kubeadm.ha.internal.cluster_plan
+    name: kubeadm.ha.cluster_plan
     tasks_from: _decide
   vars:
     __cluster_plan_returns: true

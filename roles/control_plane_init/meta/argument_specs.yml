@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Runs C(kubeadm init), unless this host already has a complete cluster. kubeadm reads its configuration from
         memory.
-      - Looks only at this host. P(kubeadm.ha.internal.cluster_plan#role) checks that no other host has a cluster.
+      - Looks only at this host. P(kubeadm.ha.cluster_plan#role) checks that no other host has a cluster.
     version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)

@@ -4,7 +4,7 @@ argument_specs:
     short_description: Report whether a cluster works
     description:
       - Prints the findings, writes the files of the report, and then fails according to C(health_fail_on).
-      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.internal.cluster_plan).
+      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
     version_added: 1.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)

@@ -6,7 +6,7 @@ argument_specs:
       - Finds out which hosts need a reboot, and prints the plan or all errors. Changes nothing.
       - Sets the variable C(reboot_made). Adds hosts to the groups C(reboot_one_by_one), C(reboot_workers) and
         C(reboot_end), which the plays of C(reboot.yml) select.
-      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.internal.cluster_plan).
+      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
     version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)

@@ -6,7 +6,7 @@ argument_specs:
       - Prints the problems of the cluster and the actions of the repair. Changes nothing.
       - Sets the variable C(recover_made). Adds hosts to groups such as C(recover_members), which the plays of
         C(recover.yml) select, and to C(cluster_dead), which C(site.yml) leaves out.
-      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.internal.cluster_plan).
+      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
     version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)

@@ -6,7 +6,7 @@ argument_specs:
       - Compares all hosts with C(cluster_kubernetes_version), and prints the plan or all errors. Changes nothing.
       - Sets the variable C(upgrade_made). Adds hosts to groups such as C(upgrade_workers), which the plays of
         C(upgrade.yml) select.
-      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.internal.cluster_plan).
+      - Needs the result of the entry point C(look) of the role C(kubeadm.ha.cluster_plan).
     version_added: 1.0.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)

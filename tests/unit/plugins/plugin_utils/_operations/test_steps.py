@@ -31,7 +31,9 @@ def steps_for(observed, **wanted):
 
 
 def test_each_play_of_site_has_a_step():
-    phases = "".join(path.read_text() for path in (Path(__file__).resolve().parents[5] / "playbooks/phases").iterdir())
+    phases = "".join(
+        path.read_text() for path in (Path(__file__).resolve().parents[5] / "playbooks/_site").glob("*.yml")
+    )
     covered = {f"plan_{name}" for names in COVERED.values() for name in names.split()}
     assert set(re.findall(r"\bplan_\w+", phases)) - {*steps._HOST_ACTIONS, *steps._CLUSTER_ACTIONS} == covered
 
