@@ -34,7 +34,7 @@ from .content_plan import ContentPlan
 Observations = Mapping[str, Observation | None]
 
 
-def _cluster_state(observations: Observations, api_host: str | None) -> Observation:
+def cluster_state(observations: Observations, api_host: str | None) -> Observation:
     """Return the state of the control plane that shows the cluster, or an empty one if there is none yet."""
     return observations.get(api_host or "") or Observation("", "")
 
@@ -82,12 +82,12 @@ def of_site(
     """Return the part for site.yml. If the run ``repairs`` a cluster, it changes no chart, so that none can stop it."""
     content = ContentPlan()
     api_host = build.choose_api_host(build.nodes_of(wanted, observations), wanted.control_plane)
-    cluster = _cluster_state(observations, api_host)
+    cluster = cluster_state(observations, api_host)
     releases = chart_steps.kept(wanted.charts, chart_steps.installed(cluster))
     content.warnings += pod_network.outdated(inventory.cluster, cluster.network)
     for work in unfinished.network_upgrade(cluster):
         content.add(each(WARN if repairs else FAIL, work.problems), wanted)
-    content.warnings += _envoy_loop(releases, cluster)
+    content.warnings += envoy_loop(releases, cluster)
     if plan.api_host and wanted.network == pod_network.CALICO:
         # A repair goes on, because it only replaces what the cluster has had.
         findings = _calico_findings(inventory, wanted, observations, cluster)
@@ -130,7 +130,8 @@ def of_site(
     return content
 
 
-def _envoy_loop(releases: Iterable[Release], cluster: Observation) -> Iterator[Problem]:
+def envoy_loop(releases: Iterable[Release], cluster: Observation) -> Iterator[Problem]:
+    """Warn of an installed Cilium whose agent and Envoy can loop."""
     installed = chart_steps.installed(cluster)
     for release in releases:
         if release.key in installed:
@@ -164,7 +165,7 @@ def of_upgrade(
 ) -> ContentPlan:
     """Return the part for upgrade.yml, which changes no other chart than that of the pod network."""
     content = ContentPlan()
-    cluster = _cluster_state(observations, plan.api_host)
+    cluster = cluster_state(observations, plan.api_host)
     installed = chart_steps.installed(cluster)
     # The warnings and the bundle concern the release of the pod network after its upgrade.
     if network and network.chart:
@@ -174,7 +175,7 @@ def of_upgrade(
         cluster = replace(cluster, network={})
     content.warnings += pod_network.outdated(inventory.cluster, cluster.network)
     if not network:
-        content.warnings += _envoy_loop(wanted.charts, cluster)
+        content.warnings += envoy_loop(wanted.charts, cluster)
     for release in wanted.charts:
         if release.key in installed and release.state != ABSENT:
             content.warnings += presets.unsupported(release, installed[release.key].version, wanted.version)
