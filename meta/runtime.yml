@@ -53,6 +53,7 @@ action_groups:
     - host_packages
     - internal.host_prepared
     - interrupted_packages
+    - internal.inventory_check
     - join_credentials
     - internal.kube_proxy_mode
     - kube_proxy_settings
