@@ -97,12 +97,18 @@ def publish(plan: Plan) -> dict[str, Any]:
     """Print a plan, note its steps for the approval, and return what its plays read.
 
     Raises:
-        AnsibleActionFail: the plan has refusals.
+        AnsibleActionFail: the plan has refusals, or a failure.
     """
     if plan.text:
         Display().display(plan.text)
     refuse(plan.refusals, plan.heading)
-    run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests, published=True)
+    if plan.failure:
+        raise AnsibleActionFail(plan.failure)
+    if plan.left is not None:
+        leave(plan.left)
+    # A role can plan in the middle of a run, as encryption does in site.yml. The run's result keeps the approved steps.
+    if "digest" not in run_notes.current():
+        run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests, published=True)
     return {**plan.values, "groups": plan.groups}
 
 

@@ -16,6 +16,11 @@ from .approval import Change
 UNCHANGED = "Nothing was changed."
 
 
+def failure_of(messages: Collection[str]) -> str:
+    """Return the ``failure`` of a plan for the messages with which modules have refused, each of them once."""
+    return "\n  Error: ".join([UNCHANGED, *dict.fromkeys(messages)]) if messages else ""
+
+
 @dataclass(frozen=True)
 class Step:
     """One piece of work, with its description and its condition.
@@ -55,6 +60,8 @@ class Plan:
         text: what the run prints.
         refusals: why the run must not begin.
         heading: the line above the refusals.
+        failure: ends the run like a refusal. It is a whole message, such as one that quotes the modules.
+        left: errors with which the run goes on, and fails at its end.
         values: what the plays read from the registered result.
         digests: of charts and manifests. The approval covers their content, which no step shows.
     """
@@ -65,6 +72,8 @@ class Plan:
     heading: str = UNCHANGED
     values: Mapping[str, Any] = field(default_factory=dict)
     digests: Sequence[str | None] | None = None
+    failure: str = ""
+    left: Collection[Problem] | None = None
 
     @property
     def changes(self) -> list[Change]:
