@@ -39,7 +39,7 @@ from . import (
     value_formats,
     virtual_ip,
 )
-from .variables import DEFAULTS, as_role_reads, convert
+from .variables import DEFAULTS, OPTIONS, as_role_reads, convert
 
 _PROXY = re.compile(r"https?://([\w.-]+|\[[0-9a-fA-F:]+\])(:[0-9]+)?/?")
 
@@ -110,7 +110,7 @@ def _for_clients(variables: Mapping[str, Any], groups: Mapping[str, frozenset[st
 
 def check_role_name(name: str, value: Any, version: Any) -> list[Problem]:
     """The problems of a role's own name for a ``cluster_`` variable. It has the rules that need no other variable."""
-    variable = value_formats.STANDS_FOR[name]
+    variable = OPTIONS[name].stands_for
     if isinstance(value, str) and "://" in value:
         value = value.replace("@", "%40")  # refused_by_role has found no login, so it is a part of the path
     try:

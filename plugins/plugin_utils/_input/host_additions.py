@@ -65,7 +65,7 @@ def check(host: str, values: Mapping[str, Any]) -> Iterator[Problem]:
 
 
 def _check_sysctls(host: str, sysctls: Mapping[str, Any], *, has_ipv6: bool) -> Iterator[Problem]:
-    form = value_formats.OF_ROLES["preflight_sysctls"]
+    form = value_formats.SYSCTLS
     by_path = {}
     for name, value in sysctls.items():
         if form.accepts({name: value}):

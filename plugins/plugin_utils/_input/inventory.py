@@ -43,7 +43,6 @@ from . import (
     proxied_registries,
     security,
     shared_values,
-    value_formats,
     variables,
     virtual_ip,
 )
@@ -297,7 +296,7 @@ class Inventory:
                 # Kubespray has some of the same names. They have no effect without hosts for the role.
                 is_read = all(self.groups[group] for role, group in _ONLY_FOR.items() if name.startswith(role))
                 found = variables.refused_by_role(host, name, value, is_read=is_read)
-                if not found and is_read and name in value_formats.STANDS_FOR:
+                if not found and is_read and name in variables.OPTIONS and variables.OPTIONS[name].stands_for:
                     found = cluster_input.check_role_name(name, value, self.value(host, "cluster_kubernetes_version"))
             self._checked[key] = found
         return [replace(problem, host=host) for problem in self._checked[key]]

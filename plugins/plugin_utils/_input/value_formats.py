@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Forms of values that go into units and configuration files as they are, and what roles call users' variables."""
+"""Forms of values that go into units and configuration files as they are."""
 
 from __future__ import annotations
 
@@ -76,99 +76,34 @@ def _is_host(value: Any) -> bool:
     return is_address(value) or (isinstance(value, str) and is_dns_name(value.lower()))
 
 
-_PORT = _number(1, 65535)
-_IMAGE = Type("an image such as registry.example.com/name:1.0", like(re.compile(r"[\w\[][\w.:/@\[\]-]*", re.ASCII)))
-_NODE_NAME = Type("lower case letters, digits, hyphens and dots", lambda value: is_node_name(str(value)))
-_LIST = Type("a list", lambda value: isinstance(value, (list, tuple)), action="Write a list, even for one item.")
+PORT = _number(1, 65535)
+IMAGE = Type("an image such as registry.example.com/name:1.0", like(re.compile(r"[\w\[][\w.:/@\[\]-]*", re.ASCII)))
+NODE_NAME = Type("lower case letters, digits, hyphens and dots", lambda value: is_node_name(str(value)))
+LIST = Type("a list", lambda value: isinstance(value, (list, tuple)), action="Write a list, even for one item.")
 # The filter "bool" reads y and t as false.
-_BOOLEAN = Type("true or false", lambda value: str(value).lower() not in ("y", "t"))
-
-OF_ROLES: dict[str, Type] = {
-    "cni_node_name": _NODE_NAME,
-    "container_runtime_environment": Type(
-        "names of environment variables, each with one line of text",
-        _mapping(r"[A-Za-z_]\w*", lambda value: isinstance(value, str) and _is_line(value)),
-    ),
-    "container_runtime_install_packages": _BOOLEAN,
-    "container_runtime_sandbox_image": _IMAGE,
-    "etcd_kubelet_path": Type(PROGRAMS.expected, like(re.compile(f"kubelet|/{_WORD}+")), action=PROGRAMS.action),
-    "etcd_node_name": _NODE_NAME,
-    "load_balancer_backend_port": _PORT,
-    "load_balancer_backends": Type("names without spaces, each with an address", _mapping(r"[\w.:-]+", _is_host)),
-    "load_balancer_bind_address": Type(
-        "an address without a port, or *", lambda value: is_bind_address(str(value)) or _is_host(value)
-    ),
-    "load_balancer_idle_timeout": Type(
-        "a whole number and one unit, such as 1h or 90m, at most 24d",
-        _is_haproxy_time,
-        action="Write it with the unit s, m, h or d. Without a unit, HAProxy reads milliseconds.",
-    ),
-    "load_balancer_max_connections": _number(0, 2**31 - 1),
-    "load_balancer_monitor_port": _number(0, 65535),
-    "load_balancer_port": _PORT,
-    "load_balancer_probe": TYPES["endpoint"],
-    "load_balancer_transparent": _BOOLEAN,
-    "preflight_hosts": Type("names without spaces, each with an IP address", _mapping(r"[\w.-]+", is_address)),
-    "preflight_hosts_entries": _BOOLEAN,
-    "preflight_kernel_modules": Type(
-        "names of kernel modules, each with a path or a file system", _mapping(r"\w[\w-]*", lambda _value: True)
-    ),
-    "preflight_more_packages": _LIST,
-    "preflight_packages": _LIST,
-    "preflight_sysctls": Type(
-        "names of kernel parameters, each with a whole number or one line of text",
-        _mapping(r"\w[\w./:@+-]*", _is_line),
-        action="Correct it. Write 1 and 0 instead of true and false.",
-    ),
-    "upgrade_etcd_image": _IMAGE,
-    "virtual_ip_advert_seconds": Type("seconds from 0.01 to 40.95", _is_interval),
-    "virtual_ip_image": _IMAGE,
-    "virtual_ip_monitor_port": _PORT,
-    "virtual_ip_port": _PORT,
-}
-"""Variables of roles that do not accept every value of their type."""
-
-_JOINS = ("control_plane_join", "worker_join")
-_NODES = ("control_plane_init", *_JOINS)
-_ROLE_NAMES = {
-    "cluster_bin_dir": ("kubernetes_packages_bin_dir",),
-    "cluster_checksums": ("kubernetes_packages_checksums",),
-    "cluster_cni_bin_dir": ("container_runtime_cni_bin_dir", "kubernetes_packages_cni_bin_dir"),
-    "cluster_cni_plugins_url": ("kubernetes_packages_cni_plugins_url",),
-    "cluster_cni_plugins_version": ("kubernetes_packages_cni_plugins_version",),
-    "cluster_configuration": ("control_plane_init_cluster", "etcd_cluster"),
-    "cluster_container_runtime": ("etcd_container_runtime",),
-    "cluster_containerd_cri_settings": ("container_runtime_cri_settings",),
-    "cluster_containerd_settings": ("container_runtime_settings",),
-    "cluster_control_plane_endpoint": tuple(f"{role}_endpoint" for role in ("cni", "cluster_verify", *_JOINS)),
-    "cluster_cri_socket": tuple(f"{role}_cri_socket" for role in ("container_runtime", "etcd", *_NODES)),
-    "cluster_crictl_url": ("kubernetes_packages_crictl_url",),
-    "cluster_crictl_version": ("kubernetes_packages_crictl_version",),
-    "cluster_crio_key": ("container_runtime_repository_key",),
-    "cluster_crio_repository": ("container_runtime_repository",),
-    "cluster_etcd_client_port": ("etcd_client_port",),
-    "cluster_etcd_data_dir": ("etcd_data_dir",),
-    "cluster_etcd_election_milliseconds": ("etcd_election_milliseconds",),
-    "cluster_etcd_extra_args": ("etcd_extra_args",),
-    "cluster_etcd_heartbeat_milliseconds": ("etcd_heartbeat_milliseconds",),
-    "cluster_etcd_local": ("etcd_local",),
-    "cluster_etcd_peer_port": ("etcd_peer_port",),
-    "cluster_init_configuration": ("control_plane_init_node",),
-    "cluster_join_configuration": tuple(f"{role}_node" for role in _JOINS),
-    "cluster_kube_proxy_configuration": ("control_plane_init_kube_proxy",),
-    "cluster_kubeadm_ignore_preflight_errors": tuple(f"{role}_ignore_preflight_errors" for role in _NODES),
-    "cluster_kubeadm_skip_phases": ("control_plane_init_skip_phases",),
-    "cluster_kubelet_configuration": ("control_plane_init_kubelet", "etcd_kubelet"),
-    "cluster_network_manifests": ("cni_manifests",),
-    "cluster_package_key": ("kubernetes_packages_key",),
-    "cluster_package_repository": ("kubernetes_packages_repository",),
-    "cluster_patches": tuple(f"{role}_patches" for role in _NODES),
-    "cluster_pod_subnet": ("cni_pod_subnet",),
-    "cluster_registry_credentials": ("container_runtime_registry_credentials",),
-    "cluster_registry_mirrors": ("container_runtime_registry_mirrors",),
-    "cluster_release_url": ("kubernetes_packages_release_url", "upgrade_release_url"),
-    "cluster_users": ("cluster_verify_users",),
-    "cluster_virtual_ip_password": ("virtual_ip_password",),
-}
-STANDS_FOR = {name: variable for variable, names in _ROLE_NAMES.items() for name in names}
-"""Variables of roles that have the rules of a ``cluster_`` variable."""
+BOOLEAN = Type("true or false", lambda value: str(value).lower() not in ("y", "t"))
+ENVIRONMENT = Type(
+    "names of environment variables, each with one line of text",
+    _mapping(r"[A-Za-z_]\w*", lambda value: isinstance(value, str) and _is_line(value)),
+)
+KUBELET_PATH = Type(PROGRAMS.expected, like(re.compile(f"kubelet|/{_WORD}+")), action=PROGRAMS.action)
+BACKENDS = Type("names without spaces, each with an address", _mapping(r"[\w.:-]+", _is_host))
+BIND_HOST = Type("an address without a port, or *", lambda value: is_bind_address(str(value)) or _is_host(value))
+HAPROXY_TIMEOUT = Type(
+    "a whole number and one unit, such as 1h or 90m, at most 24d",
+    _is_haproxy_time,
+    action="Write it with the unit s, m, h or d. Without a unit, HAProxy reads milliseconds.",
+)
+CONNECTIONS = _number(0, 2**31 - 1)
+PORT_OR_ZERO = _number(0, 65535)
+ENDPOINT = TYPES["endpoint"]
+HOSTS_ENTRIES = Type("names without spaces, each with an IP address", _mapping(r"[\w.-]+", is_address))
+KERNEL_MODULES = Type(
+    "names of kernel modules, each with a path or a file system", _mapping(r"\w[\w-]*", lambda _value: True)
+)
+SYSCTLS = Type(
+    "names of kernel parameters, each with a whole number or one line of text",
+    _mapping(r"\w[\w./:@+-]*", _is_line),
+    action="Correct it. Write 1 and 0 instead of true and false.",
+)
+VRRP_INTERVAL = Type("seconds from 0.01 to 40.95", _is_interval)

@@ -12,10 +12,8 @@ import re
 import unicodedata
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
-import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
@@ -35,6 +33,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
 from . import advice, calico, installation, limits, misspelt_names, pod_network, value_formats, virtual_ip
+from .declared import index
+from .declared.index import OPTIONS
+from .declared.kinds import Option
 
 # What Ansible's filter "bool", which the roles use, accepts as well.
 _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "no": False, "off": False, "0": False}
@@ -277,19 +278,8 @@ _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "clus
 _REGISTERED = ("cluster_plan_check", "cluster_plan_made", "cluster_join_credentials", "cluster_join_failure")
 # Inventory plugins, such as that of NetBox, describe the cluster of a hypervisor with these.
 _OF_INVENTORIES = ("cluster_type", "cluster_group", "cluster_device", "cluster_id", "cluster_uuid")
-# Variables of playbooks that no role declares.
-_OF_PLAYBOOKS = (
-    "reboot_drain_timeout_seconds",
-    "remove_node_drain_timeout_seconds",
-    "remove_node_least_voters",
-    "remove_node_name",
-    "reset_confirm",
-    "self_hosting_confirm",
-    "self_hosting_state",
-    "self_hosting_timeout_seconds",
-    "take_over_confirm",
-    "upgrade_drain_timeout_seconds",
-)
+# The plans of upgrades and reboots check these with their own messages, and an approval does not cover them.
+_DRAIN_TIMEOUTS = ("reboot_drain_timeout_seconds", "upgrade_drain_timeout_seconds")
 
 
 def is_users(name: str) -> bool:
@@ -462,52 +452,37 @@ def unknown(host: str, name: str) -> Problem:
 
 @functools.cache
 def role_defaults() -> dict[str, Any]:
-    """The variables of the roles that prepare hosts, with their defaults as text."""
-    return _defaults(ROLES)
+    """Return the defaults of the roles that prepare hosts. Those that a template computes are None."""
+    return {name: option.default for name, option in _options_of(ROLES).items() if not option.required}
 
 
 @functools.cache
 def plan_defaults() -> dict[str, Any]:
-    """Return the defaults of the roles that plan reboots, recoveries and upgrades, as text."""
-    return _defaults(_PLAN_ROLES)
-
-
-def _defaults(prefixes: tuple[str, ...]) -> dict[str, Any]:
-    found: dict[str, Any] = {}
-    for prefix in prefixes:
-        found |= _load(_role(prefix) / "defaults/main.yml")
-    return found
+    """Return the defaults of the playbooks for reboots, recoveries and upgrades."""
+    return {name: option.default for name, option in _options_of(_PLAN_ROLES).items() if not option.required}
 
 
 @functools.cache
-def _role_options() -> dict[str, Any]:
-    """The argument specifications of the roles' variables."""
-    found: dict[str, Any] = {}
-    for prefix in ROLES + LATER_ROLES:
-        found |= _load(_role(prefix) / "meta/argument_specs.yml")["argument_specs"]["main"].get("options", {})
-    return found
+def _role_options() -> dict[str, Option]:
+    """Return the variables of roles and playbooks that the check of the inventory refuses if they are wrong."""
+    return _options_of(ROLES + LATER_ROLES)
+
+
+def _options_of(prefixes: tuple[str, ...]) -> dict[str, Option]:
+    """Return the variables of the roles and playbooks with these prefixes."""
+    options: dict[str, Option] = {}
+    for owner in (prefix.rstrip("_") for prefix in prefixes):
+        if owner in index.ROLES:
+            options |= index.ROLES[owner].options
+        else:
+            options |= {name: option for name, option in OPTIONS.items() if name.startswith(f"{owner}_")}
+    return {name: option for name, option in options.items() if name not in _DRAIN_TIMEOUTS}
 
 
 @functools.cache
 def all_names() -> frozenset[str]:
     """The variables for users, and those of all roles."""
-    return frozenset({*VARIABLES, *_OF_PLAYBOOKS, *_all_options()})
-
-
-@functools.cache
-def _all_options() -> dict[str, Any]:
-    specs = (_load(path)["argument_specs"] for path in _role("").glob("*/meta/argument_specs.yml"))
-    return {name: option for spec in specs for one in spec.values() for name, option in one.get("options", {}).items()}
-
-
-@functools.cache
-def _load(path: Path) -> Any:
-    return yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-
-
-def _role(prefix: str) -> Path:
-    """The folder of the role whose variables have this prefix."""
-    return Path(__file__).resolve().parents[3] / "roles" / prefix.rstrip("_")
+    return frozenset({*VARIABLES, *OPTIONS})
 
 
 def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -> list[Problem]:
@@ -515,31 +490,32 @@ def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -
     option = _role_options().get(name)
     if option is None or value is None:
         return []
-    if not option.get("no_log") and _LOGIN.search(str(value)):  # diffs and logs would show it
+    if not option.no_log and _LOGIN.search(str(value)):  # diffs and logs would show it
         found, expected = "a URL with a password", "one without"
         return [Problem(host, name, found, expected, _SERVER.action, "InvalidVariable")]
     if _is_accepted(name, value, option):
-        form = value_formats.OF_ROLES.get(name)
+        form = option.form
         if form is None or not is_read or value == "" or form.accepts(value):
             return []
         return [Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")]
-    expected = f"one of {', '.join(option['choices'])}" if "choices" in option else f"the type {option['type']}"
-    found = "another value" if option.get("no_log") else show(value)
+    expected = f"one of {', '.join(option.choices)}" if option.choices else f"the type {option.type}"
+    found = "another value" if option.no_log else show(value)
     role = next(prefix for prefix in ROLES + LATER_ROLES if name.startswith(prefix)).rstrip("_")
-    action = f"Correct it. See roles/{role}/README.md."
-    return [Problem(host, name, found, expected, action, "InvalidVariable")]
+    page = f"roles/{role}/README.md" if role in index.ROLES else "docs/variables.md"
+    return [Problem(host, name, found, expected, f"Correct it. See {page}.", "InvalidVariable")]
 
 
-def _is_accepted(name: str, value: Any, option: Mapping[str, Any]) -> bool:
+def _is_accepted(name: str, value: Any, option: Option) -> bool:
     try:
-        return not ArgumentSpecValidator({name: option}).validate({name: value}).error_messages
+        return not ArgumentSpecValidator({name: option.argument_spec()}).validate({name: value}).error_messages
     except TypeError:  # for a number in the place of a mapping with options
         return False
 
 
 def as_role_reads(name: str, value: Any) -> Any:
     """The value of a role's variable, which ``refused_by_role`` accepts, in its type."""
-    return ArgumentSpecValidator({name: _role_options()[name]}).validate({name: value}).validated_parameters[name]
+    validator = ArgumentSpecValidator({name: OPTIONS[name].argument_spec()})
+    return validator.validate({name: value}).validated_parameters[name]
 
 
 def empty(host: str, name: str) -> list[Problem]:
@@ -616,7 +592,7 @@ def shortened(host: str, name: str) -> list[Problem]:
 
 def unclear_switch(host: str, name: str, value: Any) -> list[Problem]:
     """A word such as y, which is true for modules, and false for conditions."""
-    is_switch = _all_options().get(name, {}).get("type") == "bool"
+    is_switch = name in OPTIONS and OPTIONS[name].type == "bool"
     if not is_switch or not isinstance(value, str) or not value.isalnum() or value.lower() in _BOOLEANS:
         return []
     return [Problem(host, name, show(value), "true or false", "Correct it. It can count as false.", "DoubtfulValue")]
@@ -625,21 +601,20 @@ def unclear_switch(host: str, name: str, value: Any) -> list[Problem]:
 def doubtful_types(host: str, given: Mapping[str, Any]) -> list[Problem]:
     """Variables of roles and playbooks that a later run would refuse, or would turn into a text such as ``['a']``."""
     problems = []
-    for name in given.keys() & all_names() - VARIABLES.keys():
-        is_number = name.endswith(("_seconds", "_voters"))
-        option = _all_options().get(name) or {"type": "int" if is_number else "str"}
+    for name in given.keys() & OPTIONS.keys():
+        option = OPTIONS[name]
         if not _fits(name, given[name], option):
-            expected = f"one of {option['choices']}" if "choices" in option else f"the type {option['type']}"
+            expected = f"one of {list(option.choices)}" if option.choices else f"the type {option.type}"
             problems.append(Problem(host, name, "another value", expected, "Correct it.", "DoubtfulValue"))
     return problems
 
 
-def _fits(name: str, value: Any, option: Mapping[str, Any]) -> bool:
+def _fits(name: str, value: Any, option: Option) -> bool:
     if isinstance(value, list):
-        return not value or option["type"] in ("list", "raw")
+        return not value or option.type in ("list", "raw")
     if isinstance(value, Mapping):
-        return not value or option["type"] in ("dict", "raw")
-    if isinstance(value, bool) and option["type"] in ("int", "float"):
+        return not value or option.type in ("dict", "raw")
+    if isinstance(value, bool) and option.type in ("int", "float"):
         return False
     is_literal = isinstance(value, (str, int, float)) and value != "" and "{" not in str(value)
     if not is_literal or name in _role_options():  # refused_by_role checks these

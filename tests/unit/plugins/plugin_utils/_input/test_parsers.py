@@ -106,7 +106,7 @@ def test_crictl_and_containerd_read_each_text() -> None:
 
 
 def test_each_name_is_one_entry_of_etc_hosts() -> None:
-    names = texts(lambda name: value_formats.OF_ROLES["preflight_hosts"].accepts({name: "192.0.2.1"}))
+    names = texts(lambda name: value_formats.HOSTS_ENTRIES.accepts({name: "192.0.2.1"}))
     lines = settings.with_hosts("", dict.fromkeys(names, "192.0.2.1"), complete=True).splitlines()
     entries = [entry for line in lines if (entry := line.partition("#")[0].split())]
     assert entries == [["192.0.2.1", name] for name in sorted(names)]
@@ -129,7 +129,7 @@ def test_haproxy_accepts_each_name_of_a_control_plane(tmp_path: Path) -> None:
 def test_haproxy_accepts_each_timeout(tmp_path: Path) -> None:
     numbers = ("0", "1", "01", "1.5", "-1", "24", "25", "596", "597", "600000", "2147483", "2147484", "2147483647")
     times = [number + end for number in numbers for end in ("", "us", "ms", "s", "m", "h", "d", "H", "min", "h1m")]
-    accepted = filter(value_formats.OF_ROLES["load_balancer_idle_timeout"].accepts, times)
+    accepted = filter(value_formats.HAPROXY_TIMEOUT.accepts, times)
     sections = (f"global\n hard-stop-after {one}\ndefaults\n timeout client {one}\n" for one in accepted)
     (tmp_path / "haproxy.cfg").write_text("".join(sections) + "listen a\n bind 127.0.0.1:6443\n")
     code, output = run("haproxy", "-c", "-f", tmp_path / "haproxy.cfg")

@@ -17,7 +17,6 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import in
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import (
     cluster_input,
     misspelt_names,
-    value_formats,
     variables,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
@@ -251,8 +250,10 @@ def test_none_of_an_ini_inventory_is_a_warning_for_the_network() -> None:
 
 
 def test_tables_have_only_variables_that_exist() -> None:
-    assert {*value_formats.OF_ROLES, *value_formats.STANDS_FOR} <= variables._role_options().keys()
-    assert {*value_formats.STANDS_FOR.values(), *misspelt_names._KUBESPRAY_NAMES} <= variables.VARIABLES.keys()
+    checked = {name for name, option in variables.OPTIONS.items() if option.form or option.stands_for}
+    assert checked <= variables._role_options().keys()
+    stood_for = {option.stands_for for option in variables.OPTIONS.values() if option.stands_for}
+    assert {*stood_for, *misspelt_names._KUBESPRAY_NAMES} <= variables.VARIABLES.keys()
 
 
 @pytest.mark.parametrize(

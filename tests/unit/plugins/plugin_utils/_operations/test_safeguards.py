@@ -6,7 +6,6 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-import yaml
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
@@ -57,7 +56,7 @@ def named(inventory):
 def type_of(name):
     if name in variables.VARIABLES:
         return variables.VARIABLES[name].type.__name__
-    return variables._all_options().get(name, {"type": "str"})["type"]
+    return variables.OPTIONS[name].type
 
 
 def typos(name):
@@ -104,8 +103,8 @@ def test_each_wrong_type_is_named(value, converted_to):
 @pytest.mark.parametrize("role", ["reboot", "upgrade", "recover"])
 def test_wrong_type_on_one_host_is_an_error_for_the_roles_that_ansible_does_not_validate(role):
     names = {name for name in NAMES if name.startswith(f"{role}_") and type_of(name) in ("bool", "int", "list")}
-    defaults = yaml.safe_load((ROOT / "roles" / role / "defaults/main.yml").read_text())
-    inventory = load(play=defaults, w1={name: {"a": "b"} for name in names})
+    names -= {f"{role}_drain_timeout_seconds"}  # the plan checks it
+    inventory = load(w1={name: {"a": "b"} for name in names})
     assert names
     assert names <= {problem.subject for problem in inventory.problems if problem.code == "InvalidVariable"}
 
