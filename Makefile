@@ -56,7 +56,7 @@ test test-all: systemd-analyze
 shellcheck:
 	command -v shellcheck >/dev/null || { apt-get update -qq; apt-get install -qq -y shellcheck; }
 
-sanity test-all: shellcheck
+sanity test test-all: shellcheck
 
 .PHONY: test-tools
 test-tools: $(VENV)/installed age ## install what you need to run a test file with pytest
@@ -100,7 +100,7 @@ lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and d
 types: $(VENV)/installed ## check the types of all source files, except those in .config/untyped.txt
 	git ls-files --cached --others --exclude-standard 'plugins/*.py' 'roles/*.py' 'playbooks/*.py' 'tests/lab/*.py' \
 		| grep -vxFf .config/untyped.txt | sed 's,^plugins/,.collections/ansible_collections/kubeadm/ha/&,' | xargs mypy
-	MYPYPATH=tests:tests/shared mypy tests/run tests/runner tests/shared/passed.py
+	MYPYPATH=tests:tests/shared mypy tests/run tests/runner tests/shared/passed.py tests/shared/reach.py
 
 .PHONY: sanity
 sanity: $(VENV)/installed ## run the sanity tests of ansible-test

@@ -89,7 +89,7 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
     yield build
     if build.failed:
         return
-    yield from run([job_for(name, MARKS_OF_CI) for name in (*SUITES_WITHOUT_HOSTS, "docs")], at_once=2)
+    yield from run([job_for(name, MARKS_OF_CI) for name in (*SUITES_WITHOUT_HOSTS, "sanity", "docs")], at_once=2)
     # Nothing runs beside the clusters, because etcd loses its leader on a busy machine.
     yield from run([Job("clusters", pytest_command(files, MARKS_OF_CI), files=files)])
 

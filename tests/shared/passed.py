@@ -16,9 +16,11 @@ import sysconfig
 from collections.abc import Mapping
 from pathlib import Path
 
+from reach import Reach, is_followed
+
 READ_EVERYTHING = ("unit", "lint", "types", "docs", "sanity", "release")
-READ_BY_ALL = ("docs/messages.md",)  # the plan takes the known codes from this page
 SHARED_TESTS = ("tests/lab/", "tests/runner/", "tests/shared/")
+FIXTURES = "tests/shared/lab_fixtures.py"
 NOT_ON_HOSTS = ("docs/", "changelogs/", "molecule/", ".github/", ".config/")
 ALSO_READ = {
     "e2e": ("README.md",),
@@ -49,7 +51,7 @@ def affects(path: str, name: str) -> bool:
     suite, _slash, file = name.partition("/")
     if file and re.fullmatch(rf"tests/{suite}/test_\w+\.py", path):
         return path == f"tests/{name}"
-    if suite in READ_EVERYTHING or path.startswith((*READ_BY_ALL, *ALSO_READ.get(suite, ()))):
+    if suite in READ_EVERYTHING or path.startswith(ALSO_READ.get(suite, ())):
         return True
     if path.endswith(".md") or path.startswith(NOT_ON_HOSTS):
         return False
@@ -72,11 +74,22 @@ class Digests:
                 self._files[path] = str(file.readlink())
             elif file.is_file():
                 self._files[path] = (os.access(file, os.X_OK), hashlib.sha256(file.read_bytes()).hexdigest())
+        self._reach = Reach(root, self._files)
+
+    def paths_of(self, name: str) -> list[str]:
+        """The files that can affect a suite or a test file. Of playbooks and plugins, a file gets those it can run."""
+        suite, _slash, file = name.partition("/")
+        paths = [path for path in self._files if affects(path, name)]
+        if not file or suite in READ_EVERYTHING:
+            return paths
+        own_folders = (f"tests/{suite}/", *ALSO_READ.get(suite, ()))
+        reached = self._reach.of([FIXTURES, *(path for path in paths if path.startswith(own_folders))])
+        return [path for path in paths if path in reached or not is_followed(path)]
 
     def of(self, name: str) -> str:
         suite = name.partition("/")[0]
         values = [self._environment.get(one, "") for one in (*VARIABLES, *OWN_VARIABLES.get(suite, ()))]
-        files = {path: content for path, content in self._files.items() if affects(path, name)}
+        files = {path: self._files[path] for path in self.paths_of(name)}
         parts = [platform.python_version(), self._packages, values, files]
         if suite == "release":  # it builds the last commit
             parts.append(self._git("rev-parse", "HEAD^{tree}"))

@@ -29,6 +29,12 @@ def test_it():
         print({name!r}, file=file)
     exec(os.environ.get({name!r}, ""))
 """
+SANITY = """
+import pathlib, sys
+print("sanity", file=open(".cache/ran", "a"))
+report = pathlib.Path(sys.argv[1].partition("=")[2])
+report.write_text('<testsuites><testsuite><testcase name="a"/></testsuite></testsuites>')
+"""
 MAKEFILE = """
 lint types docs lab-build release-tools:
 \t@echo $@ >>.cache/ran; test $@ != "$(FAILING)"
@@ -68,9 +74,10 @@ def clone(tmp_path):
     write(folder / "pytest.ini", "[pytest]\naddopts = --import-mode=importlib --assert=plain -p xdist.plugin\n")
     for name in FILES:
         write(folder / "tests" / name, TEST.format(name=name))
+    write(folder / "tests/sanity/run.py", SANITY)
     shutil.copytree(ROOT / "tests/runner", folder / "tests/runner")
     (folder / "tests/shared").mkdir()
-    for name in ("tests/run", "tests/shared/passed.py"):
+    for name in ("tests/run", "tests/shared/passed.py", "tests/shared/reach.py"):
         shutil.copy(ROOT / name, folder / name)
     git = ["git", "-C", folder, "-c", "user.name=T", "-c", "user.email=t@example.com", "-c", "commit.gpgsign=false"]
     subprocess.run([*git, "init", "--quiet"], check=True)
@@ -101,17 +108,17 @@ def test_ci_runs_checks_then_suites_without_hosts_then_clusters_without_the_cach
     tests = dict.fromkeys(WITHOUT_HOSTS, "assert os.environ['PYTHONPATH'].endswith('tests/lab/bytecode')")
     tests |= dict.fromkeys(CLUSTER_FILES, "assert not {'PYTHONPATH', 'LAB_BYTECODE'} & set(os.environ)")
     done = run(clone, tests=tests)
-    assert done.end == (0, f"{7 + len(CLUSTER_FILES)} passed, 0 failed")
+    assert done.end == (0, f"{8 + len(CLUSTER_FILES)} passed, 0 failed")
     assert set(done.ran[:3]) == CHECKS
     assert done.ran[3] == "lab-build"
-    assert set(done.ran[4:8]) == {*WITHOUT_HOSTS, "docs"}
-    assert done.ran[8:] == CLUSTER_FILES
+    assert set(done.ran[4:9]) == {*WITHOUT_HOSTS, "sanity", "docs"}
+    assert done.ran[9:] == CLUSTER_FILES
     assert f"collected {len(CLUSTER_FILES)} items" in done.output
 
 
 def test_ci_reverses_the_cluster_files_and_counts_each(clone):
     done = run(clone, REVERSE="1", tests={CLUSTER_FILES[0]: "assert False", CLUSTER_FILES[1]: "pytest.skip()"})
-    assert (done.code, done.ran[8:]) == (1, CLUSTER_FILES[::-1])
+    assert (done.code, done.ran[9:]) == (1, CLUSTER_FILES[::-1])
     assert [done.table[file] for file in CLUSTER_FILES[:3]] == [(0, 1, 0), (0, 0, 1), (1, 0, 0)]
 
 
