@@ -41,7 +41,6 @@ options:
   public_key:
     description:
       - The public key C(age1…) of the recipient, as C(age-keygen) prints it. Several keys have a line each.
-      - An X25519 or RSA key in PEM also works, but is deprecated.
     type: str
     required: true
   etcd_ca_keys:
@@ -113,12 +112,6 @@ size_bytes:
   description: The size of the snapshot.
   returned: success, not in check mode
   type: int
-header:
-  description:
-    - Deprecated. The values of RV(manifest), and C(files), C(bytes), C(prefix), C(kube_system_uid) and C(sealed_for).
-      C(etcd) also has C(bytes) and C(keys).
-  returned: success, not in check mode
-  type: dict
 """
 
 import os
@@ -126,10 +119,10 @@ import socket
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import age, old_names
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import destination, pem_keys, restore_needs
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import destination, restore_needs
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot.taking import take
 
 
@@ -151,8 +144,6 @@ def main() -> None:
     with reported(module):
         destination.check_free(dest, force=module.params["force"])
         result, warnings = take(module.params, check_mode=module.check_mode)
-    if pem_keys.is_public(module.params["public_key"]):
-        module.warn(old_names.warning("public key in PEM", "a key from age-keygen"))
     for warning in (*warnings, *restore_needs.missing(socket.gethostname())):
         module.warn(str(warning))
     for path in result["missing"]:

@@ -114,17 +114,12 @@ key_count:
   returned: when changed, and not in check mode
   type: int
   version_added: 1.0.0
-keys:
-  description: Deprecated. The same as RV(key_count).
-  returned: when changed, and not in check mode
-  type: int
 """
 
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import stopped_pods
@@ -183,7 +178,7 @@ def main() -> None:
     )
     with reported(module), alone(module.check_mode):
         result = restore(module)
-    module.exit_json(**old_names.with_old_keys("etcd_restore", result))
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

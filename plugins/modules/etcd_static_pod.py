@@ -67,11 +67,10 @@ options:
     elements: str
     default: []
   timeout_seconds:
-    description: How long to wait for each step of etcd. The alias is deprecated.
+    description: How long to wait for each step of etcd.
     type: int
     version_added: 1.0.0
     default: 300
-    aliases: [patience_seconds]
 """
 
 EXAMPLES = r"""
@@ -97,7 +96,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, restore_record, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, restore_record, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ETCD_DATA_DIR, ETCD_MANIFEST
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
@@ -265,12 +264,10 @@ def main() -> None:
             "cluster": {"type": "dict", "default": {}},
             "initial_cluster": {"type": "str"},
             "endpoints": {"type": "list", "elements": "str", "default": []},
-            "timeout_seconds": {"type": "int", "default": 300, "aliases": ["patience_seconds"]},
+            "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
     )
-    if "patience_seconds" in module.params:
-        module.warn(old_names.warning("etcd_static_pod: patience_seconds", "timeout_seconds"))
     with reported(module), alone(module.check_mode) as lock:
         result = act(module, lock)
     module.exit_json(**result)

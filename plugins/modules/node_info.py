@@ -405,11 +405,6 @@ virtual_ip:
       configured C(peers), by inventory name.
   returned: success
   type: dict
-traces:
-  description: Deprecated. The same as RV(kubeadm_files).
-  returned: success
-  type: list
-  elements: str
 """
 
 import json
@@ -422,7 +417,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, old_names, repeated, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, repeated, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts, machine, preparation
@@ -570,7 +565,7 @@ def main() -> None:
         backup=backup.observe(module.run_command),
         offline=offline.observe(module, options["packages"]) if options["bundle"] else {},
         unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
-        **old_names.with_old_keys("node_info", {**found, **programs.collect()}),
+        **{**found, **programs.collect()},
     )
 
 

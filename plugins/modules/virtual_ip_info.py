@@ -55,10 +55,6 @@ answered_by:
   returned: success
   type: list
   elements: str
-carries:
-  description: Deprecated. The same as RV(has_address).
-  returned: success
-  type: bool
 """
 
 import socket
@@ -67,7 +63,6 @@ from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import old_names
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import virtual_ip_probe
@@ -163,7 +158,7 @@ def main() -> None:
             )
         module.fail_json(msg=f"{address}: {problem}")
     result = {"has_address": seen.has_address, "answered_by": list(seen.answered_by)}
-    module.exit_json(**old_names.with_old_keys("virtual_ip_info", result))
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

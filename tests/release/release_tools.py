@@ -7,10 +7,10 @@ import os
 import subprocess
 from pathlib import Path
 
-import surface
+import yaml
 
 ROOT = Path(__file__).parents[2]
-VERSION = surface.version(ROOT)
+VERSION = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
 ARCHIVE = f"kubeadm-ha-{VERSION}.tar.gz"
 # The lab asks for the containerd of the distribution. Before 2.0, that was the default, and had no name.
 BEFORE_2_0 = {"cluster_container_runtime_version": ""}

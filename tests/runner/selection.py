@@ -36,7 +36,7 @@ def select(suites: str) -> list[str]:
     files = sorted(str(path.relative_to(TESTS)) for path in TESTS.glob("*/**/test_*.py"))
     everything = [*UNDIVIDED, *(file for file in files if suite_of(file) not in UNDIVIDED)]
     selected = []
-    for word in suites.replace("e2e+operations", "e2e operations").split():
+    for word in suites.split():
         wanted = str(Path(word)).removeprefix("tests/")
         found = [wanted] if wanted in files else [name for name in everything if suite_of(name) == wanted]
         if not found:

@@ -182,7 +182,7 @@ def test_parts_are_disjoint_complete_and_independent_of_passes_and_new_files(clo
 
 
 def test_suites_and_files_are_selected_once_in_the_given_order(clone):
-    done = run(clone, "all", SUITES=f"tests/{SECOND} e2e+operations lint tests/backup/", LIST="1")
+    done = run(clone, "all", SUITES=f"tests/{SECOND} e2e operations lint tests/backup/", LIST="1")
     both = sorted(file for file in CLUSTER_FILES if file.startswith(("e2e/", "operations/")))
     assert done.not_passed == [SECOND, *both, "lint", FIRST]
 

@@ -4,14 +4,11 @@
 from __future__ import annotations
 
 import hashlib
-import io
 import shutil
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from cryptography.hazmat.primitives import serialization
-from cryptography.hazmat.primitives.asymmetric import ec, rsa, x25519
 
 from ansible_collections.kubeadm.ha.plugins.action import open_snapshot
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
@@ -22,9 +19,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import (
     contents,
     database,
     decryption,
-    pem_keys,
+    format1,
+    taking,
 )
-from ansible_collections.kubeadm.ha.plugins.modules import cluster_snapshot_info, cluster_snapshot_open
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import encrypted
 
 SAMPLES = Path(__file__).parent / "fixtures/snapshots"
@@ -37,7 +34,6 @@ FILES = [f"{name}.{end}" for name in ("ca", "etcd/ca", "front-proxy-ca") for end
 # Of the files in this order, as they were on the host.
 FILES_SHA256 = "19169d700b56c9e1ff89eb5e39931f8c581510535f968a3061dfa88ed7447ec7"
 REVISIONS = {"format1-rsa": 7, "format1-x25519": 37, "format2": 7}
-PEM = serialization.Encoding.PEM
 
 each_sample = pytest.mark.parametrize("sample", REVISIONS)
 each_old_sample = pytest.mark.parametrize("sample", ["format1-rsa", "format1-x25519"])
@@ -61,11 +57,6 @@ def unpack(host: Path, src: Path, header: str) -> list[str]:
 
 def opened(host: Path, sample: str) -> list[str]:
     return unpack(host, SAMPLES / f"{sample}.bin", envelope(SAMPLES / f"{sample}.bin", SAMPLES / f"{sample}.key"))
-
-
-def info(path: Path, **options: object) -> dict[str, object]:
-    defaults = {"cluster_id": "", "kube_system_uid": "", "least_revision": 0, "keys": [], "prefix": "/registry"}
-    return cluster_snapshot_info.observe({**defaults, "path": str(path), **options})
 
 
 @each_sample
@@ -107,7 +98,7 @@ def test_key_needs_its_passphrase(passphrase: str, found: str) -> None:
         open_snapshot.read_manifest(f"{SAMPLES}/format1-rsa.bin", f"{SAMPLES}/format1-rsa.key", "", passphrase)
 
 
-@each_old_sample
+@each_sample
 def test_snapshot_of_another_cluster_is_refused(sample: str) -> None:
     with pytest.raises(Refusal, match=r"\[ForeignCluster]"):
         open_snapshot.read_manifest(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{sample}.key", "0123456789ab", PASSPHRASE)
@@ -155,77 +146,39 @@ def test_folder_lists_both_formats_by_time(tmp_path: Path) -> None:
     assert open_snapshot.chosen(str(tmp_path), CLUSTER) == str(tmp_path / names[0])
 
 
-def public_pem(key: rsa.RSAPrivateKey | x25519.X25519PrivateKey | ec.EllipticCurvePrivateKey) -> str:
-    return key.public_key().public_bytes(PEM, serialization.PublicFormat.SubjectPublicKeyInfo).decode()
-
-
 # With 3072 bits, the last line of the encrypted file key is empty.
-@pytest.mark.parametrize("bits", [0, 2048, 3072])
-def test_keys_in_pem_work_for_new_snapshots(tmp_path: Path, bits: int) -> None:
-    key = rsa.generate_private_key(65537, bits) if bits else x25519.X25519PrivateKey.generate()
-    form = serialization.PrivateFormat.TraditionalOpenSSL if bits else serialization.PrivateFormat.PKCS8
-    (tmp_path / "key").write_bytes(key.private_bytes(PEM, form, serialization.BestAvailableEncryption(b"word")))
-    file = io.BytesIO()
-    writer = age.Writer(file, public_pem(key), pem_keys.encrypt_header)
-    archive.write(writer, {"cluster_id": CLUSTER}, {}, 0, [])
-    writer.finish()
-    (tmp_path / "new").write_bytes(file.getvalue())
-    assert open_snapshot.read_manifest(f"{tmp_path}/new", f"{tmp_path}/key", "", "word")[0] == {"cluster_id": CLUSTER}
+@pytest.mark.parametrize(
+    ("sample", "key"),
+    [("format2-x25519", "format1-x25519"), ("format2-rsa", "format1-rsa"), ("format2-rsa3072", "format2-rsa3072")],
+)
+def test_key_in_pem_opens_format_2(sample, key):
+    manifest, _key = open_snapshot.read_manifest(f"{SAMPLES}/{sample}.bin", f"{SAMPLES}/{key}.key", "", PASSPHRASE)
+    assert manifest == {"cluster_id": CLUSTER}
 
 
-def test_weak_and_unknown_public_keys_are_refused() -> None:
-    for key in (rsa.generate_private_key(65537, 1024), ec.generate_private_key(ec.SECP256R1())):
-        with pytest.raises(age.AgeError, match=r"\[EncryptionKey]"):
-            pem_keys.public_key(public_pem(key))
-
-
-@each_sample
-def test_cluster_snapshot_open_decrypts_only_the_expected_cluster(host: Path, sample: str) -> None:
-    src, key = SAMPLES / f"{sample}.bin", SAMPLES / f"{sample}.key"
-    options = {"src": str(src), "dest": str(host / "etcd.db"), "files_dest": None}
-    with pytest.raises(Refusal, match=r"\[ForeignCluster]"):
-        cluster_snapshot_open.decrypt({**options, "envelope": envelope(src, key), "cluster_id": "0123456789ab"})
-    header, written = cluster_snapshot_open.decrypt({**options, "envelope": envelope(src, key), "cluster_id": CLUSTER})
-    assert (header["cluster_name"], written) == ("sample", [options["dest"]])
+def test_key_in_pem_is_refused_for_a_new_snapshot(tmp_path):
+    key = "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VuAyEA\n-----END PUBLIC KEY-----\n"
+    with pytest.raises(age.AgeError, match=r"age1.*\[EncryptionKey]"):
+        taking.take({"dest": f"{tmp_path}/new", "public_key": key, "timeout_seconds": 1}, check_mode=True)
 
 
 @each_old_sample
-def test_info_reads_from_the_database_what_the_release_wrote_into_the_header(host: Path, sample: str) -> None:
+def test_database_has_what_the_release_wrote_into_the_header(host: Path, sample: str) -> None:
     opened(host, sample)
-    of_header, of_database = info(SAMPLES / f"{sample}.bin"), info(host / "etcd.db", keys=[SECRET])
-    for name in ("cluster_id", "kube_system_uid", "sha256", "revision", "keys"):
-        assert of_database[name] == of_header[name]
-    assert (of_header["encrypted"], of_database["encrypted"], of_database["kube_system_uid"]) == (True, False, UID)
+    header, (found, _values) = format1.read_header(f"{SAMPLES}/{sample}.bin"), contents.read(str(host / "etcd.db"))
+    assert (found["cluster_id"], found["kube_system_uid"]) == (CLUSTER, UID)
+    assert (header["cluster_id"], header["kube_system_uid"]) == (CLUSTER, UID)
+    for name in ("sha256", "revision", "keys"):
+        assert found[name] == header["etcd"][name]
 
 
-@pytest.mark.parametrize(
-    ("options", "code"),
-    [
-        ({"cluster_id": "0123456789ab"}, "ForeignCluster"),
-        ({"kube_system_uid": "another"}, "ForeignCluster"),
-        ({"least_revision": 8}, "SnapshotIncomplete"),
-        ({"keys": ["/registry/secrets/default/deleted"]}, "SnapshotIncomplete"),
-    ],
-)
-def test_info_refuses_what_is_not_expected(host: Path, options: dict[str, object], code: str) -> None:
-    opened(host, "format2")
-    with pytest.raises(Refusal, match=rf"\[{code}]"):
-        info(host / "etcd.db", **options)
-
-
-def test_info_refuses_a_damaged_database(host: Path) -> None:
+def test_damaged_database_is_refused(host: Path) -> None:
     opened(host, "format2")
     whole = (host / "etcd.db").read_bytes()
     for wrong in (b"", b"text", bytes(8192), whole[:8192], whole[:-1], flipped(whole, 20000)):
         (host / "etcd.db").write_bytes(wrong)
         with pytest.raises(Refusal, match=r"\[SnapshotChecksum]"):
-            info(host / "etcd.db")
-
-
-def test_info_names_the_replacement_for_format_2() -> None:
-    assert info(SAMPLES / "format2.bin")["encrypted"] is True
-    with pytest.raises(Refusal, match="kubeadm.ha.open_snapshot"):
-        info(SAMPLES / "format2.bin", cluster_id=CLUSTER)
+            contents.read(str(host / "etcd.db"))
 
 
 def test_file_in_place_of_the_folder_is_refused_before_anything_is_decrypted(host):

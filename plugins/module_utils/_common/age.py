@@ -20,7 +20,7 @@ import itertools
 import os
 import re
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import BinaryIO
 
 try:
@@ -125,12 +125,6 @@ def check_header(header: bytes, file_key: bytes) -> None:
         raise AgeError("header: found a changed one, expected the original [SnapshotChecksum]. Use another copy.")
 
 
-def is_encrypted(path: str) -> bool:
-    """Whether a file begins as an age file."""
-    with open(path, "rb") as file:
-        return file.read(len(_VERSION)) == _VERSION
-
-
 def read_header(file: BinaryIO) -> bytes:
     """Read a file up to its encrypted data.
 
@@ -177,13 +171,13 @@ def decrypt_header(header: bytes, identity: str) -> bytes:
 class Writer:
     """Encrypts what is written to it. Only ``finish`` completes the file."""
 
-    def __init__(self, file: BinaryIO, recipient: str, header: Callable[[bytes, str], bytes] = encrypt_header) -> None:
+    def __init__(self, file: BinaryIO, recipient: str) -> None:
         """
         Raises:
             AgeError: see ``encrypt_header``.
         """
         file_key, nonce = os.urandom(_FILE_KEY_BYTES), os.urandom(_NONCE_BYTES)
-        file.write(header(file_key, recipient) + nonce)
+        file.write(encrypt_header(file_key, recipient) + nonce)
         self._file, self._cipher = file, ChaCha20Poly1305(_derive(file_key, nonce, b"payload"))
         self._waiting, self._chunks = bytearray(), 0
 

@@ -35,7 +35,7 @@ _MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError
 
 
 def read(path: str, prefix: str = "/registry", keys: Collection[str] = ()) -> tuple[dict[str, Any], dict[str, bytes]]:
-    """Return the result of ``cluster_snapshot_info`` for a file that is not encrypted, and the values of these keys.
+    """Return the figures, IDs and members of a database that is not encrypted, and the values of these keys.
 
     Args:
         path: of a snapshot, or of the database of a member that does not run. That one has no checksum.

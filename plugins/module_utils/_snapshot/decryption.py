@@ -11,7 +11,7 @@ import socket
 import tarfile
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import IO, Any, BinaryIO
+from typing import IO, BinaryIO
 
 from .._common import age
 from .._common.files import partial, replacing, write_atomic
@@ -30,15 +30,6 @@ def header_for(public_key: str, src: str, file_key: bytes) -> str:
     if format1.read_header(src):
         return sealing.seal({"key": file_key.hex()}, public_key, _PURPOSE)
     return age.encrypt_header(file_key, public_key).decode()
-
-
-def described(src: str, header: str, identity: str) -> dict[str, Any]:
-    """The header of a snapshot of format 1, or the manifest of format 2. For the arguments, see ``unpack``."""
-    if old := format1.read_header(src):
-        return format1.shown(old)  # unpack checks it
-    with open(src, "rb") as file:
-        age.read_header(file)
-        return archive.manifest_of(age.decrypt(file, age.decrypt_header(header.encode(), identity)))
 
 
 def _entries(file: BinaryIO, header: str, identity: str) -> Iterator[tuple[tarfile.TarInfo, IO[bytes]]]:

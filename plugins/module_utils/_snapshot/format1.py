@@ -69,12 +69,6 @@ def manifest(header: Header) -> dict[str, Any]:
     return {**{name: header[name] for name in _IN_MANIFEST}, "etcd": {"version": "", **header["etcd"]}}
 
 
-def shown(header: Header) -> dict[str, Any]:
-    """Return the header without the file key and the MAC."""
-    public = {name: value for name, value in header.items() if name not in ("sealed", "mac", "format")}
-    return {**public, "sealed_for": header["sealed"]["for"]}
-
-
 def file_key(path: str, header: Header, private: pem_keys.PrivateKey) -> bytes:
     """Decrypt the file key, and check the header with it.
 

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""X25519 and RSA keys in PEM, as openssl writes them, for age files.
+"""Private X25519 and RSA keys in PEM, as openssl writes them. They open snapshots of releases before 2.0.
 
 An X25519 key is an age key in another notation. For RSA, age has the recipient type ssh-rsa.
 Source: agessh/agessh.go of filippo.io/age.
@@ -30,28 +30,6 @@ PublicKey = Union["X25519PublicKey", "RSAPublicKey"]
 
 _LABEL = b"age-encryption.org/v1/ssh-rsa"
 _STANZA = re.compile(rb"^-> ssh-rsa \S+\n([A-Za-z0-9+/\n]*)^-", re.MULTILINE)
-_LEAST_RSA_BITS = 2048
-
-
-def is_public(text: str) -> bool:
-    """Return whether the text looks like a public key in PEM. This does not need cryptography."""
-    return "PUBLIC KEY-----" in text and "PRIVATE KEY" not in text
-
-
-def public_key(pem: str) -> PublicKey:
-    """Read a public key.
-
-    Raises:
-        AgeError: it is neither X25519 nor RSA with enough bits.
-    """
-    with contextlib.suppress(ValueError, UnsupportedAlgorithm):
-        key = serialization.load_pem_public_key(pem.strip().encode())
-        if isinstance(key, X25519PublicKey) or (isinstance(key, RSAPublicKey) and key.key_size >= _LEAST_RSA_BITS):
-            return key
-    raise AgeError(
-        f"recipient: found another key in PEM, expected X25519, or RSA with at least {_LEAST_RSA_BITS} bits "
-        "[EncryptionKey]. Use a key that age-keygen has created."
-    )
 
 
 def private_key(pem: str, passphrase: str) -> PrivateKey:
@@ -89,19 +67,6 @@ def raw(key: X25519PublicKey) -> bytes:
 
 def oaep(label: bytes | None) -> padding.OAEP:
     return padding.OAEP(padding.MGF1(hashes.SHA256()), hashes.SHA256(), label)
-
-
-def encrypt_header(file_key: bytes, pem: str) -> bytes:
-    """Do what ``age.encrypt_header`` does, for a public key in PEM."""
-    key = public_key(pem)
-    if isinstance(key, X25519PublicKey):
-        return age.encrypt_header(file_key, age.recipient_from(raw(key)))
-    ssh = key.public_bytes(serialization.Encoding.OpenSSH, serialization.PublicFormat.OpenSSH).split()[1]
-    tag = base64.b64encode(hashlib.sha256(base64.b64decode(ssh)).digest()[:4]).rstrip(b"=")
-    body = base64.b64encode(key.encrypt(file_key, oaep(_LABEL))).rstrip(b"=")
-    # The last line has to be shorter than the others, and can be empty.
-    lines = [body[start : start + 64] for start in range(0, len(body) + 1, 64)]
-    return age.signed_header(file_key, b"\n".join([b"-> ssh-rsa " + tag, *lines]))
 
 
 def decrypt_header(header: bytes, key: PrivateKey) -> bytes:

@@ -14,7 +14,7 @@ import stat
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import Any
 
 from .._common import age, constants, yaml_text
 from .._common.files import read_each, read_text, replacing
@@ -24,7 +24,7 @@ from .._node import stopped_pods
 from .._pki import files as pki
 from .._pki import x509
 from .._security import files as mounted
-from . import archive, contents, database, pem_keys, stream
+from . import archive, contents, database, stream
 from .archive import ApiServer
 
 # The login user fetches the snapshot, but cannot list the folder.
@@ -54,11 +54,6 @@ class ControlPlane:
     warnings: list[Problem]
 
 
-def writer_for(file: BinaryIO, public_key: str) -> age.Writer:
-    is_pem = pem_keys.is_public(public_key)
-    return age.Writer(file, public_key, pem_keys.encrypt_header if is_pem else age.encrypt_header)
-
-
 def sealed_etcd_key(public_key: str) -> dict[str, str]:
     """Return the key of etcd's CA as an age file in base64, by the hash of its public key, if this host has it."""
     text = read_text(str(pki.ETCD_CA.private))
@@ -66,7 +61,7 @@ def sealed_etcd_key(public_key: str) -> dict[str, str]:
     if not text or not key_hash:
         return {}
     sealed = io.BytesIO()
-    writer = writer_for(sealed, public_key)
+    writer = age.Writer(sealed, public_key)
     writer.write(text.encode())
     writer.finish()
     return {key_hash: base64.b64encode(sealed.getvalue()).decode()}
@@ -132,11 +127,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         OSError: the file cannot be written.
     """
     host, dest, timeout = socket.gethostname(), options["dest"], float(options["timeout_seconds"])
-    recipient, is_pem = options["public_key"], pem_keys.is_public(options["public_key"])
-    if not is_pem:
-        recipient = ", ".join(age.recipients(recipient))
-    elif not age.IMPORT_ERROR:
-        recipient = pem_keys.fingerprint(pem_keys.public_key(recipient))
+    age.recipients(options["public_key"])  # also check mode refuses a wrong key
     control_plane = observe(host, options.get("etcd_ca_keys"), stopped=options.get("stopped", False))
     context = etcd.client_context(*control_plane.server.client)
     source = stream.choose(
@@ -176,11 +167,8 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         "taken_at": datetime.datetime.now(datetime.timezone.utc).strftime(TIME),
         "etcd": {"version": source.version, "revision": source.revision},
     }
-    uid = contents.uid(stored(contents.KUBE_SYSTEM))
-    everything = {"key": "AA==", "range_end": "AA==", "count_only": True, "serializable": True}
-    keys = int(etcd.call(source.endpoint, context, "/kv/range", timeout, everything).get("count", 0))
     with replacing(dest, FOLDER_MODE) as file:
-        writer = writer_for(file, options["public_key"])
+        writer = age.Writer(file, options["public_key"])
         etcd_bytes, pieces = stream.receive(source, context, timeout)
         archive.write(writer, manifest, control_plane.files, etcd_bytes, pieces)
         writer.finish()
@@ -188,16 +176,7 @@ def take(options: Mapping[str, Any], *, check_mode: bool) -> tuple[dict[str, Any
         if os.environ.get("SUDO_UID", "").isdigit():
             os.fchown(file.fileno(), int(os.environ["SUDO_UID"]), -1)
     name = archive.name(str(manifest["cluster_name"]), control_plane.cluster_id, str(manifest["taken_at"]))
-    header = {
-        **manifest,
-        "etcd": {"version": source.version, "revision": source.revision, "bytes": etcd_bytes, "keys": keys},
-        "files": sorted(control_plane.files),
-        "bytes": size,
-        "prefix": control_plane.server.prefix,
-        "kube_system_uid": uid,
-        "sealed_for": recipient,
-    }
-    return {**result, "name": name, "manifest": manifest, "header": header, "size_bytes": size}, control_plane.warnings
+    return {**result, "name": name, "manifest": manifest, "size_bytes": size}, control_plane.warnings
 
 
 def setting(config: bytes, name: str) -> str:

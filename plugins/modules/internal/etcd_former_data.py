@@ -60,7 +60,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import replacing
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, copies, stream, taking
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, copies, stream
 from ansible_collections.kubeadm.ha.plugins.module_utils._system import mounts
 
 
@@ -70,7 +70,7 @@ def encrypt(folder: str, public_key: str) -> None:
     if not os.path.exists(path):
         refuse(stream.space_problems(path, sum(file.lstat().st_size for file in Path(folder).rglob("*"))))
         with replacing(path) as file:
-            writer = taking.writer_for(file, public_key)
+            writer = age.Writer(file, public_key)
             with tarfile.open(fileobj=cast(IO[bytes], writer), mode="w|") as tar:
                 tar.add(folder, os.path.basename(folder))
             writer.finish()

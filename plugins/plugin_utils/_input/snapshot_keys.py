@@ -11,7 +11,6 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import pem_keys
 
 from . import backup
 
@@ -24,10 +23,7 @@ def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem
     warnings = []
     for number, item in enumerate(items, start=1):
         try:
-            text = _read(str(item))
-            if pem_keys.is_public(text) and not keys and len(items) == 1:  # it cannot be combined with other keys
-                return text, []
-            keys.update(age.recipients(text))
+            keys.update(age.recipients(_read(str(item))))
         except (age.AgeError, OSError, ValueError):
             # The value is not shown, because it may be a private key.
             found, expected = f"no usable key in entry {number}", "a public key from age-keygen, or its file"

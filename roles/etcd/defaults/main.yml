@@ -8,7 +8,6 @@ etcd_packages: [python3-cryptography]
 etcd_initial_cluster: ""
 etcd_endpoints: []
 etcd_timeout_seconds: 300
-etcd_patience_seconds: 300
 
 etcd_authority: ""
 etcd_profiles: [etcd-server, etcd-peer, etcd-healthcheck-client, apiserver-etcd-client]

@@ -71,10 +71,6 @@ argument_specs:
         type: list
         elements: str
         default: []
-      etcd_patience_seconds:
-        description: Deprecated. The old name of C(etcd_timeout_seconds).
-        type: int
-        default: 300
       etcd_timeout_seconds:
         description: How long to wait for one step, such as the restart of a member.
         type: int

@@ -26,7 +26,7 @@
     cluster: "{{ etcd_cluster }}"
     initial_cluster: "{{ etcd_initial_cluster }}"
     endpoints: "{{ etcd_endpoints }}"
-    timeout_seconds: "{{ lookup('kubeadm.ha.renamed', 'etcd_timeout_seconds') }}"
+    timeout_seconds: "{{ etcd_timeout_seconds }}"
 
 - name: Wait until all members of this run are healthy
   kubeadm.ha.etcd_member_info:

@@ -12,7 +12,6 @@ argument_specs:
         description:
           - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
           - Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
-          - One X25519 or RSA key in PEM also works, but is deprecated.
         type: raw
         default: ""
       snapshot_directory:
@@ -53,7 +52,6 @@ argument_specs:
         description:
           - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
           - Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
-          - One X25519 or RSA key in PEM also works, but is deprecated.
         type: raw
         default: ""
       snapshot_keep:

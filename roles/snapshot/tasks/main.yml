@@ -94,12 +94,6 @@
             missing: "{{ __snapshot_taken.missing }}"
             removed: "{{ __snapshot_removed.results | map(attribute='item') }}"
             manifest: "{{ __snapshot_taken.manifest }}"
-          snapshot_made: # its name in release 0.1
-            file: "{{ __snapshot_file }}"
-            host: "{{ inventory_hostname }}"
-            size_bytes: "{{ __snapshot_taken.size_bytes }}"
-            missing: "{{ __snapshot_taken.missing }}"
-            header: "{{ __snapshot_taken.header }}"
         per_host: false
 
     - name: Print a summary

@@ -12,7 +12,7 @@ __snapshot_etcd_keys: "{{ __snapshot_sealed.results | default([]) | map(attribut
 # A private key that is given by mistake must not reach a host.
 __snapshot_has_private_key: "{{ __snapshot_given is search('PRIVATE KEY|(?i:SECRET-KEY|AGE-PLUGIN)') }}"
 __snapshot_recipient: >-
-  {{ __snapshot_given if __snapshot_given is search('(?m)^[^#a-z]?age1|PUBLIC KEY-----')
+  {{ __snapshot_given if __snapshot_given is search('(?m)^[^#a-z]?age1')
   and not __snapshot_has_private_key else '' }}
 # Relative to the folder in which Ansible was started, and not to the role.
 __snapshot_directory: "{{ snapshot_directory | expanduser | realpath }}"
