@@ -222,11 +222,6 @@ docs: $(TOOLS)/installed ## build the documentation site, and check its links
 release: $(TOOLS)/installed ## build the release file and its SBOM from the last commit
 	PATH="$(CURDIR)/$(TOOLS)/bin:$$PATH" .ci/release
 
-.PHONY: build
-build: $(VENV)/installed ## deprecated: build the collection from the working tree; use make release
-	@echo "make build is deprecated, and still works. Use make release." >&2
-	ansible-galaxy collection build --force
-
 .PHONY: release-tools
 release-tools: $(TOOLS)/installed age
 	command -v chromium >/dev/null || { apt-get update -qq; apt-get install -qq -y chromium; }

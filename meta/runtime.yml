@@ -23,8 +23,6 @@ action_groups:
     - internal.cluster_plan
     - internal.cluster_restore
     - cluster_snapshot
-    - cluster_snapshot_info
-    - cluster_snapshot_open
     - container_runtime
     - control_plane_files
     - control_plane_pods
@@ -59,7 +57,6 @@ action_groups:
     - kube_proxy_settings
     - kube_vip_handover
     - kube_vip_upgrade
-    - kubeadm_config
     - kubeadm_init
     - kubeadm_join
     - kubeadm_reset
@@ -101,7 +98,6 @@ action_groups:
     - self_hosting
     - service_config
     - snapshot_etcd_key
-    - snapshot_key
     - static_pod_restart
     - internal.support_bundle
     - internal.upgrade_plan
@@ -110,48 +106,55 @@ action_groups:
     - verified_binaries
     - virtual_ip_info
     - internal.yaml_library
-# Ansible requires a removal version. Old names stay in every release: see docs/compatibility.md.
 plugin_routing:
-  action:
-    recovery_plan:
-      redirect: kubeadm.ha.internal.recover_plan
-    removal_plan:
-      redirect: kubeadm.ha.internal.remove_node_plan
   callback:
     phases:
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.compact. No removal is planned.
+      tombstone:
+        removal_version: 2.0.0
+        warning_text: Set stdout_callback to kubeadm.ha.compact.
   modules:
     cluster_snapshot_info:
-      action_plugin: kubeadm.ha.internal.yaml_library
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.open_snapshot in check mode. No removal is planned.
+      tombstone:
+        removal_version: 2.0.0
+        warning_text: Use kubeadm.ha.open_snapshot in check mode.
     cluster_snapshot_open:
-      action_plugin: kubeadm.ha.internal.yaml_library
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
+      tombstone:
+        removal_version: 2.0.0
+        warning_text: Use kubeadm.ha.open_snapshot.
     kubeadm_config:
-      action_plugin: kubeadm.ha.internal.yaml_library
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.kubeadm_init or kubeadm.ha.kubeadm_join. No removal is planned.
+      tombstone:
+        removal_version: 2.0.0
+        warning_text: Use kubeadm.ha.kubeadm_init or kubeadm.ha.kubeadm_join.
     snapshot_key:
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.open_snapshot. No removal is planned.
-    recovery_plan:
-      redirect: kubeadm.ha.internal.recover_plan
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.internal.recover_plan. No removal is planned.
-    removal_plan:
-      redirect: kubeadm.ha.internal.remove_node_plan
-      deprecation:
-        removal_version: 99.0.0
-        warning_text: Use kubeadm.ha.internal.remove_node_plan. No removal is planned.
+      tombstone:
+        removal_version: 2.0.0
+        warning_text: Use kubeadm.ha.open_snapshot.
+    certificates_plan: &step
+      tombstone:
+        removal_version: 2.0.0
+        warning_text: It was a step of a playbook. Run the playbook, as docs/migration.md of kubeadm.ha says.
+    cluster_manifests: *step
+    cluster_plan: *step
+    cluster_restore: *step
+    encryption_keys: *step
+    encryption_plan: *step
+    health_report: *step
+    host_prepared: *step
+    kube_proxy_mode: *step
+    kubespray_etcd: *step
+    kubespray_node: *step
+    latest_snapshot: *step
+    operation: *step
+    pod_probe: *step
+    reboot_plan: *step
+    recover_plan: *step
+    recovery_plan: *step
+    removal_plan: *step
+    remove_node_plan: *step
+    reset_plan: *step
+    support_bundle: *step
+    upgrade_plan: *step
+    upgrade_settings: *step
     # Each module without an action plugin of its own. This one gives PyYAML to a host that lacks it.
     api_server_etcd: &with_yaml
       action_plugin: kubeadm.ha.internal.yaml_library

@@ -117,12 +117,6 @@ UNRECORDED = {
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
     "tests/etcd/test_restore.py": ("etcd_restore",),  # the same
     "tests/offline/test_bundle.py": ("bundle_packages",),  # the action host_packages calls it
-    "tests/unit/test_old_names.py": (
-        "cluster_snapshot_info",
-        "cluster_snapshot_open",
-        "kubeadm_config",
-        "snapshot_key",
-    ),
     "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml",),  # without the search for secrets
 }
 """These are not in recorded runs, so no record proves this list."""

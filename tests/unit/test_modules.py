@@ -33,9 +33,10 @@ def plugins(kind):
 MODULE_FILES = plugins("modules")
 MODULES = sorted(MODULE_FILES)
 # Modules that run completely on the controller. Other actions pass their options to the module, which checks them.
-ACTIONS = sorted(
-    name for name in plugins("action") if name in MODULES and "AnsibleModule" not in MODULE_FILES[name].read_text()
-)
+WITHOUT_CODE = {name for name, path in MODULE_FILES.items() if "AnsibleModule" not in path.read_text()}
+# The file of an internal action exists only because ansible-test demands it.
+DOCUMENTED = [name for name in MODULES if not (name.startswith("internal.") and name in WITHOUT_CODE)]
+ACTIONS = sorted(WITHOUT_CODE.intersection(DOCUMENTED))
 # Templates in examples have no value here, so they get one by their type.
 SAMPLES = {"bool": True, "dict": {}, "float": 1.0, "int": 1, "list": [], "path": "/", "raw": "", "str": "text"}
 # The attributes of an option that the documentation and the argument spec have in common.
@@ -95,7 +96,7 @@ def resolved(value: Any, option: Mapping[str, Any]) -> Any:
     return value
 
 
-@pytest.mark.parametrize("module", MODULES)
+@pytest.mark.parametrize("module", DOCUMENTED)
 def test_examples_are_tasks_that_call_the_module(module: str) -> None:
     assert examples(module)
     for task in examples(module):
@@ -103,7 +104,7 @@ def test_examples_are_tasks_that_call_the_module(module: str) -> None:
         assert f"kubeadm.ha.{module}" in task
 
 
-@pytest.mark.parametrize("module", MODULES)
+@pytest.mark.parametrize("module", DOCUMENTED)
 def test_module_accepts_its_examples(module: str) -> None:
     for task in examples(module):
         given = resolved(task[f"kubeadm.ha.{module}"] or {}, {"suboptions": options(module)})

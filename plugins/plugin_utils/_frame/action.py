@@ -33,7 +33,6 @@ from .._input import (
     installation,
     local_proxy,
     machine_needs,
-    old_plans,
     profile_input,
     runtimes,
     schedules,
@@ -68,7 +67,7 @@ class PlanAction(ActionBase):
     """An action plugin that makes a plan on the controller. It contacts no host.
 
     Attributes:
-        OPTIONS: its argument spec. The module with the same name documents them.
+        OPTIONS: its argument spec.
     """
 
     TRANSFERS_FILES = False
@@ -78,14 +77,11 @@ class PlanAction(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        module, called = (name.rpartition(".")[2] for name in (type(self).__module__, self._task.action))
-        _validated, options = self.validate_argument_spec({**self.OPTIONS, **old_plans.OPTIONS.get(module, {})})
-        for warning in old_plans.warnings(module, called, self._task.args):
-            Display().warning(warning)
-        return {**result, **old_plans.result(module, called, self.plan(options, task_vars or {}))}
+        _validated, options = self.validate_argument_spec(dict(self.OPTIONS))
+        return {**result, **self.plan(options, task_vars or {})}
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        """Print the plan, and return the values that the module documents.
+        """Print the plan, and return the values that its plays read.
 
         Raises:
             AnsibleActionFail: see ``refuse``.

@@ -23,8 +23,7 @@ _READ_ON_EACH_HOST = re.compile(
 
 def names(operation: str) -> list[str]:
     """Return the variables of an operation."""
-    with_prefix = [name for name in variables.all_names() if name.startswith(f"{operation}_")]
-    return sorted(name for name in with_prefix if not name.startswith("snapshot_open_"))  # old names of open_snapshot
+    return sorted(name for name in variables.all_names() if name.startswith(f"{operation}_"))
 
 
 def is_read_once(name: str) -> bool:

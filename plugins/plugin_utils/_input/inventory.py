@@ -37,7 +37,6 @@ from . import (
     local_files,
     local_proxy,
     lost_values,
-    old_plans,
     passed_through,
     pod_network,
     proxied_registries,
@@ -158,7 +157,6 @@ class Inventory:
             # hostvars[host] would resolve them without "hostvars", which many templates use.
             of_host = {"ansible_host": host, **self._hostvars.raw_get(host)}
             variables = {**self._role_defaults, **of_host, **self._of_play, "hostvars": self._hostvars}
-            variables |= old_plans.variables(self._options, host)
             self._templars[host] = self._templar.copy_with_new_env(available_variables=variables)
         return self._templars[host]
 

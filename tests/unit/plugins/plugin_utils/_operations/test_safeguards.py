@@ -38,7 +38,7 @@ FROM_ANY_HOST = (
     "cluster_kubeadm_ignore_preflight_errors",
 )
 # Playbooks set them, or they are for a host that the user names.
-OF_NO_GROUP = ("cluster_plan_", "etcd_restore_", "recovery_", "open_snapshot_", "snapshot_open_", "rehearse_restore_")
+OF_NO_GROUP = ("cluster_plan_", "etcd_restore_", "recovery_", "open_snapshot_", "rehearse_restore_")
 
 
 def load(everyone=None, scope=tuple(HOSTS), extra=None, play=None, **by_host):
