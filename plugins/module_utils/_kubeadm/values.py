@@ -20,7 +20,9 @@ from .._common.names import find_address, is_dns_name
 from .._common.problems import without_secrets
 from .._common.versions import NEWEST_MINOR, OLDEST_MINOR
 
-_DURATION = re.compile(r"[+-]?((\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+|[+-]?0", re.ASCII)
+_NANOSECONDS = {"h": 3600e9, "ms": 1e6, "m": 60e9, "s": 1e9, "us": 1e3, "\u00b5s": 1e3, "\u03bcs": 1e3, "ns": 1.0}
+_DURATION_PART = re.compile(rf"(\d+\.?\d*|\.\d+)({'|'.join(_NANOSECONDS)})", re.ASCII)
+_DURATION = re.compile(rf"[+-]?({_DURATION_PART.pattern})+|[+-]?0", re.ASCII)
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
 _TOKEN = re.compile(r"[a-z0-9]{6}\.[a-z0-9]{16}", re.ASCII)
 _TOKEN_GROUP = re.compile(r"system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]", re.ASCII)
@@ -202,3 +204,11 @@ def show(value: Any) -> str:
         text = without_secrets(repr(str(value))) if isinstance(value, str) else repr(value)
         return text if len(text) <= 80 else f"{text[:77]}…"
     return f"a {type(value).__name__}"
+
+
+def nanoseconds(value: Any) -> int | None:
+    """Return the length of a duration of Go, or None for another value. kubeadm writes 5m as 5m0s."""
+    if not like(_DURATION)(value):
+        return None
+    total = round(sum(float(number) * _NANOSECONDS[unit] for number, unit in _DURATION_PART.findall(value)))
+    return -total if value.startswith("-") else total

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import codecs
 import io
 import json
 import math
@@ -88,12 +87,14 @@ class ObjectLoader(ManifestLoader):
         return super().construct_document(node)
 
 
-def decoded(content: str | bytes) -> str:
-    """Return the text without byte order marks. Each file that was joined to others can have had one."""
+def decoded(content: str | bytes, errors: str = "strict") -> str:
+    """Return the text of a user's file. It is in UTF-8, or in UTF-16 with a byte order mark, as PowerShell saves it.
+
+    The text has no byte order marks. Each file that was joined to others can have had one.
+    """
     if isinstance(content, bytes):
-        content = content.decode(
-            "utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8"
-        )
+        # Three bytes hold the mark. With more, a binary file that begins with a zero would pass for UTF-16.
+        content = content.decode(json.detect_encoding(content[:3]), errors)
     return content.removeprefix("\ufeff").replace("\n\ufeff", "\n")
 
 

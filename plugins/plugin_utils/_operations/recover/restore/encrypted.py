@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import calendar
-import codecs
 import contextlib
 import datetime
 import io
@@ -24,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import FILES_WITH_SETTINGS
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive, contents, database, format1, pem_keys
 
+from ...._input import documents
 from .source import Source
 
 with contextlib.suppress(ImportError):  # age.IMPORT_ERROR reports it
@@ -88,9 +88,7 @@ def passphrase_in(task_vars: Mapping[str, Any], templar: Any) -> str:
 
 def _read_private_key(private_key: str) -> str:
     with open(private_key, "rb") as file:
-        content = file.read(_LONGEST_KEY_FILE)
-    # Windows PowerShell saves the output of age-keygen as UTF-16.
-    return content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig", "replace")
+        return documents.decoded(file.read(_LONGEST_KEY_FILE), errors="replace")  # a comment can have any encoding
 
 
 def _file_key(file: BinaryIO, identity: str, passphrase: str = "") -> bytes:
