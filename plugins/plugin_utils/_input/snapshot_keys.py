@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from . import backup
+from . import backup, documents
 
 
 def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem]]:
@@ -34,4 +34,4 @@ def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem
 
 def _read(key_or_path: str) -> str:
     path = os.path.expanduser(key_or_path)
-    return Path(path).read_text(encoding="utf-8-sig") if os.path.isfile(path) else key_or_path
+    return documents.decoded(Path(path).read_bytes()) if os.path.isfile(path) else key_or_path
