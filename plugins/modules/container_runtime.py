@@ -376,7 +376,7 @@ def keep(module: AnsibleModule) -> dict[str, Any]:
     path = container_runtimes.socket_path(endpoint)
     try:
         if folder:  # first, because a new containerd reads an old configuration, but not the other way round
-            service.write(runtime_releases.DROP_IN, runtime_releases.drop_in(folder))
+            service.write(runtime_releases.DROP_IN, runtime_releases.drop_in(folder, runtime_releases.arguments()))
         if name == CONTAINERD:
             keep_original(service)
             service.reads(glob.glob(runtime_files.CONTAINERD_DROP_INS))

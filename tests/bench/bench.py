@@ -322,8 +322,8 @@ def nodes():
         return [Figure(*figure) for figure in many_nodes.figures(inventory, say)]
 
 
-def idle(tree: Path = ROOT, inventory: Path = INVENTORY) -> None:
-    output = run("ansible-playbook", "site.yml", "-i", inventory, tree=tree)
+def idle(tree: Path = ROOT, inventory: Path = INVENTORY, more: tuple[str, ...] = ()) -> None:
+    output = run("ansible-playbook", "site.yml", "-i", inventory, *more, tree=tree)
     if {*re.findall(r": ok=\d+\s+changed=(\d+)", output)} != {"0"}:
         sys.exit(f"{output}\nThis run of {tree} should have changed nothing.")
 
@@ -339,8 +339,10 @@ def unchanged() -> list[Figure]:
         times: dict[Path, list[float]] = {released: [], ROOT: []}
         for tree in (released, ROOT) * 2:
             say(f"runs without changes with {RELEASED if tree == released else 'this clone'} ...")
-            run(*command, tree=tree)  # it prepares hosts again that another tree has prepared
-            took = [seconds(lambda tree=tree: idle(tree)) for _round in range(3)]
+            # Before 2.0, the containerd of the distribution was the default, and had no name.
+            more = ("-e", "cluster_container_runtime_version=") if tree == released else ()
+            run(*command, *more, tree=tree)  # it prepares hosts again that another tree has prepared
+            took = [seconds(lambda tree=tree, more=more: idle(tree, more=more)) for _round in range(3)]
             say("  " + ", ".join(f"{one:.1f} s" for one in took))
             times[tree] += took
     # That release saves a fifth with shortcuts that rely on the internals of Python.

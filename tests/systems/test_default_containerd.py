@@ -27,6 +27,11 @@ root = "/data/containerd"
 END
 systemctl restart containerd
 """
+OWN_ARGUMENTS = """
+mkdir -p /etc/systemd/system/containerd.service.d && cd /etc/systemd/system/containerd.service.d &&
+printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/containerd --log-level warn\\n' >10-own.conf &&
+systemctl daemon-reload
+"""
 
 
 @pytest.fixture(scope="module")
@@ -66,12 +71,18 @@ def test_next_run_installs_the_release_although_the_package_is_there_by_then(pla
     wrong = {"cluster_containerd_url": url, "cluster_checksums": {"containerd": "0" * 64}}
     assert "[Checksum]" in play("-e", json.dumps(wrong)).output
     assert host("w1").package("containerd").is_installed
+    host("w1").check_output(OWN_ARGUMENTS)
     succeed(play("-e", f"cluster_containerd_url={url}"))
     runtimes = {
         node["metadata"]["name"]: node["status"]["nodeInfo"]["containerRuntimeVersion"] for node in api().nodes()
     }
     assert release in runtimes["w1"]
     assert runtimes["cp1"].startswith("containerd://1.6.")
+
+
+def test_new_release_keeps_the_arguments_of_the_unit(archive):
+    command = host("w1").check_output("ps -o args= -p $(systemctl show --property=MainPID --value containerd)")
+    assert command == f"/opt/containerd-releases/{archive[0]}/bin/containerd --log-level warn"
 
 
 def test_host_with_its_own_containerd_keeps_its_data_folder_and_its_mirror():

@@ -38,14 +38,22 @@ def fits(release: str, wanted: str) -> bool:
     return f"{release}.".startswith(f"{wanted}.")
 
 
-def drop_in(folder: str) -> str:
+def drop_in(folder: str, arguments: str = "") -> str:
     """Return the content of ``DROP_IN``. containerd looks for its shims in the PATH."""
-    return f"{WRITTEN}\n[Service]\nExecStart=\nExecStart={folder}/containerd\nEnvironment=PATH={folder}:{PATH}\n"
+    command = f"{folder}/containerd {arguments}".rstrip()
+    return f"{WRITTEN}\n[Service]\nExecStart=\nExecStart={command}\nEnvironment=PATH={folder}:{PATH}\n"
+
+
+def arguments() -> str:
+    """Return the arguments in containerd's unit. Without its ``--root``, a new release would find no container."""
+    command = _output("systemctl", "show", "--property=ExecStart", "--value", RUNTIMES[CONTAINERD].service)
+    match = re.search(r" argv\[]=\S*containerd (.*?) ?; ignore_errors=", command)
+    return match[1] if match else ""
 
 
 def selected() -> str:
     """Return the folder in the drop-in; empty without one."""
-    match = re.search(r"^ExecStart=(.+)/containerd$", read_text(DROP_IN) or "", re.MULTILINE)
+    match = re.search(r"^ExecStart=(\S+)/containerd(?: |$)", read_text(DROP_IN) or "", re.MULTILINE)
     return match[1] if match else ""
 
 
