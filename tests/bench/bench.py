@@ -339,8 +339,7 @@ def unchanged() -> list[Figure]:
         times: dict[Path, list[float]] = {released: [], ROOT: []}
         for tree in (released, ROOT) * 2:
             say(f"runs without changes with {RELEASED if tree == released else 'this clone'} ...")
-            # Before 2.0, the containerd of the distribution was the default, and had no name.
-            more = ("-e", "cluster_container_runtime_version=") if tree == released else ()
+            more = ("-e", "lab_before_2_0=true") if tree == released else ()
             run(*command, *more, tree=tree)  # it prepares hosts again that another tree has prepared
             took = [seconds(lambda tree=tree, more=more: idle(tree, more=more)) for _round in range(3)]
             say("  " + ", ".join(f"{one:.1f} s" for one in took))

@@ -12,8 +12,7 @@ import yaml
 ROOT = Path(__file__).parents[2]
 VERSION = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
 ARCHIVE = f"kubeadm-ha-{VERSION}.tar.gz"
-# The lab asks for the containerd of the distribution. Before 2.0, that was the default, and had no name.
-BEFORE_2_0 = {"cluster_container_runtime_version": ""}
+BEFORE_2_0 = {"lab_before_2_0": True}  # see tests/lab/kubelab/variables.py
 TOOLS = dict(os.environ, PATH=f"{ROOT}/.venv/release/bin:{os.environ['PATH']}")
 TOOLS.pop("ANSIBLE_CONFIG", None)
 

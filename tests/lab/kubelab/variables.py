@@ -35,8 +35,11 @@ def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
         "cluster_cni_plugins_version": f"v{CNI_VERSION}",
         "cluster_helm_url": f"{MIRROR}/helm",
         "cluster_helm_version": f"v{HELM_VERSION}",
-        # The mirror has no release of containerd. A test that serves one gets the default.
-        "cluster_container_runtime_version": "{{ '' if cluster_containerd_url is defined else 'distribution' }}",
+        # The mirror has no release of containerd. A test that serves one gets the default. So does a release
+        # before 2.0, whose default is the containerd of the distribution.
+        "cluster_container_runtime_version": (
+            "{{ '' if cluster_containerd_url is defined or lab_before_2_0 is defined else 'distribution' }}"
+        ),
         "cluster_kubeadm_skip_phases": [],
         "cluster_kubeadm_ignore_preflight_errors": [],
         # By default, a kubelet reports its status every 10 s. Then a new node becomes Ready up to 10 s later.
