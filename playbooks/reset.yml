@@ -26,9 +26,6 @@
           reset_result:
             cluster_id: "{{ reset_plan_made.cluster_id }}"
             removed: "{{ reset_by_host }}"
-          # Their names in release 0.1.
-          reset_cluster_id: "{{ reset_plan_made.cluster_id }}"
-          reset_removed: "{{ reset_by_host }}"
       run_once: true
 
     - name: Print the summary

@@ -40,7 +40,6 @@ PATH_KEYS = {"gid", "group", "mode", "owner", "size", "state", "uid"}
 PARTIAL = {
     "cluster_plan": "test_plan_returns_all_documented_values",
     "encryption_keys": "tests/security/test_rotation.py, of a rotation",
-    "remove_node_plan": "tests/operations/test_scale.py, of a removal",
 }
 SECRET = re.compile(r"PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b|\b[0-9a-f]{64}\b")
 # Ansible itself adds these keys to results.
@@ -447,16 +446,6 @@ CALLS = [
     Call("cluster_node", CONTROL_PLANE, {"name": "ghost"}),
     Call("cluster_node", CONTROL_PLANE, {"name": "gho"}, changes=False, name="of a prefix"),
     Call("cluster_node", NODE, {"name": "ghost"}, refused=NO_ADMIN),
-    Call("remove_node_plan", CONTROL_PLANE, {"name": NODE}, changes=False),
-    Call(
-        "remove_node_plan",
-        CONTROL_PLANE,
-        {"name": " ", "least_voters": 0},
-        refused=(
-            "cluster: remove_node_name: found nothing, expected a host of the inventory, or a node [MissingVariable]. ",
-            "cluster: remove_node_least_voters: found 0, expected at least 1 [InvalidVariable]. ",
-        ),
-    ),
     Call("pki_export", NODE, {"receivers": {"cp9": "x"}}, refused=NO_CRYPTOGRAPHY),
     Call("cluster_snapshot", NODE, {"dest": "/root/none", "public_key": ""}, refused=NO_CRYPTOGRAPHY),
     Call("open_snapshot", NODE, {"src": "/", "private_key": "/", "dest": "/root/none"}, refused=NO_CRYPTOGRAPHY),

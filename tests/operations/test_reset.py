@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A reset removes the cluster from its hosts, and nothing else. The tests also interrupt one and run it again.
 
-The playbook uses the modules kubeadm_reset and reset_plan.
+The playbook uses the modules kubeadm_reset, reset_plan and reset_variables.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 ---
 # The drain of a node that leaves the cluster, step by step. drain.yml describes the variable __drain.
-# The node stays cordoned. remove_node.yml runs the hooks, and uncordons the node after an error.
+# The node stays cordoned. hook.yml runs the hooks, and keep_node.yml uncordons the node after an error.
 - name: Wait until the cluster can spare the node
   ansible.builtin.import_tasks: ../../_shared/tasks/wait_before_drain.yml
   vars:

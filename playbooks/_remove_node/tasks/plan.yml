@@ -1,6 +1,6 @@
 ---
 - name: List the control planes whose API server may be used
-  kubeadm.ha.internal.remove_node_plan:
+  kubeadm.ha.internal.remove_node_hosts:
     name: "{{ remove_node_name | default('') }}"
     least_voters: "{{ remove_node_least_voters | default(omit) }}"
     drain_timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
@@ -9,7 +9,7 @@
 - name: Wait for other runs
   ansible.builtin.import_tasks: ../../_shared/tasks/lease.yml
   vars:
-    __operation_lease_hosts: "{{ remove_node_candidates.look_at | map(attribute='host') }}"
+    __operation_lease_hosts: "{{ remove_node_candidates.hosts | map(attribute='host') }}"
 
 - name: Find a control plane that answers and stays in the cluster
   kubeadm.ha.node_info: &look
@@ -23,7 +23,7 @@
     address: "{{ item.address | default(omit) }}"
     etcd_data_dir: "{{ item.etcd_data_dir | default(omit) }}"
     etcd_client_port: "{{ item.etcd_client_port | default(omit) }}"
-  loop: "{{ remove_node_candidates.look_at }}"
+  loop: "{{ remove_node_candidates.hosts }}"
   loop_control:
     label: "{{ item.host }}"
     break_when:
@@ -37,23 +37,23 @@
   ignore_errors: true # noqa: ignore-errors
 
 - name: Find the host or node that remove_node_name names
-  kubeadm.ha.internal.remove_node_plan:
+  kubeadm.ha.internal.remove_node_hosts:
     name: "{{ remove_node_name }}"
     least_voters: "{{ remove_node_least_voters | default(omit) }}"
-    looks: "{{ remove_node_control_planes.results }}"
+    observed: "{{ remove_node_control_planes.results }}"
   register: remove_node_found
 
 - name: Also take the lease on the control plane to remove, if it is alive
   ansible.builtin.import_tasks: ../../_shared/tasks/lease.yml
   vars:
     __operation_lease_hosts: >-
-      {{ remove_node_found.look_at | map(attribute='host') | intersect(cluster_plan_control_plane)
-      | difference(remove_node_candidates.look_at | map(attribute='host')) }}
+      {{ remove_node_found.hosts | map(attribute='host') | intersect(cluster_plan_control_plane)
+      | difference(remove_node_candidates.hosts | map(attribute='host')) }}
     __operation_has_looked: true
 
 - name: Check the hosts that the removal affects
   kubeadm.ha.node_info: *look
-  loop: "{{ remove_node_found.look_at }}"
+  loop: "{{ remove_node_found.hosts }}"
   loop_control:
     label: "{{ item.host }}"
   delegate_to: "{{ item.host }}"
@@ -67,19 +67,18 @@
     name: "{{ remove_node_name }}"
     least_voters: "{{ remove_node_least_voters | default(omit) }}"
     drain_timeout_seconds: "{{ remove_node_drain_timeout_seconds | default(omit) }}"
-    looks: "{{ remove_node_control_planes.results + remove_node_looks.results }}"
-    decide: true
+    observed: "{{ remove_node_control_planes.results + remove_node_looks.results }}"
   register: remove_node_planned
 
-- name: Add each host to the groups of its steps
+# Not _shared/tasks/groups.yml, which needs the hosts in its own play. This play has only localhost.
+- name: Add each host to the groups of its steps, and give it the plan
   ansible.builtin.add_host:
-    name: "{{ item.name }}"
-    groups: "{{ item.groups }}"
+    name: "{{ item.key }}"
+    groups: "{{ item.value }}"
     remove_node_made: "{{ remove_node_planned }}"
-    remove_node_package_manager: "{{ item.package_manager }}"
-  loop: "{{ remove_node_planned.hosts }}"
+  loop: "{{ remove_node_planned.groups | dict2items }}"
   loop_control:
-    label: "{{ item.name }}"
+    label: "{{ item.key }}"
   changed_when: false # only the inventory in memory changes
 
 - name: Find out what the removal would do to applications

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan of remove_node.yml: find the host or node with a name, and plan its removal.
+"""Finds the host or node with a name, and decides what its removal needs. ``plan.py`` turns that into steps.
 
 Pure functions. The state of the cluster comes from one control plane that stays. The run contacts the host only if the
 cluster shows that it is alive.
@@ -17,7 +17,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import upgrade_snapshots
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
@@ -70,6 +70,7 @@ class Request:
         virtual_ip: see ``state.Wanted``.
         least_voters: how many etcd voters must stay.
         drain_seconds: timeout for draining the node.
+        backup_kind: where the inventory stores backups. See ``backup_settings.kind``.
         wanted: for the checks of the health report; None to leave them out.
     """
 
@@ -81,6 +82,7 @@ class Request:
     virtual_ip: VirtualIp | None = None
     least_voters: int = 2
     drain_seconds: int = 300
+    backup_kind: str = ""
     wanted: Wanted | None = None
 
     def group(self, name: str) -> list[str]:
@@ -128,7 +130,7 @@ class Target:
 
 @dataclass
 class Removal:
-    """The plan.
+    """What a removal needs.
 
     Attributes:
         target: what to remove.
@@ -136,8 +138,7 @@ class Removal:
         ca: public key hash of the cluster's CA.
         refusals: errors. With an error, the run changes nothing.
         warnings: problems that do not stop the run.
-        steps: subject and description of each step, in order.
-        balancers: load balancers to update, each with its package manager.
+        balancers: load balancers to update.
         backends: addresses of the remaining control planes by name.
         backends_before: the same with the target, to restore them if the node cannot be drained.
         balances: the target is also a load balancer, which the reset stops.
@@ -145,11 +146,13 @@ class Removal:
         resets: reset the host.
         heir: the host that gets the backups of the target before its reset; empty if there are none.
         rollback_snapshots: the paths of the snapshots of upgrades that the heir gets.
+        has_local_backup: the heir also gets the newest local backup.
         followers: control planes whose API servers need new etcd endpoints.
         endpoints: the remaining etcd endpoints.
         etcd: options of ``etcd_member`` with which ``api_host`` reaches etcd.
         external: kubeadm's ``client.external`` afterwards; empty with stacked etcd.
         nodes: the other Ready nodes, which must be Ready afterwards.
+        staying: the etcd members that stay.
         members: the other healthy voters, which must be healthy afterwards.
         afterwards: what the user has to do.
     """
@@ -159,8 +162,7 @@ class Removal:
     ca: str | None = None
     refusals: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
-    steps: list[tuple[str, str]] = field(default_factory=list)
-    balancers: dict[str, str] = field(default_factory=dict)
+    balancers: list[str] = field(default_factory=list)
     backends: dict[str, str] = field(default_factory=dict)
     backends_before: dict[str, str] = field(default_factory=dict)
     balances: bool = False
@@ -169,11 +171,13 @@ class Removal:
     resets: bool = False
     heir: str = ""
     rollback_snapshots: list[str] = field(default_factory=list)
+    has_local_backup: bool = False
     followers: list[str] = field(default_factory=list)
     endpoints: list[str] = field(default_factory=list)
     etcd: dict[str, Any] = field(default_factory=dict)
     external: dict[str, Any] = field(default_factory=dict)
     nodes: list[str] = field(default_factory=list)
+    staying: list[Member] = field(default_factory=list)
     members: list[str] = field(default_factory=list)
     afterwards: list[str] = field(default_factory=list)
 
@@ -411,10 +415,10 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     _check_endpoint(removal, request, source)
     _plan_hand_over(removal, request, looks)
     _plan_load_balancers(removal, request, source, looks)
-    _plan_etcd_endpoints(removal, request, source, members)
+    removal.staying = [one for one in members if target.member is None or one.id != target.member.id]
+    _plan_etcd_endpoints(removal, request, source)
     removal.nodes = sorted(name for name, node in source.nodes.items() if node["ready"] and name != target.node)
-    staying = [one for one in members if target.member is None or one.id != target.member.id]
-    removal.members = sorted(one.name for one in staying if one.healthy and not one.learner)
+    removal.members = sorted(one.name for one in removal.staying if one.healthy and not one.learner)
     if request.foreign_etcd:
         removal.members = []
         removal.afterwards += [
@@ -422,7 +426,8 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
             for one in members
             if _at(one) & target.addresses
         ]
-    _describe_steps(removal, request, staying, reached)
+    _warn(removal)
+    _describe_follow_up(removal, request, reached)
     return removal
 
 
@@ -541,15 +546,12 @@ def _plan_hand_over(removal: Removal, request: Request, looks: Mapping[str, Obse
     # The oldest come first, so the newest of each version remains.
     by_version = {upgrade_snapshots.version_of(path, cluster_id): path for path in reached.etcd.snapshots}
     removal.rollback_snapshots = sorted(path for version, path in by_version.items() if version)
-    has_backup = bool(reached.backup.get("local"))
-    if not removal.rollback_snapshots and not has_backup:
+    removal.has_local_backup = bool(reached.backup.get("local"))
+    if not removal.rollback_snapshots and not removal.has_local_backup:
         return
     # A restore reads an unencrypted snapshot on a host with a member.
     others = [host for host in request.group("etcd") if host != target.host and looks.get(host)]
     removal.heir = others[0] if target.role == ETCD_HOST and others else removal.api_host
-    removal.steps += [(target.host, f"copy {path} to {removal.heir}") for path in removal.rollback_snapshots]
-    if has_backup:
-        removal.steps.append((target.host, f"copy its newest local backup to {removal.heir}"))
 
 
 def _plan_load_balancers(
@@ -567,11 +569,10 @@ def _plan_load_balancers(
         if name not in gone and address not in target.addresses
     }
     for host in request.group("load_balancers"):
-        look = looks.get(host)
         if host == target.host:
             continue
-        if look:
-            removal.balancers[host] = look.package_manager
+        if looks.get(host):
+            removal.balancers.append(host)
         else:
             action = (
                 f"When it is back, run site.yml {advice.only([host])}. "
@@ -596,7 +597,7 @@ def _backends(request: Request, source: Observation, looks: Mapping[str, Observa
     return found
 
 
-def _plan_etcd_endpoints(removal: Removal, request: Request, source: Observation, members: Collection[Member]) -> None:
+def _plan_etcd_endpoints(removal: Removal, request: Request, source: Observation) -> None:
     """How the run reaches external etcd, and which API servers need new endpoints."""
     target = removal.target
     if not request.external_etcd:
@@ -604,10 +605,9 @@ def _plan_etcd_endpoints(removal: Removal, request: Request, source: Observation
     if request.foreign_etcd:
         removal.external = dict(request.foreign_etcd)
         return
-    staying = [one for one in members if target.member is None or one.id != target.member.id]
-    removal.endpoints = sorted({url for one in staying for url in one.client_urls})
+    removal.endpoints = sorted({url for one in removal.staying for url in one.client_urls})
     removal.external = pki.etcd_hosts_as_external(removal.endpoints)
-    healthy = sorted({url for one in staying if one.healthy for url in one.client_urls})
+    healthy = sorted({url for one in removal.staying if one.healthy for url in one.client_urls})
     authority, certificate, key = pki.ETCD_CLIENT_FILES
     removal.etcd = {"endpoints": healthy, "ca_file": authority, "cert_file": certificate, "key_file": key}
     if target.role != ETCD_HOST:
@@ -623,47 +623,15 @@ def _plan_etcd_endpoints(removal: Removal, request: Request, source: Observation
 # Messages.
 
 
-def _describe_steps(
-    removal: Removal, request: Request, staying: Collection[Member], reached: Observation | None
-) -> None:
+def _warn(removal: Removal) -> None:
     target = removal.target
-    if removal.balancers:
-        removal.steps.append((", ".join(removal.balancers), f"remove the server {target.title}"))
-    if removal.drains:
-        removal.steps.append((f"node {target.node}", f"drain it within {request.drain_seconds} s, or keep it"))
-    elif target.registered:
+    if target.registered and not removal.drains:
         action = "Its pods may still run: make sure that the host is off. Other nodes start them again."
         removal.warnings.append(Problem(target.title, "node", "not Ready", "a Ready node", action, "NodeNotReady"))
-    if removal.followers and target.there:
-        members = ", ".join(map(membership.title, staying))
-        removal.steps.append(
-            (", ".join(removal.followers), f"use only the etcd members {members}, one after the other")
-        )
-    if target.member:
-        voters = membership.voters(staying)
-        left = f"{membership.healthy(voters)} healthy of {len(voters)} voters stay"
-        removal.steps.append((f"etcd member {membership.title(target.member)}", f"remove it: {left}"))
-        if len(voters) < 3 and not target.member.learner:
-            found, expected = f"{len(voters)} voters afterwards", "3, so that one can fail"
-            problem = Problem(CLUSTER, "etcd", found, expected, "Add a member soon.", "EtcdMemberCount")
-            removal.warnings.append(problem)
-    if reached is not None:
-        removal.steps.append((target.host, "reset it" + " and its load balancer" * removal.balances))
-        if target.role != WORKER:
-            removal.steps.append((target.host, "delete its local backups, and its snapshots and copies of etcd"))
-    elif target.there:
-        removal.steps.append((target.title, f"do not reset it: {_why_no_reset(target)}"))
-    if target.registered:
-        removal.steps.append((f"node {target.node}", "delete it"))
-    _describe_follow_up(removal, request, reached)
-
-
-def _why_no_reset(target: Target) -> str:
-    if not target.host:
-        return "it is not in the inventory"
-    if not target.lives:
-        return "its node is not Ready" if target.registered else "its etcd member is not healthy"
-    return "it does not answer, although its node is Ready"
+    voters = membership.voters(removal.staying)
+    if target.member and not target.member.learner and len(voters) < 3:
+        found, expected = f"{len(voters)} voters afterwards", "3, so that one can fail"
+        removal.warnings.append(Problem(CLUSTER, "etcd", found, expected, "Add a member soon.", "EtcdMemberCount"))
 
 
 def _describe_follow_up(removal: Removal, request: Request, reached: Observation | None) -> None:
@@ -683,34 +651,3 @@ def _describe_follow_up(removal: Removal, request: Request, reached: Observation
             name = advice.extra_variable("remove_node_name", target.title)
             what += f" If its node exists again, also run remove_node.yml {name}."
         removal.afterwards.append(what)
-
-
-def text(request: Request, removal: Removal) -> str:
-    """The printed plan: a line for each step, then warnings and errors."""
-    target = removal.target
-    cluster = f"cluster {pki.cluster_id(removal.ca)}" if removal.ca else "the cluster"
-    state = "Ready" if target.registered and target.lives else "not Ready" if target.registered else "no node"
-    name = target.title if target.title == target.node else f"{target.title} ({target.node})"
-    lines = [f"Plan to remove {name} from {cluster}: {target.role}, {state} (seen from {removal.api_host})"]
-    if not target.there:
-        lines.append(f"  Nothing to remove: there is no node {target.node}, and no etcd member.")
-    width = max((len(subject) for subject, _what in removal.steps), default=0)
-    lines += [f"  {subject:<{width}}  {what}" for subject, what in removal.steps]
-    return "\n".join([*lines, *report(removal.warnings)])
-
-
-def summary(removal: Removal, *, check_mode: bool = False) -> list[str]:
-    """The result in lines, and what the user has to do."""
-    target = removal.target
-    if target.there:
-        what = [f"server on {' and '.join(removal.balancers)}"] if removal.balancers else []
-        what += ["etcd member"] if target.member else []
-        what += [f"node {target.node}"] if target.registered else []
-        done = "Would remove" if check_mode else "Removed"
-        reset = "" if not removal.resets else "; would reset the host" if check_mode else "; reset the host"
-        lines = [f"{done} {target.title}: {', '.join(what)}{reset}."]
-    else:
-        lines = [f"{target.title}: nothing to remove."]
-    if removal.members:
-        lines.append(f"etcd voters: {', '.join(removal.members)}")
-    return [*lines, *removal.afterwards]

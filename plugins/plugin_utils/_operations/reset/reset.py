@@ -1,22 +1,18 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan of reset.yml: the hosts belong to the confirmed cluster, and it does not run on other hosts.
-
-Pure functions.
-"""
+"""The state of a host before a reset, and the reasons to refuse the reset. Pure."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, listed, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, some
 
 from ..._input import advice
-from ..._state import conflicts
 
 # The confirmation if no host shows a cluster. Files of an incomplete one may exist.
 NO_CLUSTER = "none"
@@ -67,64 +63,7 @@ class Look:
         )
 
 
-@dataclass
-class Plan:
-    """The plan of a reset.
-
-    Attributes:
-        cluster: the confirmed ID.
-        looks: the hosts to reset, by inventory name.
-        problems: errors. With an error, the run changes nothing.
-        errors: more errors: host names and messages of kubeadm_reset.
-    """
-
-    cluster: str
-    looks: dict[str, Look] = field(default_factory=dict)
-    problems: list[Problem] = field(default_factory=list)
-    errors: list[str] = field(default_factory=list)
-
-    def refusals(self) -> list[str]:
-        """All errors as text."""
-        return [*map(str, sorted({*self.problems})), *sorted(self.errors)]
-
-    def text(self) -> str:
-        """The printed plan."""
-        lines = [f"Reset of cluster {self.cluster or '(not confirmed)'}"]
-        rows = {host: (bool(look.error), (*look.removed,), (*look.left,)) for host, look in sorted(self.looks.items())}
-        for host, (failed, removed, left) in grouped(rows):
-            nothing = "not checked" if failed else "nothing to remove"
-            lines.append(f"  {host}: {', '.join(removed) or nothing}")
-            lines += [f"    stays: {reason}" for reason in left]
-        return "\n".join([*lines, *(f"  Error: {reason}" for reason in self.refusals())])
-
-
-def decide(
-    confirmed: str,
-    scope: Mapping[str, Look | None],
-    outside: Mapping[str, Look | None],
-    load_balancers: Collection[str] = (),
-) -> Plan:
-    """Plan a reset.
-
-    Args:
-        confirmed: ID of the cluster from the user; may be empty.
-        scope: the hosts to reset; None is a host that did not answer.
-        outside: the other control planes and etcd hosts of the inventory, in the same form.
-        load_balancers: load balancers in ``scope``.
-    """
-    looks = {host: look for host, look in scope.items() if look is not None}
-    plan = Plan(confirmed, looks)
-    silent = sorted(host for host, look in scope.items() if look is None)
-    plan.problems += map(conflicts.silent, silent)
-    plan.problems += _unconfirmed(confirmed, looks)
-    # For a host of another cluster, the module has the same error.
-    others = {host for host, look in looks.items() if look.ids - {confirmed}}
-    plan.errors += [f"{host}: {look.error}" for host, look in looks.items() if look.error and host not in others]
-    plan.problems += _in_running_cluster(confirmed, looks, outside, load_balancers, {host.lower() for host in silent})
-    return plan
-
-
-def _unconfirmed(confirmed: str, looks: Mapping[str, Look]) -> list[Problem]:
+def unconfirmed(confirmed: str, looks: Mapping[str, Look]) -> list[Problem]:
     """The user has to confirm the ID of the cluster on all hosts."""
     ids = sorted({each for look in looks.values() for each in look.ids})
     if not (_ID.fullmatch(confirmed) or (confirmed == NO_CLUSTER and not ids)):
@@ -157,7 +96,7 @@ def _hosts_of(cluster: str, looks: Mapping[str, Look]) -> str:
     return listed(sorted(host for host, look in looks.items() if cluster in look.ids))
 
 
-def _in_running_cluster(
+def in_running_cluster(
     confirmed: str,
     looks: Mapping[str, Look],
     outside: Mapping[str, Look | None],

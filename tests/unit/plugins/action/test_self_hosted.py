@@ -33,7 +33,7 @@ RESULT = {"self_hosted": True, "state": {}, "reasons": []}
         (reboot_plan, {"info": "look"}),
         (encryption_plan, {}),
         (certificates_plan, {"hosts": ["cp1"], "look": "look", "observation": None, "renew": True}),
-        (remove_node_plan, {"name": "w1", "looks": [{"item": {"host": "cp1"}, **RESULT}]}),
+        (remove_node_plan, {"name": "w1", "observed": [{"item": {"host": "cp1"}, **RESULT}]}),
     ],
 )
 def test_plan_refuses_and_names_the_way_back(plugin, more):

@@ -16,8 +16,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.external import Answer, Look
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import COMMON, ETCD_CA, SIGNING_CA
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import Plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import remove_node
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node.plan import hosts_to_observe, plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node.remove_node import (
     Host,
     Removal,
@@ -88,23 +90,38 @@ def meant(question: Request, off: frozenset[str] = frozenset(), **changes: Any) 
     return remove_node.locate(question, {api_host: look(api_host, off, **changes)}, api_host)
 
 
-def removed(
+def observed(
     question: Request,
     off: frozenset[str] = frozenset(),
     looks: dict[str, Observation | None] | None = None,
     **changes: Any,
-) -> Removal:
-    """The plan after all necessary observations."""
-    asks = [one for one in remove_node.api_hosts(question) if one not in off]
-    seen: dict[str, Observation | None] = {asks[0]: look(asks[0], off, **changes)}
-    api_host = remove_node.choose_api_host(seen, question)
-    assert api_host
-    target = remove_node.locate(question, seen, api_host)
-    assert isinstance(target, Target), target
-    for one in remove_node.look_at(question, seen, api_host, target):
+) -> dict[str, Observation | None]:
+    """All observations that a run makes."""
+    first = min(set(hosts_to_observe(question, {})[0]) - off)
+    seen: dict[str, Observation | None] = {first: look(first, off, **changes)}
+    hosts, refusals = hosts_to_observe(question, seen)
+    assert refusals == []
+    for one in hosts:
         shown = look(one, off) if one in CONTROL_PLANES else bare(one, identity=one, ca=CA)
         seen[one] = None if one in off else shown
-    return remove_node.decide(question, {**seen, **(looks or {})}, api_host, target)
+    return {**seen, **(looks or {})}
+
+
+def removed(question: Request, *arguments: Any, **changes: Any) -> Removal:
+    """The decisions after all necessary observations."""
+    seen = observed(question, *arguments, **changes)
+    api_host = next(iter(seen))
+    target = remove_node.locate(question, {api_host: seen[api_host]}, api_host)
+    assert isinstance(target, Target), target
+    return remove_node.decide(question, seen, api_host, target)
+
+
+def no_hooks(_hosts: Any) -> tuple[dict[str, dict[str, str]], list[Problem]]:
+    return {}, []
+
+
+def planned(question: Request, *arguments: Any, **changes: Any) -> Plan:
+    return plan(question, observed(question, *arguments, **changes), no_hooks)
 
 
 def codes(problems: list[Problem]) -> set[str]:
@@ -156,7 +173,7 @@ def test_node_outside_the_inventory_is_not_contacted() -> None:
     assert (made.target.host, made.target.node, made.refusals) == ("", "w1", [])
     assert made.drains
     assert not made.resets
-    assert "it is not in the inventory" in remove_node.text(asked("w1", hosts=hosts), made)
+    assert "it is not in the inventory" in planned(asked("w1", hosts=hosts)).text
 
 
 @pytest.mark.parametrize(("name", "near"), [("w", "w1"), ("cp", "cp"), ("w11", "w10"), ("w100", "w10"), ("cp4", "cp1")])
@@ -193,9 +210,10 @@ def test_load_balancer_is_not_a_node() -> None:
 
 def test_removed_node_needs_no_steps() -> None:
     gone = {one: node(one) for one in ADDRESSES if one != "w1"}
-    made = removed(asked("w1"), nodes=gone)
-    assert (made.refusals, made.steps, made.drains, made.resets) == ([], [], False, False)
-    assert "Nothing to remove" in remove_node.text(asked("w1"), made)
+    made = planned(asked("w1"), nodes=gone)
+    assert (made.refusals, made.changes) == ([], [])
+    assert made.groups == {"cp1": ["remove_node_api_host"], "w1": ["cluster_dead"]}
+    assert "Nothing to remove" in made.text
 
 
 def test_target_is_no_api_host() -> None:
@@ -243,7 +261,7 @@ def test_unreachable_host_with_a_ready_node_is_removed_without_reset() -> None:
     assert made.refusals == []
     assert made.drains
     assert not made.resets
-    assert any("it does not answer" in what for _subject, what in made.steps)
+    assert "it does not answer" in planned(asked("w1"), looks={"w1": None}).text
     assert any("--limit w1" in line for line in made.afterwards)
 
 
@@ -283,8 +301,8 @@ def test_removal_of_a_voter_keeps_the_quorum(count: int, data: st.DataObject, le
 
 def test_last_control_plane_stays() -> None:
     hosts = {"cp1": host("control_plane"), "w1": host("workers")}
-    assert remove_node.api_hosts(asked("cp1", hosts=hosts)) == []
-    assert remove_node.last_control_plane("cp1").code == "LastControlPlane"
+    to_observe, refusals = hosts_to_observe(asked("cp1", hosts=hosts), {})
+    assert (to_observe, codes(refusals)) == ([], {"LastControlPlane"})
 
 
 def test_least_voters() -> None:
@@ -339,17 +357,48 @@ def test_last_copy_of_a_key_is_an_error() -> None:
 # Steps.
 
 
+def test_dead_host_is_in_no_play() -> None:
+    assert planned(asked("cp1"), frozenset({"cp1", "lb2"})).groups == {
+        "cp1": ["cluster_dead"],
+        "cp2": ["remove_node_member", "remove_node_delete", "remove_node_api_host"],
+        "lb1": ["remove_node_load_balancers"],
+    }
+
+
+def test_unneeded_steps_have_no_host() -> None:
+    assert planned(asked("w1")).groups == {
+        "cp1": ["remove_node_drain", "remove_node_delete", "remove_node_api_host"],
+        "w1": ["remove_node_reset"],
+    }
+
+
+@pytest.mark.parametrize(
+    ("off", "check_mode", "groups"),
+    [
+        ((), False, ["remove_node_reset", "remove_node_after_node"]),
+        ((), True, ["remove_node_reset"]),
+        (("w1",), False, ["cluster_dead"]),
+    ],
+)
+def test_hook_runs_only_on_a_host_that_is_reset(off: tuple[str, ...], check_mode: bool, groups: list[str]) -> None:
+    def read_hooks(hosts: Any) -> tuple[dict[str, dict[str, str]], list[Problem]]:
+        return {name: {"after_node": "/hook.yml"} for name in hosts}, []
+
+    seen = observed(asked("w1"), frozenset(off))
+    assert plan(asked("w1"), seen, read_hooks, check_mode=check_mode).groups["w1"] == groups
+
+
 def test_load_balancers_lose_the_control_plane() -> None:
     made = removed(asked("cp1"))
     assert made.backends == {name: ADDRESSES[name] for name in ("cp2", "cp3")}
     assert made.backends_before == {name: ADDRESSES[name] for name in CONTROL_PLANES}
-    assert made.balancers == {"lb1": "apt", "lb2": "apt"}
-    assert removed(asked("w1")).balancers == {}
+    assert made.balancers == ["lb1", "lb2"]
+    assert removed(asked("w1")).balancers == []
 
 
 def test_unreachable_load_balancer_is_a_warning() -> None:
     made = removed(asked("cp1"), looks={"lb2": None})
-    assert made.balancers == {"lb1": "apt"}
+    assert made.balancers == ["lb1"]
     assert "site.yml --limit lb2" in describe(made.warnings)
 
 
@@ -375,7 +424,7 @@ def test_healthy_nodes_and_members_must_stay_healthy() -> None:
     made = removed(asked("cp1"), frozenset({"cp1", "w2"}))
     assert made.nodes == ["cp2", "cp3", "w1", "w10"]
     assert made.members == ["cp2", "cp3"]
-    assert "2 healthy of 2 voters stay" in remove_node.text(asked("cp1"), made)
+    assert "2 healthy of 2 voters stay" in planned(asked("cp1"), frozenset({"cp1", "w2"})).text
 
 
 # Etcd hosts.
@@ -411,7 +460,7 @@ def test_removal_of_an_etcd_host_updates_api_servers() -> None:
     assert made.followers == list(CONTROL_PLANES)
     assert made.endpoints == [f"https://{ETCD[name]}:2379" for name in ("etcd1", "etcd3")]
     assert made.etcd["endpoints"] == made.endpoints
-    assert made.balancers == {}
+    assert made.balancers == []
 
 
 def test_dead_hosts_are_not_contacted() -> None:
@@ -476,7 +525,7 @@ def test_next_run_finishes_an_interrupted_removal(name: str, alive: bool, cuts: 
         if name in nodes and was_reset and seen_gone:
             nodes[name] = node(name, ready=False)
     assert not target.there
-    assert made.steps == []
+    assert plan(question, shown, no_hooks).changes == []
     assert name not in nodes
     assert name not in {one.name for one in members}
     assert alive or not was_reset
@@ -504,12 +553,13 @@ def test_lost_hosts_that_return_after_a_restore_do_not_get_the_load_balancers():
 def test_newest_snapshot_of_each_version_is_copied_before_all_other_steps():
     names = ["0101T000000Z-v1.32.1", "0102T000000Z-v1.33.4", "0103T000000Z-v1.33.4", "0104T000000Z-continued"]
     paths = [f"/var/backups/kubeadm.ha/{'a' * 12}-2026{name}.db" for name in names]
-    removal = removed(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))})
-    assert (removal.heir, removal.rollback_snapshots) == ("cp1", [paths[0], paths[2]])
-    assert removal.steps[0] == ("cp3", f"copy {paths[0]} to cp1")
+    values = planned(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))}).values
+    assert (values["heir"], values["rollback_snapshots"]) == ("cp1", [paths[0], paths[2]])
+    assert values["steps"][0] == f"cp3: copy {paths[0]} to cp1"
 
 
 def test_local_backup_goes_to_a_control_plane_that_stays():
-    removal = removed(asked("cp1"), looks={"cp1": look("cp1", backup={"local": ["line/name.tar.age"]})})
-    assert removal.steps[0] == ("cp1", "copy its newest local backup to cp2")
+    removal = planned(asked("cp1"), looks={"cp1": look("cp1", backup={"local": ["line/name.tar.age"]})})
+    assert removal.values["steps"][0] == "cp1: copy its newest local backup to cp2"
+    assert "remove_node_hand_over" in removal.groups["cp1"]
     assert removed(asked("cp1")).heir == ""
