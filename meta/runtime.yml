@@ -92,8 +92,10 @@ action_groups:
     - internal.reboot_plan
     - internal.recover_plan
     - rehearse_restore
+    - internal.remove_node_hosts
     - internal.remove_node_plan
     - internal.reset_plan
+    - internal.reset_variables
     - internal.rollback_snapshot
     - self_hosting
     - service_config
