@@ -5,27 +5,29 @@
   gather_facts: false
   any_errors_fatal: true
   max_fail_percentage: 0
+  vars:
+    __heir: "{{ remove_node_made.heir }}"
   tasks:
-    - name: Install the encryption library
-      kubeadm.ha.host_packages:
-        name: python3-cryptography
-      loop: ["{{ inventory_hostname }}", "{{ remove_node_made.heir }}"]
-      delegate_to: "{{ item }}"
-      when: remove_node_made.rollback_snapshots is truthy
-
     - name: Copy the snapshots for a rollback
-      ansible.builtin.include_tasks: tasks/move_rollback_snapshot.yml
+      ansible.builtin.include_tasks: tasks/copy_backup.yml
       loop: "{{ remove_node_made.rollback_snapshots }}"
       loop_control:
         loop_var: __path
+      vars:
+        __backup: {kind: upgrade, name: "{{ __path }}"}
+
+    - name: Find the local backups that can be read
+      kubeadm.ha.internal.latest_snapshot:
+        step: look
+        src: ""
+      register: __backups
+      when: remove_node_made.role == 'control plane'
 
     - name: Copy the newest local backup
-      ansible.builtin.include_role:
-        name: kubeadm.ha.snapshot
-        tasks_from: hand_over
+      ansible.builtin.include_tasks: tasks/copy_backup.yml
       vars:
-        __snapshot_heir: "{{ remove_node_made.heir }}"
-      when: remove_node_made.role == 'control plane'
+        __backup: {kind: timer, name: "{{ __backups.local | last }}"}
+      when: __backups.local | default([]) is truthy
 
 - name: Move the virtual IP to a control plane that stays
   hosts: remove_node_reset # a single host, so an error ends the run

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A removal and a reset leave no readable copy of etcd, and delete only what is the cluster's.
-
-A removal uses the module rollback_snapshot.
-"""
+"""A removal and a reset leave no readable copy of etcd, and delete only what is the cluster's."""
 
 import subprocess
 

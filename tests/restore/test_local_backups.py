@@ -5,17 +5,20 @@ import re
 
 import pytest
 from restores import DEFAULT, Cluster
-from support import CONTROL_PLANES, findings, host, lab, playbook, succeed
+from support import CONTROL_PLANES, ROOT, findings, host, lab, playbook, succeed
 
 pytestmark = pytest.mark.state("stacked")
 
 LOCAL, KEY = "/var/backups/kubeadm.ha-local", "/etc/kubeadm-ha-backup.key"
-HAND_OVER = """
+HAND_OVER = f"""
 - hosts: cp1
   gather_facts: false
   tasks:
-    - include_role: {name: kubeadm.ha.snapshot, tasks_from: hand_over}
-      vars: {__snapshot_heir: cp3}
+    - add_host:
+        name: cp1
+        groups: remove_node_hand_over
+        remove_node_made: {{heir: cp3, role: control plane, rollback_snapshots: []}}
+- import_playbook: {ROOT}/playbooks/_remove_node/hand_over.yml
 """
 
 

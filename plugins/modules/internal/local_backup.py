@@ -7,11 +7,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: local_backup
-short_description: Copy a local backup of a control plane, without ever decrypting it on a disk
+short_description: Copy a backup from the disk of a host, encrypted on its way
 version_added: 2.0.0
 description:
-  - Local backups are encrypted for a key that never leaves their host. This module encrypts a copy for another key.
-  - The entry points C(latest) and C(hand_over) of the role C(snapshot) run its steps.
+  - Internal. It can change in any release.
+  - A restore fetches a backup to the controller with it, and a removal moves backups to a host that stays.
 requirements:
   - cryptography on the controller
   - cryptography for the Python of this host (package C(python3-cryptography))
@@ -23,15 +23,24 @@ extends_documentation_fragment:
 options:
   step:
     description:
-      - V(key) returns the public key of this host, and creates the key if it is missing.
+      - V(key) returns the public key for a copy to this host, and creates the key if it is missing.
       - V(fetch) brings a copy to Ansible's temporary folder on the controller, which is deleted at the end of the run.
         It changes no host, and also works in check mode.
-      - V(store) adds such a copy to the backups of this host, unless one has its name.
+      - V(store) stores such a copy on this host, at the path of the original.
     type: str
     choices: [key, fetch, store]
     required: true
+  kind:
+    description:
+      - V(timer) is a local backup, which is encrypted for a key that never leaves its host.
+      - V(upgrade) is the snapshot for the rollback of an upgrade, which is not encrypted.
+    type: str
+    choices: [timer, upgrade]
+    default: timer
   name:
-    description: For V(fetch) and V(store), the path of the backup below C(/var/backups/kubeadm.ha-local).
+    description:
+      - The path of the backup. For O(kind=timer), it is relative to C(/var/backups/kubeadm.ha-local).
+      - Without it, V(key) returns the key of the local backups.
     type: str
   public_key:
     description: For V(fetch), the recipient of the copy. By default, it is a new key that exists only during this run.
@@ -52,8 +61,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+needed:
+  description: Whether the backup is of use to this host.
+  returned: for V(key)
+  type: bool
 public_key:
-  description: The public key of this host. In check mode, it is empty if the host has none yet.
+  description: The public key. It is empty if the backup is not needed, and can be empty in check mode.
   returned: for V(key)
   type: str
 path:
@@ -71,37 +84,42 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed, local
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup.transfer import TimerBackup, Transfer, UpgradeSnapshot
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import stream
 
-
-def key(module: AnsibleModule) -> dict[str, Any]:
-    if os.path.exists(installed.KEY):
-        return {"changed": False, "public_key": "" if age.IMPORT_ERROR else local.public_key()}
-    public_key = "" if module.check_mode else local.public_key()
-    return {"changed": True, "public_key": public_key, "diff": difference(installed.KEY, "", "a new key")}
+KINDS = {"timer": TimerBackup, "upgrade": UpgradeSnapshot}
 
 
-def fetch(module: AnsibleModule) -> dict[str, Any]:
+def key(module: AnsibleModule, transfer: Transfer) -> dict[str, Any]:
+    if module.params["name"] and not transfer.is_needed():
+        return {"changed": False, "needed": False, "public_key": ""}
+    is_timer = module.params["kind"] == "timer"
+    has_key = is_timer and os.path.exists(installed.KEY)
+    is_known = not module.check_mode or (has_key and not age.IMPORT_ERROR)
+    result = {"changed": False, "needed": True, "public_key": transfer.public_key() if is_known else ""}
+    if is_timer and not has_key:  # the key for the snapshot of an upgrade does not stay on the host
+        return {**result, "changed": True, "diff": difference(installed.KEY, "", "a new key")}
+    return result
+
+
+def fetch(module: AnsibleModule, transfer: Transfer) -> dict[str, Any]:
     """Write the copy into Ansible's temporary folder, for the login user."""
-    name, copy = module.params["name"], module.params["path"]
-    refuse(stream.space_problems(copy, os.path.getsize(f"{installed.LOCAL}/{name}")))
-    local.encrypt_for(module.params["public_key"], name, copy)
+    copy = module.params["path"]
+    refuse(stream.space_problems(copy, os.path.getsize(transfer.path)))
+    transfer.encrypt(module.params["public_key"], copy)
     os.chown(copy, os.stat(os.path.dirname(copy)).st_uid, -1)
     return {"changed": False}
 
 
-def store(module: AnsibleModule) -> dict[str, Any]:
-    name = module.params["name"]
-    if name in installed.local_backups():
-        return {"changed": False}
+def store(module: AnsibleModule, transfer: Transfer) -> dict[str, Any]:
     if not module.check_mode:
-        local.receive(name, module.params["path"])
-    return {"changed": True, "diff": difference(f"{installed.LOCAL}/{name}", "", "an encrypted snapshot, 0600")}
+        transfer.receive(module.params["path"])
+    return {"changed": True, "diff": difference(transfer.path, "", transfer.description)}
 
 
 def main() -> None:
@@ -109,6 +127,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "step": {"type": "str", "choices": [*steps], "required": True},
+            "kind": {"type": "str", "choices": [*KINDS], "default": "timer"},
             "name": {"type": "str"},
             "public_key": {"type": "str", "no_log": False},
             "path": {"type": "path"},
@@ -117,8 +136,9 @@ def main() -> None:
         supports_check_mode=True,
     )
     require_cryptography(module, age.IMPORT_ERROR)
+    transfer = KINDS[module.params["kind"]](module.params["name"] or "")
     with reported(module):
-        module.exit_json(**steps[module.params["step"]](module))
+        module.exit_json(**steps[module.params["step"]](module, transfer))
 
 
 if __name__ == "__main__":

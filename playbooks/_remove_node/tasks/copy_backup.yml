@@ -1,0 +1,33 @@
+---
+# Copies the backup __backup, with the kind and the name that the module local_backup describes, to the host __heir.
+- name: Install the encryption library
+  kubeadm.ha.host_packages:
+    name: python3-cryptography
+  loop: ["{{ inventory_hostname }}", "{{ __heir }}"]
+  delegate_to: "{{ item }}"
+
+- name: Get a key from the host that stays, if it needs the backup
+  kubeadm.ha.internal.local_backup:
+    step: key
+    kind: "{{ __backup.kind }}"
+    name: "{{ __backup.name }}"
+  delegate_to: "{{ __heir }}"
+  register: __heir_key
+
+- name: Fetch the backup, encrypted for that host
+  kubeadm.ha.internal.local_backup:
+    step: fetch
+    kind: "{{ __backup.kind }}"
+    name: "{{ __backup.name }}"
+    public_key: "{{ __heir_key.public_key }}"
+  register: __backup_fetched
+  when: __heir_key.needed and not ansible_check_mode
+
+- name: Store it there
+  kubeadm.ha.internal.local_backup:
+    step: store
+    kind: "{{ __backup.kind }}"
+    name: "{{ __backup.name }}"
+    path: "{{ __backup_fetched.path | default('none in check mode') }}"
+  delegate_to: "{{ __heir }}"
+  when: __heir_key.needed

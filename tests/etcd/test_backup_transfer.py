@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Backups move to a host that stays, with real etcd and age."""
+
+import os
+from pathlib import Path
+
+import test_local_backups
+from test_cluster_snapshot import CANARY, unpacked
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup.transfer import TimerBackup, UpgradeSnapshot
+from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import decryption
+
+control_plane, timer = test_local_backups.control_plane, test_local_backups.timer
+
+
+def test_snapshot_of_an_upgrade_is_encrypted_on_its_way_for_a_key_that_does_not_stay(tmp_path, monkeypatch):
+    monkeypatch.setattr(decryption, "KEY", str(tmp_path / "key"))
+    snapshot, copy = tmp_path / "snapshot.db", tmp_path / "copy"
+    sender, receiver = UpgradeSnapshot(str(snapshot)), UpgradeSnapshot(str(tmp_path / "heir/snapshot.db"))
+    snapshot.write_text(CANARY)
+    assert receiver.is_needed()
+    sender.encrypt(receiver.public_key(), str(copy))
+    assert CANARY.encode() not in copy.read_bytes()
+    receiver.receive(str(copy))
+    assert Path(receiver.path).read_text() == CANARY
+    assert os.stat(receiver.path).st_mode & 0o777 == 0o600
+    assert not receiver.is_needed()
+    assert not os.path.exists(decryption.KEY)
+
+
+def test_local_backup_opens_with_the_key_of_its_new_host(timer, tmp_path, monkeypatch):
+    def on(host):
+        for constant in ("LOCAL", "KEY"):
+            monkeypatch.setattr(installed, constant, str(tmp_path / host / constant))
+        return TimerBackup(name)
+
+    (name,), copy = installed.local_backups(), str(tmp_path / "copy")
+    assert on("cp2").is_needed()
+    public_key = on("cp2").public_key()
+    on("cp1").encrypt(public_key, copy)
+    on("cp2").receive(copy)
+    assert CANARY.encode() in unpacked(Path(on("cp2").path), Path(installed.KEY))["/etcd.db"]
+    assert not on("cp2").is_needed()
