@@ -96,7 +96,6 @@ action_groups:
     - internal.remove_node_plan
     - internal.reset_plan
     - internal.reset_variables
-    - internal.rollback_snapshot
     - self_hosting
     - service_config
     - snapshot_etcd_key

@@ -64,7 +64,6 @@ BY_FILE = {
     "tests/operations/test_certificate_timer.py": ("certificate_timer",),
     "tests/variants/test_coredns.py": ("coredns_settings",),
     "tests/variants/test_manifests.py": ("cluster_manifests",),
-    "tests/operations/test_left_behind.py": ("rollback_snapshot",),
     "tests/restore/test_encrypted_repair.py": ("etcd_former_data",),
     "tests/operations/test_pod_range.py": ("pod_bridge",),
     "tests/operations/test_quorum.py": ("kubelet_restart",),

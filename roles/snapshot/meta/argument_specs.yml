@@ -83,14 +83,6 @@ argument_specs:
         description: The name of the Ansible module that installs packages on this host.
         type: str
         default: auto
-  hand_over:
-    short_description: Copy the newest local backup to another control plane
-    description:
-      - For C(remove_node.yml), which runs it on the control plane that leaves.
-    version_added: 2.0.0
-    author:
-      - The kubeadm.ha developers (@kubeadm-ha)
-    options: {}
   latest:
     short_description: Bring the newest snapshot to the controller
     description:
