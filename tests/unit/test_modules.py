@@ -10,6 +10,7 @@ from __future__ import annotations
 import ast
 import functools
 import importlib
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from types import SimpleNamespace
@@ -144,3 +145,10 @@ def test_action_accepts_the_documented_options(action: str, monkeypatch: pytest.
 def test_action_group_has_every_module() -> None:
     runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())
     assert sorted(runtime["action_groups"]["all"]) == MODULES
+
+
+def test_actions_call_only_modules_that_exist():
+    sources = [path.read_text() for folder in ("action", "plugin_utils") for path in (PLUGINS / folder).rglob("*.py")]
+    called = {name for source in sources for name in re.findall(r'self\.call\(\s*"([\w.]+)"', source)}
+    assert called
+    assert called - set(MODULES) == set()

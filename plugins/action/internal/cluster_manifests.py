@@ -36,4 +36,4 @@ class ActionModule(Delivering):
             raise Refusal([Problem(CLUSTER, "cluster_manifests", "other objects", "those of the plan", action, CODE)])
         packed = base64.b64encode(json.dumps([vars(manifest) for manifest in manifests]).encode()).decode()
         planned = {**options["planned"], "steps": steps}
-        return self.call("cluster_manifests", {**options, "planned": planned, "packed_entries": packed})
+        return self.call("internal.cluster_manifests", {**options, "planned": planned, "packed_entries": packed})

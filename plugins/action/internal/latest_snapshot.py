@@ -36,7 +36,7 @@ class ActionModule(Delivering):
             if options.get("step") == "fetch":
                 return self._fetch(options)
             if options.get("step") == "verify" or "src" in options:
-                return self.call("latest_snapshot", options)
+                return self.call("internal.latest_snapshot", options)
             return self._list_snapshots(host, options)
         except Refusal as refusal:
             raise Refusal(replace(problem, host=problem.host or "controller") for problem in refusal.problems) from None
@@ -52,7 +52,7 @@ class ActionModule(Delivering):
         if self.variables.get("__cluster_plan_observation", {}).get("unreachable"):  # do not wait for it again
             return {"changed": False}
         folder = backup_settings.read(Inventory.of_run([host], self.variables, self._templar)).get("folder")
-        return self.call("latest_snapshot", {**options, "src": folder or ""})
+        return self.call("internal.latest_snapshot", {**options, "src": folder or ""})
 
     def _choose(self, inventory: Inventory, options: Mapping[str, Any]) -> dict[str, Any]:
         """Choose the newest snapshot. Download it if it is in a bucket; the step ``fetch`` gets one from a host."""
@@ -113,7 +113,7 @@ class ActionModule(Delivering):
         Ansible's fetch does nothing in check mode, and with sudo it loads the whole file into memory.
         """
         remote_copy, path = os.path.join(self.folder(), "snapshot"), options["dest"]
-        result = self.call("latest_snapshot", {**options, "dest": remote_copy})
+        result = self.call("internal.latest_snapshot", {**options, "dest": remote_copy})
         if not result.get("failed"):
             _keep_out_of_git(Path(path))
             with replacing(path):

@@ -27,7 +27,7 @@ class ActionModule(Delivering):
             return self._fetch(options)
         if options.get("step") == "store" and options.get("path") and not self._task.check_mode:
             options["path"] = self.send(options["path"])
-        return self.call("local_backup", options)
+        return self.call("internal.local_backup", options)
 
     def _fetch(self, options: Mapping[str, Any]) -> dict[str, Any]:
         folder = run_notes.folder() / "backups" / self.variables["inventory_hostname"]
@@ -40,7 +40,7 @@ class ActionModule(Delivering):
             write_atomic(fetched["private_key"], identity.encode(), 0o600)
             public_key = age.recipient_of(identity)
         remote_copy = os.path.join(self.folder(), "snapshot")
-        result = self.call("local_backup", {**options, "public_key": public_key, "path": remote_copy})
+        result = self.call("internal.local_backup", {**options, "public_key": public_key, "path": remote_copy})
         if result.get("failed"):
             return result
         with replacing(path):
