@@ -35,8 +35,6 @@ _VARIABLES_BY_OPTION = {
 }
 _SUDO_RS = "If the host has sudo-rs, as Ubuntu 26.04 does, set `ansible_become_exe: sudo.ws`."
 
-host_settings.read_roles()
-
 
 class ActionModule(HostAction, Normal):
     """See plugins/modules/node_info.py for options and return values."""

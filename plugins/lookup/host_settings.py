@@ -32,20 +32,16 @@ _raw:
 """
 
 import contextlib
-import functools
 import json
-import re
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared.read_by_roles import READ_BY_ROLES
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Omitted
 
-ROLES = Path(__file__).resolve().parents[2] / "roles"
 _NODE = ("preflight", "container_runtime", "kubernetes_packages", "cni")
 _BY_GROUP = {
     "control_plane": (*_NODE, "local_proxy"),
@@ -80,20 +76,6 @@ def collect(terms: list[Any], given: Mapping[str, Any], templar: Templar) -> str
     return json.dumps({**found, "version of kubeadm.ha": terms}, sort_keys=True, default=str)
 
 
-def read_roles() -> None:
-    """Call it before Ansible starts a process for each host. Each of them would read the files."""
-    for roles in _BY_GROUP.values():
-        for role in roles:
-            _read_by(role)
-
-
-@functools.cache
-def _read_by(role: str) -> frozenset[str]:
-    """The users' variables in the files of a role."""
-    folders = [ROLES / role / name for name in ("defaults", "tasks", "templates", "vars")]
-    files = [path for folder in folders for path in folder.rglob("*") if path.is_file()]
-    text = "\n".join(path.read_text("utf-8") for path in files)
-    names = {*re.findall(r"\bcluster_[a-z_]+", text)} - _DECIDED_BY_THE_PLAN.get(role, set())
-    if "kubeadm.ha.endpoint" in text:
-        names |= {local_proxy.MODE, local_proxy.ENDPOINT}
-    return frozenset(names | _THROUGH_THE_PLAN.get(role, set()))
+def _read_by(role: str) -> set[str]:
+    """Return the users' variables that decide how a role prepares a host."""
+    return (READ_BY_ROLES[role] - _DECIDED_BY_THE_PLAN.get(role, set())) | _THROUGH_THE_PLAN.get(role, set())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each message has a code, and the documentation explains each code."""
+"""Each message has a code, and each code has a declaration that explains it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ import functools
 import re
 from collections.abc import Iterator
 from pathlib import Path
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared.messages.index import CODES
 
 ROOT = Path(__file__).parents[2]
 FIELDS = ("host", "subject", "found", "expected", "action", "code")
@@ -47,17 +49,13 @@ def test_other_errors_and_warnings_have_a_code() -> None:
     assert [place for place in lacking if not place.startswith(internal)] == []
 
 
-def documented() -> set[str]:
-    return set(re.findall(r"^\| `([^`]+)`", (ROOT / "docs/messages.md").read_text(), re.MULTILINE))
-
-
-def test_each_code_is_documented() -> None:
+def test_each_code_is_declared() -> None:
     codes = {given["code"].value for _place, given in problems() if isinstance(given.get("code"), ast.Constant)}
     codes |= {code for _place, text in texts() for code in re.findall(r" \[([A-Z]\w+)]\.", text)}
-    assert codes - documented() == set()
+    assert codes - CODES.keys() == set()
 
 
 def test_runbooks_name_the_code_of_each_message() -> None:
     headings = re.findall(r"^### (`.*)", (ROOT / "docs/runbooks.md").read_text(), re.MULTILINE)
     codes = {heading: set(re.findall(r"`\[([^]]+)]`", heading)) for heading in headings}
-    assert [heading for heading, named in codes.items() if not named or named - documented()] == []
+    assert [heading for heading, named in codes.items() if not named or named - CODES.keys()] == []

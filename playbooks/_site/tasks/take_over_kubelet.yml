@@ -12,17 +12,12 @@
 
 - name: Switch the kubelet to kubeadm's files, or restore the files of kubespray
   block:
-    - name: Restart the kubelet with kubeadm's files
-      kubeadm.ha.internal.kubespray_node:
-        step: switch
-        drop_in: "{{ lookup('ansible.builtin.template', __templates ~ '10-kubeadm.conf.j2', template_vars=__names) }}"
-        unit: >-
-          {{ lookup('ansible.builtin.template', __templates ~ 'kubelet.service.j2', template_vars=__names)
-          if cluster_install_method | default('binaries', true) == 'binaries' else omit }}
+    - name: Give the kubelet the units that a new node gets
+      ansible.builtin.include_role:
+        name: kubeadm.ha.kubernetes_packages
+        tasks_from: _take_over
       vars:
-        __templates: "{{ playbook_dir }}/../../roles/kubernetes_packages/templates/"
-        __names:
-          kubernetes_packages_bin_dir: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
+        __kubernetes_packages_kubelet_folder: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
 
     - name: Compare the settings and the containers of the kubelet with the record
       kubeadm.ha.internal.kubespray_node:

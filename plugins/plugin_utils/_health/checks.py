@@ -20,7 +20,7 @@ To add a check:
    - ``security``: the security profile, the files of the control planes, and encryption at rest.
    - ``charts``, ``preset_checks``, ``manifests``, ``coredns``, ``certificate_timer``: add-ons and timers.
 3. Add it to ``ALL``. If only some clusters need it, add it to ``_checks_for`` instead.
-4. Explain a new code in docs/messages.md, and add a case to tests/unit/plugins/plugin_utils/_health/test_checks.py.
+4. Declare a new code in _input/declared/messages, and add a case to this file's unit tests, test_checks.py.
 
 ``report`` turns the findings into health.json, and ``formats`` prints that. The action plugin ``health_report`` adds
 the findings that need more than a ``State``, such as those of ``backups``.

@@ -6,31 +6,23 @@
 from __future__ import annotations
 
 import difflib
-import functools
-import re
 from collections.abc import Iterable
-from pathlib import Path
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import show
 
-# A test keeps this table complete. A second list would have to follow it.
-_MESSAGES = Path(__file__).resolve().parents[3] / "docs/messages.md"
+from .declared.messages.index import CODES
+
+# Without those that have a variable part, such as Port-6443.
+_KNOWN = [code for code in CODES if "-" not in code]
+_BY_LOWER_CASE = {code.lower(): code for code in _KNOWN}
 # Checks of kubeadm whose names are close to one of ours.
 _SIMILAR_KUBEADM_CHECKS = ("kubernetesversion",)
 
 
-@functools.cache
-def _known_codes() -> dict[str, str]:
-    """Return all codes by their names in lower case."""
-    return {code.lower(): code for code in re.findall(r"(?m)^\| `(\w+)`", read_text(str(_MESSAGES)) or "")}
-
-
 def _nearest_code(name: str, cutoff: float) -> str:
-    return next(
-        (_known_codes()[match] for match in difflib.get_close_matches(name.lower(), _known_codes(), 1, cutoff)), ""
-    )
+    matches = difflib.get_close_matches(name.lower(), _BY_LOWER_CASE, 1, cutoff)
+    return _BY_LOWER_CASE[matches[0]] if matches else ""
 
 
 def _unknown_code(variable: str, name: str, suggested: str) -> Problem:
@@ -40,7 +32,7 @@ def _unknown_code(variable: str, name: str, suggested: str) -> Problem:
 
 def unknown_waivers(names: Iterable[object]) -> list[Problem]:
     """Warn of the keys of ``health_waivers`` that are not codes. Upper and lower case differ."""
-    unknown = [name for name in map(str, names) if _known_codes() and name not in _known_codes().values()]
+    unknown = [name for name in map(str, names) if name not in _KNOWN]
     return [_unknown_code("health_waivers", name, _nearest_code(name, 0.6)) for name in unknown]
 
 
@@ -49,7 +41,7 @@ def misspelt_ignored(names: Iterable[object]) -> list[Problem]:
     unknown = [
         name
         for name in map(str, names)
-        if "-" not in name and name.lower() not in {*_known_codes(), *_SIMILAR_KUBEADM_CHECKS}
+        if "-" not in name and name.lower() not in {*_BY_LOWER_CASE, *_SIMILAR_KUBEADM_CHECKS}
     ]
     variable = "cluster_kubeadm_ignore_preflight_errors"
     return [_unknown_code(variable, name, suggested) for name in unknown if (suggested := _nearest_code(name, 0.85))]

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Forms of values that go into units and configuration files as they are."""
+"""Checks of values that several variables share, or that go into units and configuration files as they are."""
 
 from __future__ import annotations
 
@@ -16,7 +16,20 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 _WORD = r"""[^\s'"\\%$]"""
 _HAPROXY_TIME = re.compile(r"([0-9]{1,16})(us|ms|s|m|h|d|)")
 _MILLISECONDS = {"us": 0.001, "ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000, "": 1}
+_URL = re.compile(r"[a-z]+://[^\s@]+")
+_ARMOUR = re.compile(r"(?m)^\ufeff?-----BEGIN PGP PUBLIC KEY BLOCK-----\s*$(?:(?!\n-----)[\s\S])*\n-----END PGP")
 
+SERVER_URL = Type(
+    "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
+    like(re.compile(r"[a-z]+://[^\s@?#]+")),
+    action="Correct it. The server must not require a password.",
+)
+REPOSITORY_KEY = Type(
+    "the key itself, or a URL without a password",
+    lambda value: _URL.fullmatch(value) is not None or _ARMOUR.search(value) is not None,
+    action="Correct it. A file on the hosts needs file://. The server must not require a password.",
+)
+DIGEST = Type("the digest of a plan, such as 0123456789-abcdef0123", like(re.compile(r"[0-9a-f]{10}-[0-9a-f]{10}")))
 PROGRAMS = Type(
     "an absolute path without spaces, quotes, backslashes, % and $, such as /opt/bin",
     like(re.compile(f"/{_WORD}*")),

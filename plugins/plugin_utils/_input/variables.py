@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables that users set: their types, defaults and choices. docs/variables.md explains them."""
+"""Checks the names and values that users set against the declarations in the folder ``declared``."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import posixpath
 import re
 import unicodedata
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -24,227 +24,22 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
     some,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import (
-    TYPES,
-    Type,
-    is_host_address,
-    like,
     show,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
-from . import advice, calico, installation, limits, misspelt_names, pod_network, value_formats, virtual_ip
+from . import advice, limits, misspelt_names, value_formats
 from .declared import index
-from .declared.index import OPTIONS
+from .declared.index import OPTIONS, VARIABLES
 from .declared.kinds import Option
 
 # What Ansible's filter "bool", which the roles use, accepts as well.
 _BOOLEANS = {"true": True, "yes": True, "on": True, "1": True, "false": False, "no": False, "off": False, "0": False}
-_URL = re.compile(r"[a-z]+://[^\s@]+")
 _LOGIN = re.compile(r"[a-z]://[^\s/@]+@")
 _NOTHING = ("None", "null", "~")
 _SECRET_NAME = re.compile(r"pass|secret|token|credentials|control_plane_files|charts|cluster_manifests|cluster_backup")
 _UNSAFE = "If {{, {% or {# in it is only text, write !unsafe before the value in YAML."
-_SERVER = Type(
-    "a URL without a password and query, such as https://mirror.example.com",  # the run adds paths to it
-    like(re.compile(r"[a-z]+://[^\s@?#]+")),
-    action="Correct it. The server must not require a password.",
-)
-_ARMOUR = re.compile(r"(?m)^\ufeff?-----BEGIN PGP PUBLIC KEY BLOCK-----\s*$(?:(?!\n-----)[\s\S])*\n-----END PGP")
-_KEY = Type(
-    "the key itself, or a URL without a password",
-    lambda value: _URL.fullmatch(value) is not None or _ARMOUR.search(value) is not None,
-    action="Correct it. A file on the hosts needs file://. The server must not require a password.",
-)
-_RELEASE = Type("a version such as v1.36.0", like(re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+\S*")), action="Start it with v.")
-_HELM = Type("a release of Helm 4, such as v4.2.0", like(re.compile(r"v4\.[0-9]+\.[0-9]+")))
-_BUNDLE = Type(
-    "an absolute path of a folder on the controller",
-    lambda value: value.startswith(("/", "~")),
-    action="Write one, such as {{ inventory_dir }}/../bundle.",
-)
-_RUNTIME_RELEASE = Type(
-    "a release such as 2.3.7, or distribution",
-    like(re.compile(r"[1-9][0-9]*(\.(0|[1-9][0-9]*)){2}|distribution")),
-    action="Write three numbers, without a v.",
-)
-_LISTENS = Type("an IP address without a port, or *", value_formats.is_bind_address)
-# A reset empties the folder of etcd's data.
-_SYSTEM_FOLDERS = {
-    *("", "bin", "boot", "dev", "etc", "home", "lib", "mnt", "opt", "proc", "root", "run", "sbin", "srv", "sys", "tmp"),
-    *("usr", "usr/local", "var", "var/lib", "var/log"),
-}
-_ETCD_DATA = Type(
-    "an absolute path of a folder for etcd alone, such as /srv/etcd",
-    lambda value: value.startswith("/") and posixpath.normpath(value).strip("/") not in _SYSTEM_FOLDERS,
-    action="Correct the path.",
-)
-_NODE_ADDRESS = Type(
-    "an IP address of the host, which other hosts can reach, without port and prefix",
-    is_host_address,
-    action="Correct it, or remove it. Without it, the host's address towards the endpoint is used.",
-)
-_NAME = Type("a name without spaces and quotes", lambda value: value.isprintable() and not {*value} & {*" '\""})
-_NAMES = Type("a list of names", lambda value: all(isinstance(one, str) for one in value))
-_MILLISECONDS = Type("a whole number of milliseconds above 0", lambda value: value > 0)
-_SECONDS = Type("a whole number of seconds from 0", lambda value: value >= 0)
-DIGEST = Type("the digest of a plan, such as 0123456789-abcdef0123", like(re.compile(r"[0-9a-f]{10}-[0-9a-f]{10}")))
-_ROUTER_ID = Type("a number from 1 to 255", lambda value: 0 < value < 256)
-_ARCHITECTURES = ("amd64", "arm", "arm64", "ppc64le", "s390x")
+DIGEST = value_formats.DIGEST
 _EXPECTED = {bool: "true or false", int: "a whole number", str: "text", list: "a list", dict: "a mapping"}
-
-
-@dataclass(frozen=True)
-class Variable:
-    """One variable.
-
-    Attributes:
-        type: of its value.
-        default: if it is not set; None if there is none, or if it depends on other variables.
-        choices: the values that it can have, if not all of its type.
-        words: texts that it accepts instead of a value of its type. With ``none``, false means the same.
-        form: of its value, if not every value of its type has it.
-        can_be_empty: an empty text is a value. For all other variables, it means that they are not set.
-        secret: no message shows its value.
-        shared: all hosts must have the same value.
-        groups: only values of hosts in these groups have an effect. Empty for all groups.
-    """
-
-    type: type
-    default: Any = None
-    choices: tuple[str, ...] = ()
-    form: Type | None = None
-    can_be_empty: bool = False
-    secret: bool = False
-    shared: bool = False
-    groups: tuple[str, ...] = ()
-    words: tuple[str, ...] = ()
-
-
-_CONTROL_PLANE, _ETCD, _BALANCERS = ("control_plane",), ("etcd",), ("load_balancers",)
-_WITH_KUBELET = ("control_plane", "workers", "etcd")
-VARIABLES: dict[str, Variable] = {
-    "cluster_approved_plan": Variable(str, form=DIGEST, shared=True),
-    "cluster_architecture": Variable(str, None, _ARCHITECTURES),
-    "cluster_audit_log": Variable(bool, shared=True),
-    "cluster_backup": Variable(dict, words=("local", "none"), secret=True, groups=_CONTROL_PLANE),
-    "cluster_bin_dir": Variable(str, "/usr/local/bin", form=value_formats.PROGRAMS),
-    "cluster_bundle": Variable(str, form=_BUNDLE, shared=True),
-    "cluster_bundle_images": Variable(list, shared=True),
-    "cluster_bundle_skip_images": Variable(list, shared=True),
-    "cluster_certificate_distribution": Variable(str, "uploaded", ("uploaded", "sealed")),
-    "cluster_certificate_renewal": Variable(str, shared=True),
-    "cluster_cgroup_driver": Variable(str, "systemd", ("systemd", "cgroupfs"), shared=True),
-    "cluster_calico_mode": Variable(str, None, calico.MODES, shared=True),
-    "cluster_charts": Variable(list, secret=True, groups=_CONTROL_PLANE),
-    "cluster_checksums": Variable(dict),
-    "cluster_cis_benchmark": Variable(bool, shared=True),
-    "cluster_cni_bin_dir": Variable(str, "/opt/cni/bin", form=TYPES["path"]),
-    "cluster_cni_plugins_url": Variable(
-        str, "https://github.com/containernetworking/plugins/releases/download", form=_SERVER
-    ),
-    "cluster_cni_plugins_version": Variable(str, "v1.7.1", form=_RELEASE),
-    "cluster_configuration": Variable(dict, groups=_CONTROL_PLANE),
-    "cluster_container_runtime": Variable(str, "containerd", tuple(container_runtimes.RUNTIMES)),
-    "cluster_container_runtime_version": Variable(str, form=_RUNTIME_RELEASE),
-    "cluster_containerd_cri_settings": Variable(dict),
-    "cluster_containerd_key": Variable(str, form=_KEY),
-    "cluster_containerd_repository": Variable(str, form=_SERVER),
-    "cluster_containerd_settings": Variable(dict),
-    "cluster_containerd_url": Variable(str, "https://github.com/containerd/containerd/releases/download", form=_SERVER),
-    "cluster_control_plane_endpoint": Variable(str, shared=True),
-    "cluster_control_plane_files": Variable(list, secret=True, groups=_CONTROL_PLANE),
-    "cluster_control_plane_schedulable": Variable(bool, False, groups=_CONTROL_PLANE),
-    "cluster_coredns": Variable(dict, shared=True),
-    "cluster_crictl_url": Variable(str, "https://github.com/kubernetes-sigs/cri-tools/releases/download", form=_SERVER),
-    "cluster_crictl_version": Variable(str, "v1.34.0", form=_RELEASE),
-    "cluster_cri_socket": Variable(str, form=value_formats.SOCKET),
-    "cluster_crio_key": Variable(str, form=_KEY),
-    "cluster_crio_repository": Variable(str, can_be_empty=True, form=_SERVER),
-    "cluster_crio_settings": Variable(dict),
-    "cluster_dns_cache": Variable(bool, False, shared=True),
-    "cluster_dns_domain": Variable(str, "cluster.local", form=TYPES["domain"], shared=True),
-    "cluster_docker_settings": Variable(dict),
-    "cluster_encryption": Variable(str, None, ("none", "secretbox", "aescbc"), shared=True),
-    "cluster_endpoint_confirm": Variable(str, shared=True),
-    "cluster_etcd_ca_file": Variable(str, form=TYPES["path"]),
-    "cluster_etcd_certificate_file": Variable(str, form=TYPES["path"]),
-    "cluster_etcd_client_port": Variable(int, 2379, form=TYPES["port"], groups=_ETCD),
-    "cluster_etcd_data_dir": Variable(str, "/var/lib/etcd", form=_ETCD_DATA, groups=_ETCD),
-    "cluster_etcd_election_milliseconds": Variable(int, 1000, form=_MILLISECONDS, groups=_ETCD),
-    "cluster_etcd_endpoints": Variable(list),
-    "cluster_etcd_extra_args": Variable(dict, groups=_ETCD),
-    "cluster_etcd_heartbeat_milliseconds": Variable(int, 100, form=_MILLISECONDS, groups=_ETCD),
-    "cluster_etcd_key_file": Variable(str, form=TYPES["path"]),
-    "cluster_etcd_local": Variable(dict, groups=_ETCD),
-    "cluster_etcd_peer_port": Variable(int, 2380, form=TYPES["port"], groups=_ETCD),
-    "cluster_etcd_topology": Variable(str, "stacked", ("stacked", "external"), shared=True),
-    "cluster_expose_metrics": Variable(bool, shared=True),
-    "cluster_external_endpoint": Variable(str, shared=True),
-    "cluster_firewall": Variable(str, "keep", ("keep", "open")),
-    "cluster_gateway": Variable(str, "none", ("none", "traefik"), shared=True),
-    "cluster_helm_url": Variable(str, "https://get.helm.sh", form=_SERVER, shared=True),
-    "cluster_helm_version": Variable(str, "v4.2.0", form=_HELM, shared=True),
-    "cluster_hook_after_node": Variable(str),
-    "cluster_hook_before_drain": Variable(str),
-    "cluster_host_packages": Variable(list, groups=_WITH_KUBELET),
-    "cluster_host_services": Variable(list, groups=_WITH_KUBELET),
-    "cluster_hosts_entries": Variable(bool, False),
-    "cluster_image_repository": Variable(str, form=TYPES["images"], shared=True),
-    "cluster_init_configuration": Variable(dict, groups=_CONTROL_PLANE),
-    "cluster_install_method": Variable(str, "binaries", installation.METHODS),
-    "cluster_iptables": Variable(str, None, ("legacy", "nft", "keep")),
-    "cluster_join_configuration": Variable(dict),
-    "cluster_kernel_modules": Variable(list, groups=_WITH_KUBELET),
-    "cluster_kube_proxy_configuration": Variable(dict, groups=_CONTROL_PLANE),
-    "cluster_kubeadm_ignore_preflight_errors": Variable(list, form=_NAMES),
-    "cluster_kubeadm_skip_phases": Variable(list, form=_NAMES, groups=_CONTROL_PLANE),
-    "cluster_kubeconfig_path": Variable(str, groups=_CONTROL_PLANE),
-    "cluster_kubelet_certificate_names": Variable(list, groups=("control_plane", "workers")),
-    "cluster_kubelet_certificates": Variable(bool, shared=True),
-    "cluster_kubelet_configuration": Variable(dict, groups=("control_plane", "etcd")),
-    "cluster_kubernetes_version": Variable(str, shared=True),
-    "cluster_lease_wait_seconds": Variable(int, 1800, form=_SECONDS, shared=True),
-    "cluster_limit_anonymous_access": Variable(bool, shared=True),
-    "cluster_load_balancer": Variable(str, None, ("local",), shared=True),
-    "cluster_load_balancer_bind_address": Variable(str, form=_LISTENS, groups=_BALANCERS),
-    "cluster_load_balancer_monitor_port": Variable(int, 8405, form=TYPES["port"], groups=_BALANCERS),
-    "cluster_load_balancer_port": Variable(int, form=TYPES["port"], groups=_BALANCERS),
-    "cluster_manifests": Variable(list, secret=True, groups=_CONTROL_PLANE),
-    "cluster_metallb_addresses": Variable(list, shared=True),
-    "cluster_metrics_server": Variable(bool, False, shared=True),
-    "cluster_name": Variable(str, "kubernetes", form=_NAME, shared=True),
-    "cluster_network": Variable(str, "bridge", tuple(pod_network.NETWORKS), shared=True),
-    "cluster_network_manifests": Variable(list, shared=True),
-    "cluster_network_policy": Variable(bool, shared=True),
-    "cluster_node_address": Variable(str, form=_NODE_ADDRESS),
-    "cluster_node_kubelet_configuration": Variable(dict, groups=("control_plane", "workers")),
-    "cluster_node_labels": Variable(dict),
-    "cluster_node_name": Variable(str),
-    "cluster_node_taints": Variable(list),
-    "cluster_oidc": Variable(dict, shared=True),
-    "cluster_package_downgrade": Variable(bool, False),
-    "cluster_package_key": Variable(str, form=_KEY),
-    "cluster_package_repository": Variable(str, form=_SERVER),
-    "cluster_patches": Variable(dict),
-    "cluster_pod_security": Variable(str, None, ("privileged", "baseline", "restricted"), shared=True),
-    "cluster_pod_subnet": Variable(str, "10.244.0.0/16", shared=True),
-    "cluster_proxy": Variable(dict),
-    "cluster_registry_credentials": Variable(dict, secret=True),
-    "cluster_registry_mirrors": Variable(dict),
-    "cluster_release_url": Variable(str, "https://dl.k8s.io/release", form=_SERVER),
-    "cluster_removed_settings": Variable(list, shared=True),
-    "cluster_security_profile": Variable(str, "default", ("default", "hardened"), shared=True),
-    "cluster_selinux": Variable(str, "permissive", ("permissive", "keep")),
-    "cluster_service_subnet": Variable(str, "10.96.0.0/12", shared=True),
-    "cluster_storage": Variable(str, "none", ("none", "local-path"), shared=True),
-    "cluster_sysctls": Variable(dict, groups=_WITH_KUBELET),
-    "cluster_users": Variable(list, shared=True),
-    "cluster_virtual_ip": Variable(str, shared=True),
-    "cluster_virtual_ip_interface": Variable(str, form=value_formats.INTERFACE),
-    "cluster_virtual_ip_password": Variable(str, secret=True),
-    "cluster_virtual_ip_provider": Variable(str, "keepalived", tuple(virtual_ip.PROVIDERS), shared=True),
-    "cluster_virtual_router_id": Variable(int, form=_ROUTER_ID, shared=True),
-}
 DEFAULTS = {
     name: variable.type() if variable.default is None and variable.type in (list, dict) else variable.default
     for name, variable in VARIABLES.items()
@@ -275,7 +70,7 @@ _OF_ONE_RUN = (
 )
 # Variables with this prefix that users do not set: those of the roles cluster_plan and cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
-_REGISTERED = ("cluster_plan_check", "cluster_plan_made", "cluster_join_credentials", "cluster_join_failure")
+REGISTERED = ("cluster_plan_check", "cluster_plan_made", "cluster_join_credentials", "cluster_join_failure")
 # Inventory plugins, such as that of NetBox, describe the cluster of a hypervisor with these.
 _OF_INVENTORIES = ("cluster_type", "cluster_group", "cluster_device", "cluster_id", "cluster_uuid")
 # The plans of upgrades and reboots check these with their own messages, and an approval does not cover them.
@@ -314,7 +109,7 @@ def convert(host: str, name: str, value: Any) -> Any:
         isinstance(value, str)
         and len(value) > limits.LONGEST_LINE
         and variable.type in (str, int)
-        and variable.form is not _KEY
+        and variable.form is not value_formats.REPOSITORY_KEY
     ):
         error = limits.TooLarge(f"{len(value)} characters", f"at most {limits.LONGEST_LINE}")
         raise Refusal([error.problem(host, name)])
@@ -336,7 +131,11 @@ def convert(host: str, name: str, value: Any) -> Any:
     form = variable.form
     if form and value != "" and not form.accepts(str(value) if variable.type is str else converted):
         raise Refusal([Problem(host, name, show(value), form.expected, form.action, "InvalidVariable")])
-    if isinstance(value, str) and form is not _KEY and any(unicodedata.category(one) in ("Cc", "Cf") for one in value):
+    if (
+        isinstance(value, str)
+        and form is not value_formats.REPOSITORY_KEY
+        and any(unicodedata.category(one) in ("Cc", "Cf") for one in value)
+    ):
         found = "a line end or an invisible character" + ("" if variable.secret else f" in {show(value)}")
         raise Refusal([Problem(host, name, found, "one line of text", "Remove this character.", "InvalidVariable")])
     if variable.choices and converted not in variable.choices:
@@ -492,7 +291,7 @@ def refused_by_role(host: str, name: str, value: Any, *, is_read: bool = True) -
         return []
     if not option.no_log and _LOGIN.search(str(value)):  # diffs and logs would show it
         found, expected = "a URL with a password", "one without"
-        return [Problem(host, name, found, expected, _SERVER.action, "InvalidVariable")]
+        return [Problem(host, name, found, expected, value_formats.SERVER_URL.action, "InvalidVariable")]
     if _is_accepted(name, value, option):
         form = option.form
         if form is None or not is_read or value == "" or form.accepts(value):
@@ -574,7 +373,7 @@ def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem
         reworded = misspelt_names.safeguard(name) or misspelt_names.reworded(name, known)
         ours = misspelt_names.misspelt(name, known) or (None if reworded in given else reworded)
     if not ours:
-        return [unknown(host, name)] if name.startswith(_OTHERS) and name not in _REGISTERED else []
+        return [unknown(host, name)] if name.startswith(_OTHERS) and name not in REGISTERED else []
     expected = "a variable of this collection"
     action = advice.rename(name, ours) if found == "an unknown name" else f"Did you mean {ours}?"
     return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]

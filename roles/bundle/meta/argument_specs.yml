@@ -1,4 +1,5 @@
 ---
+# make generate writes this file from plugins/plugin_utils/_input/declared/roles/bundle.py.
 argument_specs:
   main:
     short_description: Download all that the inventory needs into the folder cluster_bundle
@@ -14,16 +15,17 @@ argument_specs:
         elements: str
         default: []
       bundle_architectures:
-        description: The architectures of the hosts. Without it, C(cluster_architecture) of each host, or V(amd64).
+        description: The architectures of the hosts.
         type: list
         elements: str
         default: []
       bundle_upgrade_from:
-        description: The version that the cluster has now. All steps from it to the version of the inventory are included.
+        description: The version that the cluster has now. All steps from it to the version of the inventory are
+          included.
         type: str
-        default: ""
+        default: ''
       bundle_sources:
-        description: By system, lines of a C(sources.list) instead of the system's own servers.
+        description: By system, lines of a C(sources.list).
         type: dict
         default: {}
       bundle_push:

@@ -1,25 +1,26 @@
 ---
+# make generate writes this file from plugins/plugin_utils/_input/declared/roles/cluster_verify.py.
 argument_specs:
   main:
     short_description: Wait until the cluster is healthy, and write a kubeconfig
     description:
       - Runs on one control plane. Waits until nodes, etcd members and the endpoint are healthy. Then writes an
-        administrator's kubeconfig on the controller, and prints a summary. If something is not healthy in time, it
-        lists all problems.
+        administrator's kubeconfig on the controller, and prints a summary. If something is not healthy in time,
+        it lists all problems.
     version_added: 0.1.0
     author:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       cluster_verify_endpoint:
         description:
-          - The control plane endpoint, C(host:port). It is also the server in the kubeconfig, unless
-            C(cluster_load_balancer) is V(local).
+          - The control plane endpoint, C(host:port). It is also the server in the kubeconfig, unless C(cluster_load_balancer)
+            is V(local).
           - Defaults to C(cluster_control_plane_endpoint).
         type: str
       cluster_verify_cluster_name:
         description:
           - The cluster's name in the kubeconfig and in the summary.
-          - Defaults to C(cluster_name), or to V(kubernetes).
+          - Defaults to C(cluster_name), or V(kubernetes).
         type: str
       cluster_verify_nodes:
         description: Names of the nodes that must be Ready. The API servers of these control planes must answer.
@@ -37,17 +38,16 @@ argument_specs:
         elements: str
         default: []
       cluster_verify_external_etcd:
-        description:
-          - The field C(etcd.external) of the ClusterConfiguration, if etcd runs on separate hosts.
+        description: The field C(etcd.external) of the ClusterConfiguration, if etcd runs on separate hosts.
         type: dict
         default: {}
       cluster_verify_ignored:
         description:
           - Codes of checks that only cause warnings, such as V(PodNetwork).
-          - Defaults to C(cluster_kubeadm_ignore_preflight_errors), or to none.
+          - Defaults to C(cluster_kubeadm_ignore_preflight_errors), or none.
         type: list
-        version_added: 1.1.0
         elements: str
+        version_added: 1.1.0
       cluster_verify_timeout_seconds:
         description: How long to wait until the cluster is healthy.
         type: int
@@ -55,11 +55,11 @@ argument_specs:
       cluster_verify_kubeconfig:
         description:
           - The path of the administrator's kubeconfig on the controller.
-          - Defaults to C(cluster_kubeconfig_path), or to C(kubeconfig) in the inventory's folder.
+          - Defaults to C(cluster_kubeconfig_path), or C(kubeconfig) in the inventory's folder.
         type: path
       cluster_verify_users:
         description:
           - Users who get their own kubeconfig. M(kubeadm.ha.kubeconfigs) documents the fields.
-          - Defaults to C(cluster_users), or to none.
+          - Defaults to C(cluster_users), or none.
         type: list
         elements: dict

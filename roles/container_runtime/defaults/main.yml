@@ -1,11 +1,14 @@
 ---
+# BEGIN constants: make generate writes this
+container_runtime_package_manager: auto
+container_runtime_install_packages: true
+container_runtime_upstream: false
+# END constants
+
 container_runtime_name: "{{ cluster_container_runtime | default('containerd', true) }}"
 container_runtime_version: "{{ cluster_container_runtime_version | default('', true) | replace('distribution', '') }}"
 container_runtime_kubernetes_version: "{{ cluster_kubernetes_version }}"
-container_runtime_package_manager: auto
 container_runtime_packages: "{{ container_runtime_name | kubeadm.ha.runtime_packages(__container_runtime_format) }}"
-container_runtime_install_packages: true
-container_runtime_upstream: false
 container_runtime_repository: "{{ __container_runtime_repositories[container_runtime_name] | default('') }}"
 container_runtime_repository_key: >-
   {{ __container_runtime_keys[container_runtime_name] | default(container_runtime_repository ~ __container_runtime_key_name, true) }}

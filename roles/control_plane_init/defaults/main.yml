@@ -1,4 +1,8 @@
 ---
+# BEGIN constants: make generate writes this
+control_plane_init_external_etcd: {}
+# END constants
+
 control_plane_init_version: "{{ cluster_kubernetes_version }}"
 control_plane_init_node_name: "{{ inventory_hostname | lower }}"
 control_plane_init_address: "{{ cluster_node_address }}"
@@ -19,7 +23,6 @@ control_plane_init_cluster: >-
   | combine({'imageRepository': cluster_image_repository} if cluster_image_repository | default('', true) else {})
   | combine({'etcd': {'external': control_plane_init_external_etcd}} if control_plane_init_external_etcd else {})
   | combine(cluster_configuration | default({}, true), recursive=true) }}
-control_plane_init_external_etcd: {}
 control_plane_init_node: >-
   {{ {
     'nodeRegistration': {'name': control_plane_init_node_name, 'criSocket': control_plane_init_cri_socket},

@@ -1,2 +1,4 @@
 ---
+# BEGIN constants: make generate writes this
 encryption_action: show
+# END constants

@@ -1,4 +1,5 @@
 ---
+# make generate writes this file from plugins/plugin_utils/_input/declared/roles/etcd_restore.py.
 argument_specs:
   main:
     short_description: Restore etcd on this host, as its only member
@@ -9,19 +10,20 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       etcd_restore_cluster_id:
-        description:
-          - The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
+        description: The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
         type: str
-        default: ""
+        default: ''
       etcd_restore_source:
         description: V(data) restores the data of this host's member, and V(snapshot) the file O(etcd_restore_snapshot).
         type: str
-        choices: [data, snapshot]
+        choices:
+          - data
+          - snapshot
         default: data
       etcd_restore_snapshot:
         description: The path of an unencrypted snapshot on this host, for O(etcd_restore_source=snapshot).
         type: str
-        default: ""
+        default: ''
       etcd_restore_endpoints:
         description: Client URLs of more members to check for a quorum.
         type: list
@@ -30,15 +32,15 @@ argument_specs:
       etcd_restore_node_name:
         description: The expected name of the member. By default, any name is accepted.
         type: str
-        default: ""
+        default: ''
       etcd_restore_peer_url:
         description: The expected peer URL of the member. By default, any URL is accepted.
         type: str
-        default: ""
+        default: ''
       etcd_restore_version:
         description: The version of etcd in its image, if the image's tag does not have it.
         type: str
-        default: ""
+        default: ''
       etcd_restore_timeout_seconds:
         description: How long to wait for etcd, the kubelet and the API server in each step.
         type: int
@@ -46,7 +48,7 @@ argument_specs:
       etcd_restore_data_dir:
         description:
           - The data directory of the member.
-          - Defaults to C(cluster_etcd_data_dir), or else to C(/var/lib/etcd).
+          - Defaults to C(cluster_etcd_data_dir), or else C(/var/lib/etcd).
         type: str
       etcd_restore_endpoint:
         description:
@@ -62,19 +64,20 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       etcd_restore_cluster_id:
-        description:
-          - The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
+        description: The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
         type: str
-        default: ""
+        default: ''
       etcd_restore_source:
         description: V(data) restores the data of this host's member, and V(snapshot) the file O(etcd_restore_snapshot).
         type: str
-        choices: [data, snapshot]
+        choices:
+          - data
+          - snapshot
         default: data
       etcd_restore_snapshot:
         description: The path of an unencrypted snapshot on this host, for O(etcd_restore_source=snapshot).
         type: str
-        default: ""
+        default: ''
       etcd_restore_endpoints:
         description: Client URLs of more members to check for a quorum.
         type: list
@@ -83,15 +86,15 @@ argument_specs:
       etcd_restore_node_name:
         description: The expected name of the member. By default, any name is accepted.
         type: str
-        default: ""
+        default: ''
       etcd_restore_peer_url:
         description: The expected peer URL of the member. By default, any URL is accepted.
         type: str
-        default: ""
+        default: ''
       etcd_restore_version:
         description: The version of etcd in its image, if the image's tag does not have it.
         type: str
-        default: ""
+        default: ''
       etcd_restore_timeout_seconds:
         description: How long to wait for etcd, the kubelet and the API server in each step.
         type: int
@@ -99,7 +102,7 @@ argument_specs:
       etcd_restore_data_dir:
         description:
           - The data directory of the member.
-          - Defaults to C(cluster_etcd_data_dir), or else to C(/var/lib/etcd).
+          - Defaults to C(cluster_etcd_data_dir), or else C(/var/lib/etcd).
         type: str
   stop:
     short_description: Stop the API server of this control plane
@@ -110,10 +113,9 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       etcd_restore_cluster_id:
-        description:
-          - The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
+        description: The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
         type: str
-        default: ""
+        default: ''
       etcd_restore_timeout_seconds:
         description: How long to wait for etcd, the kubelet and the API server in each step.
         type: int
@@ -140,14 +142,13 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       etcd_restore_cluster_id:
-        description:
-          - The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
+        description: The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
         type: str
-        default: ""
+        default: ''
       etcd_restore_data_dir:
         description:
           - The data directory of the member.
-          - Defaults to C(cluster_etcd_data_dir), or else to C(/var/lib/etcd).
+          - Defaults to C(cluster_etcd_data_dir), or else C(/var/lib/etcd).
         type: str
       etcd_restore_endpoints:
         description: Client URLs of more members to check for a quorum.
@@ -167,19 +168,20 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       etcd_restore_cluster_id:
-        description:
-          - The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
+        description: The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.
         type: str
-        default: ""
+        default: ''
       etcd_restore_source:
         description: V(data) restores the data of this host's member, and V(snapshot) the file O(etcd_restore_snapshot).
         type: str
-        choices: [data, snapshot]
+        choices:
+          - data
+          - snapshot
         default: data
       etcd_restore_snapshot:
         description: The path of an unencrypted snapshot on this host, for O(etcd_restore_source=snapshot).
         type: str
-        default: ""
+        default: ''
       etcd_restore_endpoints:
         description: Client URLs of more members to check for a quorum.
         type: list
@@ -188,15 +190,15 @@ argument_specs:
       etcd_restore_node_name:
         description: The expected name of the member. By default, any name is accepted.
         type: str
-        default: ""
+        default: ''
       etcd_restore_peer_url:
         description: The expected peer URL of the member. By default, any URL is accepted.
         type: str
-        default: ""
+        default: ''
       etcd_restore_version:
         description: The version of etcd in its image, if the image's tag does not have it.
         type: str
-        default: ""
+        default: ''
       etcd_restore_timeout_seconds:
         description: How long to wait for etcd, the kubelet and the API server in each step.
         type: int
@@ -204,7 +206,7 @@ argument_specs:
       etcd_restore_data_dir:
         description:
           - The data directory of the member.
-          - Defaults to C(cluster_etcd_data_dir), or else to C(/var/lib/etcd).
+          - Defaults to C(cluster_etcd_data_dir), or else C(/var/lib/etcd).
         type: str
   start:
     short_description: Start the API server of this control plane

@@ -1,7 +1,11 @@
 ---
+# BEGIN constants: make generate writes this
+kubernetes_packages_only_kubeadm: false
+kubernetes_packages_package_manager: apt
+# END constants
+
 kubernetes_packages_method: "{{ cluster_install_method | default('binaries', true) }}"
 kubernetes_packages_version: "v{{ cluster_kubernetes_version }}"
-kubernetes_packages_only_kubeadm: false
 
 # binaries
 kubernetes_packages_architecture: "{{ cluster_architecture | default('', true) }}"
@@ -15,7 +19,6 @@ kubernetes_packages_cni_plugins_url: "{{ cluster_cni_plugins_url | default('http
 kubernetes_packages_cni_bin_dir: "{{ cluster_cni_bin_dir | default('/opt/cni/bin', true) }}"
 
 # packages
-kubernetes_packages_package_manager: apt
 kubernetes_packages_repository: >-
   {{ cluster_package_repository | default(__kubernetes_packages_upstream, true) | replace(*__kubernetes_packages_series) }}
 kubernetes_packages_key: >-

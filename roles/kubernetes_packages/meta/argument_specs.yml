@@ -1,4 +1,5 @@
 ---
+# make generate writes this file from plugins/plugin_utils/_input/declared/roles/kubernetes_packages.py.
 argument_specs:
   main:
     short_description: Install kubeadm, kubelet, kubectl, crictl and CNI plugins
@@ -12,7 +13,7 @@ argument_specs:
         description:
           - V(binaries) downloads the programs, and creates the kubelet's systemd unit. V(packages) installs the
             packages of Kubernetes. V(existing) installs nothing.
-          - Defaults to C(cluster_install_method), or else to V(binaries).
+          - Defaults to C(cluster_install_method), or else V(binaries).
         type: str
         choices:
           - binaries
@@ -26,27 +27,27 @@ argument_specs:
       kubernetes_packages_only_kubeadm:
         description: Whether to install only kubeadm, as an upgrade does first.
         type: bool
-        version_added: 1.0.0
         default: false
+        version_added: 1.0.0
       kubernetes_packages_architecture:
         description:
           - The processor architecture in the URLs of the downloads, such as V(amd64) or V(arm64).
-          - Defaults to C(cluster_architecture), or else to an empty text, which means that of the host.
+          - Defaults to C(cluster_architecture), or else an empty text, which means that of the host.
         type: str
       kubernetes_packages_bin_dir:
         description:
           - The folder for the programs. The modules find kubeadm in the PATH, in C(/usr/local/bin) and in C(/opt/bin).
-          - Defaults to C(cluster_bin_dir), or else to V(/usr/local/bin).
+          - Defaults to C(cluster_bin_dir), or else V(/usr/local/bin).
         type: path
       kubernetes_packages_cni_bin_dir:
         description:
           - The folder for the CNI plugins.
-          - Defaults to C(cluster_cni_bin_dir), or else to V(/opt/cni/bin).
+          - Defaults to C(cluster_cni_bin_dir), or else V(/opt/cni/bin).
         type: path
       kubernetes_packages_checksums:
         description:
           - SHA-256 checksums of the downloads. The role reads missing ones from the download's URL with C(.sha256).
-          - Defaults to C(cluster_checksums) for the version in C(cluster_kubernetes_version), or else to none.
+          - Defaults to C(cluster_checksums) for the version in C(cluster_kubernetes_version), or else none.
         type: dict
         options:
           kubeadm:
@@ -65,56 +66,50 @@ argument_specs:
             description: Of the archive.
             type: str
       kubernetes_packages_package_manager:
-        description:
-          - Name of the Ansible module that installs packages, V(apt) or V(dnf). Only for V(packages).
+        description: Name of the Ansible module that installs packages, V(apt) or V(dnf). Only for V(packages).
         type: str
         default: apt
       kubernetes_packages_repository:
         description:
           - URL of the package repository, with a slash at its end. V(apt) needs a flat repository.
-          - Defaults to C(cluster_package_repository), or else to the repository of this minor version at pkgs.k8s.io,
+          - Defaults to C(cluster_package_repository), or else the repository of this minor version at pkgs.k8s.io,
             which has 1.24 and later.
         type: str
       kubernetes_packages_key:
         description:
           - URL of the repository's key. With V(apt), this can also be the ASCII-armored key itself.
-          - Defaults to C(cluster_package_key), or else to C(Release.key) (V(apt)) or C(repodata/repomd.xml.key)
-            (V(dnf)) in the repository.
+          - Defaults to C(cluster_package_key), or else C(Release.key) (V(apt)) or C(repodata/repomd.xml.key) (V(dnf))
+            in the repository.
         type: str
-        no_log: false
       kubernetes_packages_downgrade:
         description:
           - Whether the role can replace installed packages with older ones.
-          - Defaults to C(cluster_package_downgrade), or else to V(false).
+          - Defaults to C(cluster_package_downgrade), or else V(false).
         type: bool
       kubernetes_packages_release_url:
         description:
-          - The server or mirror of Kubernetes' releases. The URL of a program is
-            C(<this>/<version>/bin/linux/<architecture>/<program>).
-          - Defaults to C(cluster_release_url), or else to V(https://dl.k8s.io/release).
+          - The server or mirror of Kubernetes' releases. The URL of a program is C(<this>/<version>/bin/linux/<architecture>/<program>).
+          - Defaults to C(cluster_release_url), or else V(https://dl.k8s.io/release).
         type: str
       kubernetes_packages_crictl_version:
         description:
           - The version of crictl with a C(v).
-          - Defaults to C(cluster_crictl_version), or else to V(v1.34.0).
+          - Defaults to C(cluster_crictl_version), or else V(v1.34.0).
         type: str
       kubernetes_packages_crictl_url:
         description:
-          - The server or mirror of crictl. Its URL is C(<this>/<crictl version>/crictl-<crictl
-            version>-linux-<architecture>.tar.gz).
-          - Defaults to C(cluster_crictl_url), or else to
-            V(https://github.com/kubernetes-sigs/cri-tools/releases/download).
+          - The server or mirror of crictl. Its URL is C(<this>/<crictl version>/crictl-<crictl version>-linux-<architecture>.tar.gz).
+          - Defaults to C(cluster_crictl_url), or else V(https://github.com/kubernetes-sigs/cri-tools/releases/download).
         type: str
       kubernetes_packages_cni_plugins_version:
         description:
-          - The version of the CNI plugins with a C(v). The role does not replace plugins that print no version, such as
-            those of Debian.
-          - Defaults to C(cluster_cni_plugins_version), or else to V(v1.7.1).
+          - The version of the CNI plugins with a C(v). The role does not replace plugins that print no version,
+            such as those of Debian.
+          - Defaults to C(cluster_cni_plugins_version), or else V(v1.7.1).
         type: str
       kubernetes_packages_cni_plugins_url:
         description:
-          - The server or mirror of the CNI plugins. Their URL is C(<this>/<plugins
-            version>/cni-plugins-linux-<architecture>-<plugins version>.tgz).
-          - Defaults to C(cluster_cni_plugins_url), or else to
-            V(https://github.com/containernetworking/plugins/releases/download).
+          - The server or mirror of the CNI plugins. Their URL is C(<this>/<plugins version>/cni-plugins-linux-<architecture>-<plugins
+            version>.tgz).
+          - Defaults to C(cluster_cni_plugins_url), or else V(https://github.com/containernetworking/plugins/releases/download).
         type: str

@@ -1,6 +1,5 @@
 ---
-# Packages that kubeadm's preflight checks and the kubelet need: their names with apt and dnf, and the last minor
-# version of Kubernetes that needs them.
+# BEGIN tools: make generate writes this
 __preflight_tools:
   - {apt: conntrack, dnf: conntrack-tools, last: 31}
   - {apt: ebtables, dnf: ebtables, last: 31}
@@ -10,6 +9,7 @@ __preflight_tools:
   - {apt: iproute2, dnf: iproute-tc, last: 32}
   - {apt: iptables, dnf: iptables, last: 999}
   - {apt: kmod, dnf: kmod, last: 999}
+# END tools
 # By pod network: its interfaces, whose routes NetworkManager could remove.
 __preflight_interfaces:
   calico: [cali*, tunl*, vxlan.calico, vxlan-v6.calico, wireguard.cali, wg-v6.cali]

@@ -1,4 +1,5 @@
 ---
+# make generate writes this file from plugins/plugin_utils/_input/declared/roles/reset.py.
 argument_specs:
   main:
     short_description: Remove the cluster from this host
@@ -21,20 +22,22 @@ argument_specs:
       reset_cri_socket:
         description:
           - The socket of the container runtime, if the kubelet's configuration does not have it.
-          - Defaults to C(cluster_cri_socket), or to the default socket of O(reset_container_runtime).
+          - Defaults to C(cluster_cri_socket), or the default socket of O(reset_container_runtime).
         type: str
       reset_etcd_data_dir:
         description:
-          - The data directory of the host's etcd member. If it is empty, only the directory in its manifest is used.
-          - Defaults to C(cluster_etcd_data_dir), to C(etcd.local.dataDir) of C(cluster_configuration), or to
-            C(/var/lib/etcd). With C(cluster_etcd_endpoints), it is empty.
+          - The data directory of the host's etcd member. If it is empty, only the directory in its manifest is
+            used.
+          - Defaults to C(cluster_etcd_data_dir), to C(etcd.local.dataDir) of C(cluster_configuration), or C(/var/lib/etcd).
+            With C(cluster_etcd_endpoints), it is empty.
         type: str
       reset_load_balancer:
         description: Whether to stop HAProxy and keepalived, if this collection configured them.
         type: bool
         default: false
       reset_keep_snapshots:
-        description: Whether to keep the local backups, and the snapshots that upgrades and repairs have left on the host.
+        description: Whether to keep the local backups, and the snapshots that upgrades and repairs have left in
+          C(/var/backups/kubeadm.ha).
         type: bool
         default: false
         version_added: 1.2.0

@@ -6,7 +6,20 @@
 from __future__ import annotations
 
 from . import playbooks
-from .kinds import Option, Role
+from .cluster import (
+    add_ons,
+    downloads,
+    endpoint,
+    external_etcd,
+    general,
+    hosts,
+    kubeadm,
+    networks,
+    runtime,
+    security,
+    timers,
+)
+from .kinds import Option, Role, Variable
 from .roles import (
     bundle,
     certificates,
@@ -31,6 +44,29 @@ from .roles import (
     virtual_ip,
     worker_join,
 )
+
+SUBJECTS: dict[str, dict[str, Variable]] = {
+    "cluster": general.CLUSTER,
+    "endpoint": endpoint.ENDPOINT,
+    "etcd": external_etcd.ETCD,
+    "networks": networks.NETWORKS,
+    "dns": networks.DNS,
+    "kubeadm": kubeadm.KUBEADM,
+    "runtime": runtime.RUNTIME,
+    "installation": downloads.INSTALLATION,
+    "binaries": downloads.BINARIES,
+    "packages": downloads.PACKAGES,
+    "bundle": downloads.BUNDLE,
+    "charts": add_ons.CHARTS,
+    "backups": timers.BACKUPS,
+    "certificates": timers.CERTIFICATES,
+    "labels": hosts.LABELS,
+    "hosts": hosts.HOSTS,
+    "access": security.ACCESS,
+    "security": security.SECURITY,
+}
+"""Each is one table of docs/variables.md."""
+VARIABLES: dict[str, Variable] = dict(sorted(entry for subject in SUBJECTS.values() for entry in subject.items()))
 
 ROLES: dict[str, Role] = {
     "bundle": bundle.ROLE,

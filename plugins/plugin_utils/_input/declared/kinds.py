@@ -1,7 +1,10 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a declaration says about a variable, a role or a message code."""
+"""What a declaration says about a variable, a role or a message code.
+
+After a change in this folder, run ``make generate``. It writes the documentation and the argument specs.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +12,34 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import Type
+
+
+class Variable(NamedTuple):
+    """A ``cluster_`` variable of the inventory. Its texts are Markdown, with links that start in docs/.
+
+    Attributes:
+        default: if it is not set; None if there is none, or if it depends on other variables.
+        default_text: how the documentation says the default, if the value alone does not say it.
+        choices: the values that it can have, if not all of its type.
+        words: texts that it accepts instead of a value of its type. With ``none``, false means the same.
+        form: the check of its value, if not every value of its type is right.
+        can_be_empty: an empty text is a value. For all other variables, it means that they are not set.
+        secret: no message shows its value.
+        shared: all hosts must have the same value.
+        groups: only values of hosts in these groups have an effect. Empty for all groups.
+    """
+
+    type: type
+    description: str
+    default: Any = None
+    default_text: str = ""
+    choices: tuple[str, ...] = ()
+    words: tuple[str, ...] = ()
+    form: Type | None = None
+    can_be_empty: bool = False
+    secret: bool = False
+    shared: bool = False
+    groups: tuple[str, ...] = ()
 
 
 class Option(NamedTuple):
@@ -74,3 +105,10 @@ class Role(NamedTuple):
     entry_points: Mapping[str, EntryPoint]
     options: Mapping[str, Option]
     in_readme: list[str]
+
+
+class Code(NamedTuple):
+    """What the code of a message means, and what to do. Its texts are Markdown, with links that start in docs/."""
+
+    meaning: str
+    action: str

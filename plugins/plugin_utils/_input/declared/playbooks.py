@@ -19,16 +19,17 @@ ALL_PLAYBOOKS = {
 UPGRADE = {
     "upgrade_versions": Option(
         "list",
-        "Patch releases of the minor versions between the present one and the target, such as V([1.35.6]). For "
-        "a missing one, the role uses the newest release on the download server.",
+        "Patch releases of the minor versions between the present one and the target, such as V([1.35.6]). For a "
+        "missing one, the run uses the default.",
         default=[],
+        default_text="the newest ones of the download server",
         elements="str",
     ),
     "upgrade_release_url": Option(
         "str",
         "Where C(stable-1.x.txt) names the newest release of a minor version.",
         default="{{ cluster_release_url | default('https://dl.k8s.io/release', true) }}",
-        default_text="C(cluster_release_url), or to V(https://dl.k8s.io/release)",
+        default_text="C(cluster_release_url), or V(https://dl.k8s.io/release)",
         stands_for="cluster_release_url",
     ),
     "upgrade_batch": Option(
@@ -38,6 +39,7 @@ UPGRADE = {
         "str",
         "After how many hosts the run ends, so that the next run continues. Empty for all of them.",
         default="",
+        default_text="all",
         version_added="1.1.0",
     ),
     "upgrade_network": Option(
@@ -46,9 +48,9 @@ UPGRADE = {
     "upgrade_etcd_image": Option(
         "str",
         "The image with which etcd members restart if they are too old for the next minor version of etcd. Its "
-        "tag is the version of etcd, such as V(registry.example.com/etcd:v3.5.26). By default, that of etcd's "
-        "own releases in C(quay.io/coreos/etcd).",
+        "tag is the version of etcd, such as V(registry.example.com/etcd:v3.5.26).",
         default="",
+        default_text="etcd's own image in C(quay.io/coreos/etcd)",
         form=value_formats.IMAGE,
     ),
     "upgrade_drain_timeout_seconds": Option(
@@ -76,6 +78,7 @@ REBOOT = {
         "str",
         "After how many hosts the run ends, so that the next run continues. Empty for all of them.",
         default="",
+        default_text="all",
         version_added="1.1.0",
     ),
     "reboot_include_load_balancers": Option(
@@ -95,22 +98,21 @@ REBOOT = {
 RECOVER = {
     "recover_apply": Option(
         "bool",
-        "Whether to repair the cluster. Otherwise, all hosts are in the group C(cluster_dead), so that nothing "
-        "changes.",
+        "Whether to repair the cluster. Otherwise, the run only prints the diagnosis.",
         default=False,
     ),
     "recover_confirm": Option("str", "The confirmation of a restore, as the diagnosis prints it.", default=""),
     "recover_snapshot": Option(
-        "str", "A snapshot from which to restore etcd. By default, the remaining data of a member is used.", default=""
+        "str", "A snapshot from which to restore etcd.", default="", default_text="the remaining data of a member"
     ),
     "recover_private_key": Option(
         "str",
-        "The private key for an encrypted snapshot. Both files are on the controller. Without it, the snapshot "
-        "is not encrypted, and is on the host that restores etcd.",
+        "The private key for an encrypted snapshot. Both files are on the controller. Without it, the snapshot is "
+        "a local backup, or an unencrypted one on the host that restores etcd.",
         default="",
     ),
     "recover_survivor": Option(
-        "str", "The host on which to restore etcd. By default, this is the one with the latest data.", default=""
+        "str", "The host on which to restore etcd.", default="", default_text="the one with the latest data"
     ),
     "recover_forget": Option(
         "raw",  # a list cannot be null, as a blank answer in AWX is
@@ -123,7 +125,7 @@ RECOVER = {
 HEALTH = {
     "health_directory": Option(
         "str",
-        "A folder on the controller for the files of the report. Without one, the role only prints it.",
+        "A folder on the controller for the files of the report. Without one, the run only prints it.",
         default="",
     ),
     "health_bundle": Option(
@@ -137,7 +139,7 @@ HEALTH = {
     ),
     "health_fail_on": Option(
         "str",
-        "With V(fail), the role fails if a check has failed or could not be done. With V(warn), it also fails "
+        "With V(fail), the run fails if a check has failed or could not be done. With V(warn), it also fails "
         "after a warning. With V(never), no finding fails it.",
         default="fail",
     ),
@@ -163,7 +165,7 @@ SELF_HOSTING = {
 }
 
 TAKE_OVER_ETCD = {
-    "take_over_confirm": Option("str", "The ID of the cluster.", default=""),
+    "take_over_confirm": Option("str", "The ID of the cluster, as the plan prints it.", default=""),
 }
 
 # Our plays pass these to each other. Users do not set them.
@@ -213,13 +215,6 @@ INTERNAL = {
     "recovery_private_key": Option("str", "Internal.", default=""),
     "recovery_survivor": Option("str", "Internal.", default=""),
     "recovery_forget": Option("list", "Internal.", default=[], elements="str"),
-    "snapshot_open_file": Option("path", "Internal.", default=""),
-    "snapshot_open_private_key": Option("path", "Internal.", default=""),
-    "snapshot_open_passphrase_secret": Option("str", "Internal.", default=""),
-    "snapshot_open_dest": Option("path", "Internal.", default="/var/backups/kubeadm.ha/etcd.db"),
-    "snapshot_open_files_dest": Option("path", "Internal.", default=""),
-    "snapshot_open_cluster_id": Option("str", "Internal.", default=""),
-    "snapshot_open_package_manager": Option("str", "Internal.", default="auto"),
     "reset_plan_confirm": Option("str", "Internal.", default=""),
     "reset_plan_outside": Option("list", "Internal.", default=[], elements="str"),
     "reset_plan_load_balancers": Option("list", "Internal.", default=[], elements="str"),

@@ -5,16 +5,14 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
-
-import yaml
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, CRIO, RUNTIMES
 
 from ..._input import backup, installation, local_proxy, runtimes, variables, virtual_ip
+from ..._input.declared.roles import preflight
 from ..._input.inventory import Inventory
 from . import artifacts
 from .artifacts import PACKAGE, Artifact, Platform
@@ -22,8 +20,6 @@ from .artifacts import PACKAGE, Artifact, Platform
 LATER = "python3-cryptography"
 """Control planes need it only for some settings and operations."""
 
-_PREFLIGHT = Path(__file__).resolve().parents[4] / "roles/preflight/vars/main.yml"
-_TOOLS = yaml.safe_load(_PREFLIGHT.read_text(encoding="utf-8"))["__preflight_tools"]
 _KUBERNETES_PROGRAMS = ("kubeadm", "kubelet", "kubectl")
 _KUBERNETES_REPOSITORY = "https://pkgs.k8s.io/core:/stable:/v1.{}/{}/"
 _CRIO_REPOSITORY = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.{}/{}/"
@@ -128,8 +124,7 @@ def _packages_for_groups(inventory: Inventory, host: str) -> list[str]:
 def _preflight_packages(inventory: Inventory, host: str, platform: Platform, version: Version) -> list[str]:
     names = setting(inventory, host, "preflight_packages")
     if names is None:
-        manager = "apt" if platform.has_apt else "dnf"
-        names = [tool[manager] for tool in _TOOLS if tool["last"] >= version.minor]
+        names = [tool.apt if platform.has_apt else tool.dnf for tool in preflight.TOOLS if tool.last >= version.minor]
     return [
         *names,
         *(setting(inventory, host, "preflight_more_packages") or ()),

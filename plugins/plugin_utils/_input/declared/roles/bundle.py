@@ -22,12 +22,14 @@ ROLE = Role(
             "list",
             "The systems of the hosts, such as V(debian-12) or V(ubuntu-24.04). A download requires it.",
             default=[],
+            default_text="required",
             elements="str",
         ),
         "bundle_architectures": Option(
             "list",
-            "The architectures of the hosts. Without it, C(cluster_architecture) of each host, or V(amd64).",
+            "The architectures of the hosts.",
             default=[],
+            default_text="C(cluster_architecture) of each host, or V(amd64)",
             elements="str",
         ),
         "bundle_upgrade_from": Option(
@@ -36,7 +38,7 @@ ROLE = Role(
             default="",
         ),
         "bundle_sources": Option(
-            "dict", "By system, lines of a C(sources.list) instead of the system's own servers.", default={}
+            "dict", "By system, lines of a C(sources.list).", default={}, default_text="the system's own servers"
         ),
         "bundle_push": Option(
             "bool",

@@ -32,7 +32,7 @@ ROLE = Role(
         "cluster_verify_cluster_name": Option(
             "str",
             "The cluster's name in the kubeconfig and in the summary.",
-            default_text="C(cluster_name), or to V(kubernetes)",
+            default_text="C(cluster_name), or V(kubernetes)",
         ),
         "cluster_verify_nodes": Option(
             "list",
@@ -56,7 +56,7 @@ ROLE = Role(
         "cluster_verify_ignored": Option(
             "list",
             "Codes of checks that only cause warnings, such as V(PodNetwork).",
-            default_text="C(cluster_kubeadm_ignore_preflight_errors), or to none",
+            default_text="C(cluster_kubeadm_ignore_preflight_errors), or none",
             elements="str",
             version_added="1.1.0",
         ),
@@ -64,12 +64,12 @@ ROLE = Role(
         "cluster_verify_kubeconfig": Option(
             "path",
             "The path of the administrator's kubeconfig on the controller.",
-            default_text="C(cluster_kubeconfig_path), or to C(kubeconfig) in the inventory's folder",
+            default_text="C(cluster_kubeconfig_path), or C(kubeconfig) in the inventory's folder",
         ),
         "cluster_verify_users": Option(
             "list",
             "Users who get their own kubeconfig. M(kubeadm.ha.kubeconfigs) documents the fields.",
-            default_text="C(cluster_users), or to none",
+            default_text="C(cluster_users), or none",
             elements="dict",
             stands_for="cluster_users",
         ),

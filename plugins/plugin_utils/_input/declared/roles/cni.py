@@ -36,12 +36,12 @@ ROLE = Role(
         "cni_network": Option(
             "str",
             "The pod network.",
-            default_text="C(cluster_network), or else to V(bridge)",
+            default_text="C(cluster_network), or else V(bridge)",
             choices=("bridge", "calico", "cilium", "flannel", "manifest", "none"),
         ),
         "cni_node_name": Option(
             "str",
-            "The name of this node.",
+            "The name of this node, the same as for the join.",
             default_text="the host's name in the inventory, in lower case",
             form=value_formats.NODE_NAME,
         ),
@@ -55,8 +55,8 @@ ROLE = Role(
             "list",
             "The manifests, which the controller reads. Each is a URL, a path relative to the inventory, or a "
             "mapping with C(source) and C(checksum). A checksum is C(sha256:) and 64 digits.",
-            default_text="C(cluster_network_manifests), or else to a release of V(calico) or V(flannel). V(cilium) "
-            "and V(manifest) have no default",
+            default_text="C(cluster_network_manifests), or else a release of V(calico) or V(flannel). V(cilium) and "
+            "V(manifest) have no default",
             elements="raw",
             stands_for="cluster_network_manifests",
         ),
@@ -64,7 +64,7 @@ ROLE = Role(
             "str",
             "The pod subnet. The role sets it in the manifests of V(calico) and V(flannel). Those of V(cilium) and "
             "V(manifest) must already have it.",
-            default_text="C(cluster_pod_subnet), or else to V(10.244.0.0/16)",
+            default_text="C(cluster_pod_subnet), or else V(10.244.0.0/16)",
             stands_for="cluster_pod_subnet",
         ),
         "cni_node_address": Option(

@@ -37,7 +37,7 @@ ROLE = Role(
         "container_runtime_name": Option(
             "str",
             "The runtime. V(docker) needs Kubernetes before 1.24.",
-            default_text="C(cluster_container_runtime), or to V(containerd)",
+            default_text="C(cluster_container_runtime), or V(containerd)",
             choices=("containerd", "crio", "docker"),
         ),
         "container_runtime_version": Option(
@@ -90,21 +90,21 @@ ROLE = Role(
         "container_runtime_repository_key": Option(
             "str",
             "URL of the repository's public key. For apt, it can also be the key itself in ASCII armor.",
-            default_text="C(cluster_containerd_key) or C(cluster_crio_key), or to C(Release.key) below the "
-            "repository on apt, C(repodata/repomd.xml.key) on dnf",
+            default_text="C(cluster_containerd_key) or C(cluster_crio_key), or C(Release.key) below the repository on "
+            "apt, C(repodata/repomd.xml.key) on dnf",
             stands_for="cluster_crio_key",
         ),
         "container_runtime_cri_socket": Option(
             "str",
             "The runtime's socket. The role also writes it to the configuration of C(crictl).",
-            default_text="C(cluster_cri_socket), or to the runtime's default",
+            default_text="C(cluster_cri_socket), or the runtime's default",
             stands_for="cluster_cri_socket",
         ),
         "container_runtime_cgroup_driver": Option(
             "str",
             "The cgroup driver of containers. The kubelet needs the same one. P(kubeadm.ha.control_plane_init#role) "
             "uses the same variable.",
-            default_text="C(cluster_cgroup_driver), or to V(systemd)",
+            default_text="C(cluster_cgroup_driver), or V(systemd)",
             choices=("systemd", "cgroupfs"),
         ),
         "container_runtime_sandbox_image": Option(
@@ -117,13 +117,13 @@ ROLE = Role(
         "container_runtime_registry_mirrors": Option(
             "dict",
             "Mirrors by registry. See M(kubeadm.ha.container_runtime).",
-            default_text="C(cluster_registry_mirrors), or to none",
+            default_text="C(cluster_registry_mirrors), or none",
             stands_for="cluster_registry_mirrors",
         ),
         "container_runtime_registry_credentials": Option(
             "dict",
             "By registry or mirror, a mapping of C(username) and C(password).",
-            default_text="C(cluster_registry_credentials), or to none",
+            default_text="C(cluster_registry_credentials), or none",
             no_log=True,
             stands_for="cluster_registry_credentials",
             version_added="1.0.0",
@@ -140,20 +140,20 @@ ROLE = Role(
             "dict",
             "More settings of containerd's CRI plugin, with their names in containerd 1 below "
             'C(plugins."io.containerd.grpc.v1.cri"). The role converts them for containerd 2.',
-            default_text="C(cluster_containerd_cri_settings), or to none",
+            default_text="C(cluster_containerd_cri_settings), or none",
             stands_for="cluster_containerd_cri_settings",
         ),
         "container_runtime_settings": Option(
             "dict",
             "More settings in the runtime's own format. They override all others.",
-            default_text="C(cluster_containerd_settings), C(cluster_crio_settings) or C(cluster_docker_settings), "
-            "or to none",
+            default_text="C(cluster_containerd_settings), C(cluster_crio_settings) or C(cluster_docker_settings), or "
+            "none",
             stands_for="cluster_containerd_settings",
         ),
         "container_runtime_cni_bin_dir": Option(
             "path",
             "The folder of CNI plugins.",
-            default_text="C(cluster_cni_bin_dir), or to V(/opt/cni/bin)",
+            default_text="C(cluster_cni_bin_dir), or V(/opt/cni/bin)",
             stands_for="cluster_cni_bin_dir",
         ),
     },

@@ -16,7 +16,7 @@ ROLE = Role(
                     "Runs C(kubeadm init), unless this host already has a complete cluster. kubeadm reads its "
                     "configuration from memory."
                 ),
-                "Looks only at this host. P(kubeadm.ha.cluster_plan#role) checks that no other host has a cluster.",
+                "Looks only at this host. So check first that no other host has a cluster, as C(plan.yml) does.",
             ],
             version_added="0.1.0",
         ),
@@ -48,7 +48,7 @@ ROLE = Role(
         "control_plane_init_cri_socket": Option(
             "str",
             "The container runtime's socket, for the default of O(control_plane_init_node).",
-            default_text="C(cluster_cri_socket), or to the socket of C(cluster_container_runtime)",
+            default_text="C(cluster_cri_socket), or the socket of C(cluster_container_runtime)",
             stands_for="cluster_cri_socket",
         ),
         "control_plane_init_cluster": Option(
@@ -82,27 +82,27 @@ ROLE = Role(
         "control_plane_init_kube_proxy": Option(
             "dict",
             "The KubeProxyConfiguration of the cluster.",
-            default_text="C(cluster_kube_proxy_configuration), or to none",
+            default_text="C(cluster_kube_proxy_configuration), or none",
             stands_for="cluster_kube_proxy_configuration",
         ),
         "control_plane_init_skip_phases": Option(
             "list",
             "Phases of C(kubeadm init) to skip, such as V(addon/coredns).",
-            default_text="C(cluster_kubeadm_skip_phases), or to none",
+            default_text="C(cluster_kubeadm_skip_phases), or none",
             elements="str",
             stands_for="cluster_kubeadm_skip_phases",
         ),
         "control_plane_init_ignore_preflight_errors": Option(
             "list",
             "Names of kubeadm's preflight checks whose errors it ignores.",
-            default_text="C(cluster_kubeadm_ignore_preflight_errors), or to none",
+            default_text="C(cluster_kubeadm_ignore_preflight_errors), or none",
             elements="str",
             stands_for="cluster_kubeadm_ignore_preflight_errors",
         ),
         "control_plane_init_patches": Option(
             "dict",
             "Patches for the files that kubeadm generates on this host, by their file names.",
-            default_text="C(cluster_patches), or to none",
+            default_text="C(cluster_patches), or none",
             stands_for="cluster_patches",
         ),
     },

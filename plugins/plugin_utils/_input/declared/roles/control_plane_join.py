@@ -77,7 +77,9 @@ ROLE = Role(
             stands_for="cluster_control_plane_endpoint",
         ),
         "control_plane_join_node_name": Option(
-            "str", "The name of the node.", default_text="the host's name in the inventory, in lower case"
+            "str",
+            "The name of the node. You cannot rename an existing node.",
+            default_text="the host's name in the inventory, in lower case",
         ),
         "control_plane_join_address": Option(
             "str",
@@ -103,7 +105,7 @@ ROLE = Role(
         "control_plane_join_cri_socket": Option(
             "str",
             "The container runtime's socket, for the default of O(control_plane_join_node).",
-            default_text="C(cluster_cri_socket), or to the socket of C(cluster_container_runtime)",
+            default_text="C(cluster_cri_socket), or the socket of C(cluster_container_runtime)",
             stands_for="cluster_cri_socket",
         ),
         "control_plane_join_node": Option(
@@ -124,6 +126,7 @@ ROLE = Role(
             "The public key hash of the cluster's CA. The role rejects certificates of another CA. If it is empty, "
             "the role uses the hash from O(control_plane_join_exporter).",
             default="",
+            default_text="that of the exporter's CA",
         ),
         "control_plane_join_next_ca": Option(
             "bool",
@@ -148,14 +151,14 @@ ROLE = Role(
         "control_plane_join_ignore_preflight_errors": Option(
             "list",
             "Names of kubeadm's preflight checks whose errors it ignores.",
-            default_text="C(cluster_kubeadm_ignore_preflight_errors), or to none",
+            default_text="C(cluster_kubeadm_ignore_preflight_errors), or none",
             elements="str",
             stands_for="cluster_kubeadm_ignore_preflight_errors",
         ),
         "control_plane_join_patches": Option(
             "dict",
             "Patches for the files that kubeadm generates on this host, by their file names.",
-            default_text="C(cluster_patches), or to none",
+            default_text="C(cluster_patches), or none",
             stands_for="cluster_patches",
         ),
     },

@@ -48,13 +48,14 @@ ROLE = Role(
             "The inventory name of the host that has the key of etcd's CA. If this host is in the play, it creates "
             "missing files.",
             default="",
+            default_text="required",
         ),
         "etcd_hosts": Option(
             "dict",
             "C(node_name) and C(address) of the authority and of each host that needs certificates, by inventory "
-            "name. The certificates have these names and addresses. You can use C(cluster_plan_made.hosts), because "
-            "the role ignores other fields.",
+            "name. The certificates have these names and addresses. The role ignores other fields.",
             default={},
+            default_text="required",
         ),
         "etcd_version": Option(
             "str",
@@ -99,50 +100,49 @@ ROLE = Role(
         "etcd_endpoints": Option(
             "list", "Client URLs of the members of an existing cluster.", default=[], elements="str"
         ),
-        "etcd_patience_seconds": Option("int", "Deprecated. The old name of C(etcd_timeout_seconds).", default=300),
         "etcd_timeout_seconds": Option(
             "int", "How long to wait for one step, such as the restart of a member.", default=300, version_added="1.0.0"
         ),
         "etcd_data_dir": Option(
             "path",
             "The folder of the member's data.",
-            default_text="C(cluster_etcd_data_dir), or to C(/var/lib/etcd)",
+            default_text="C(cluster_etcd_data_dir), or C(/var/lib/etcd)",
             stands_for="cluster_etcd_data_dir",
         ),
         "etcd_client_port": Option(
             "int",
             "The port for clients.",
-            default_text="C(cluster_etcd_client_port), or to 2379",
+            default_text="C(cluster_etcd_client_port), or 2379",
             stands_for="cluster_etcd_client_port",
         ),
         "etcd_peer_port": Option(
             "int",
             "The port for other members.",
-            default_text="C(cluster_etcd_peer_port), or to 2380",
+            default_text="C(cluster_etcd_peer_port), or 2380",
             stands_for="cluster_etcd_peer_port",
         ),
         "etcd_extra_args": Option(
             "dict",
             "More flags of etcd, without their dashes.",
-            default_text="C(cluster_etcd_extra_args), or to none",
+            default_text="C(cluster_etcd_extra_args), or none",
             stands_for="cluster_etcd_extra_args",
         ),
         "etcd_heartbeat_milliseconds": Option(
             "int",
             "The interval of the leader's heartbeats.",
-            default_text="C(cluster_etcd_heartbeat_milliseconds), or to 100",
+            default_text="C(cluster_etcd_heartbeat_milliseconds), or 100",
             stands_for="cluster_etcd_heartbeat_milliseconds",
         ),
         "etcd_election_milliseconds": Option(
             "int",
             "How long a member waits for a heartbeat before it starts an election.",
-            default_text="C(cluster_etcd_election_milliseconds), or to 1000",
+            default_text="C(cluster_etcd_election_milliseconds), or 1000",
             stands_for="cluster_etcd_election_milliseconds",
         ),
         "etcd_local": Option(
             "dict",
             "More fields of C(etcd.local), such as C(imageTag), in the format of C(kubeadm.k8s.io/v1beta4).",
-            default_text="C(cluster_etcd_local), or to none",
+            default_text="C(cluster_etcd_local), or none",
             stands_for="cluster_etcd_local",
         ),
         "etcd_cluster": Option(
@@ -154,13 +154,13 @@ ROLE = Role(
         "etcd_container_runtime": Option(
             "str",
             "The container runtime.",
-            default_text="C(cluster_container_runtime), or to V(containerd)",
+            default_text="C(cluster_container_runtime), or V(containerd)",
             stands_for="cluster_container_runtime",
         ),
         "etcd_cri_socket": Option(
             "str",
             "Its socket.",
-            default_text="C(cluster_cri_socket), or to the runtime's default",
+            default_text="C(cluster_cri_socket), or the runtime's default",
             stands_for="cluster_cri_socket",
         ),
         "etcd_kubelet_path": Option(

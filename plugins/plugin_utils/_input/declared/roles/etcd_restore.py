@@ -98,7 +98,10 @@ ROLE = Role(
     },
     options={
         "etcd_restore_cluster_id": Option(
-            "str", "The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.", default=""
+            "str",
+            "The ID of the cluster, as confirmation. C(recover.yml) prints it. It is required.",
+            default="",
+            default_text="required",
         ),
         "etcd_restore_source": Option(
             "str",
@@ -110,7 +113,11 @@ ROLE = Role(
             "str", "The path of an unencrypted snapshot on this host, for O(etcd_restore_source=snapshot).", default=""
         ),
         "etcd_restore_endpoints": Option(
-            "list", "Client URLs of more members to check for a quorum.", default=[], elements="str"
+            "list",
+            "Client URLs of more members to check for a quorum.",
+            default=[],
+            default_text="those that etcd has",
+            elements="str",
         ),
         "etcd_restore_node_name": Option(
             "str", "The expected name of the member. By default, any name is accepted.", default=""
@@ -127,7 +134,7 @@ ROLE = Role(
         "etcd_restore_data_dir": Option(
             "str",
             "The data directory of the member.",
-            default_text="C(cluster_etcd_data_dir), or else to C(/var/lib/etcd)",
+            default_text="C(cluster_etcd_data_dir), or else C(/var/lib/etcd)",
         ),
         "etcd_restore_endpoint": Option(
             "str", "The control plane endpoint, C(host:port).", default_text="C(cluster_control_plane_endpoint)"

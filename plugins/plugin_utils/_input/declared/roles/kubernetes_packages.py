@@ -22,7 +22,7 @@ ROLE = Role(
             "str",
             "V(binaries) downloads the programs, and creates the kubelet's systemd unit. V(packages) installs the "
             "packages of Kubernetes. V(existing) installs nothing.",
-            default_text="C(cluster_install_method), or else to V(binaries)",
+            default_text="C(cluster_install_method), or else V(binaries)",
             choices=("binaries", "packages", "existing"),
         ),
         "kubernetes_packages_version": Option(
@@ -36,25 +36,25 @@ ROLE = Role(
         "kubernetes_packages_architecture": Option(
             "str",
             "The processor architecture in the URLs of the downloads, such as V(amd64) or V(arm64).",
-            default_text="C(cluster_architecture), or else to an empty text, which means that of the host",
+            default_text="C(cluster_architecture), or else an empty text, which means that of the host",
         ),
         "kubernetes_packages_bin_dir": Option(
             "path",
             "The folder for the programs. The modules find kubeadm in the PATH, in C(/usr/local/bin) and in "
             "C(/opt/bin).",
-            default_text="C(cluster_bin_dir), or else to V(/usr/local/bin)",
+            default_text="C(cluster_bin_dir), or else V(/usr/local/bin)",
             stands_for="cluster_bin_dir",
         ),
         "kubernetes_packages_cni_bin_dir": Option(
             "path",
             "The folder for the CNI plugins.",
-            default_text="C(cluster_cni_bin_dir), or else to V(/opt/cni/bin)",
+            default_text="C(cluster_cni_bin_dir), or else V(/opt/cni/bin)",
             stands_for="cluster_cni_bin_dir",
         ),
         "kubernetes_packages_checksums": Option(
             "dict",
             "SHA-256 checksums of the downloads. The role reads missing ones from the download's URL with C(.sha256).",
-            default_text="C(cluster_checksums) for the version in C(cluster_kubernetes_version), or else to none",
+            default_text="C(cluster_checksums) for the version in C(cluster_kubernetes_version), or else none",
             stands_for="cluster_checksums",
             fields={
                 "kubeadm": Option("str", "Of the program."),
@@ -72,40 +72,40 @@ ROLE = Role(
         "kubernetes_packages_repository": Option(
             "str",
             "URL of the package repository, with a slash at its end. V(apt) needs a flat repository.",
-            default_text="C(cluster_package_repository), or else to the repository of this minor version at "
-            "pkgs.k8s.io, which has 1.24 and later",
+            default_text="C(cluster_package_repository), or else the repository of this minor version at pkgs.k8s.io, "
+            "which has 1.24 and later",
             stands_for="cluster_package_repository",
         ),
         "kubernetes_packages_key": Option(
             "str",
             "URL of the repository's key. With V(apt), this can also be the ASCII-armored key itself.",
-            default_text="C(cluster_package_key), or else to C(Release.key) (V(apt)) or C(repodata/repomd.xml.key) "
+            default_text="C(cluster_package_key), or else C(Release.key) (V(apt)) or C(repodata/repomd.xml.key) "
             "(V(dnf)) in the repository",
             stands_for="cluster_package_key",
         ),
         "kubernetes_packages_downgrade": Option(
             "bool",
             "Whether the role can replace installed packages with older ones.",
-            default_text="C(cluster_package_downgrade), or else to V(false)",
+            default_text="C(cluster_package_downgrade), or else V(false)",
         ),
         "kubernetes_packages_release_url": Option(
             "str",
             "The server or mirror of Kubernetes' releases. The URL of a program is "
             "C(<this>/<version>/bin/linux/<architecture>/<program>).",
-            default_text="C(cluster_release_url), or else to V(https://dl.k8s.io/release)",
+            default_text="C(cluster_release_url), or else V(https://dl.k8s.io/release)",
             stands_for="cluster_release_url",
         ),
         "kubernetes_packages_crictl_version": Option(
             "str",
             "The version of crictl with a C(v).",
-            default_text="C(cluster_crictl_version), or else to V(v1.34.0)",
+            default_text="C(cluster_crictl_version), or else V(v1.34.0)",
             stands_for="cluster_crictl_version",
         ),
         "kubernetes_packages_crictl_url": Option(
             "str",
             "The server or mirror of crictl. Its URL is C(<this>/<crictl version>/crictl-<crictl "
             "version>-linux-<architecture>.tar.gz).",
-            default_text="C(cluster_crictl_url), or else to "
+            default_text="C(cluster_crictl_url), or else "
             "V(https://github.com/kubernetes-sigs/cri-tools/releases/download)",
             stands_for="cluster_crictl_url",
         ),
@@ -113,14 +113,14 @@ ROLE = Role(
             "str",
             "The version of the CNI plugins with a C(v). The role does not replace plugins that print no version, "
             "such as those of Debian.",
-            default_text="C(cluster_cni_plugins_version), or else to V(v1.7.1)",
+            default_text="C(cluster_cni_plugins_version), or else V(v1.7.1)",
             stands_for="cluster_cni_plugins_version",
         ),
         "kubernetes_packages_cni_plugins_url": Option(
             "str",
             "The server or mirror of the CNI plugins. Their URL is C(<this>/<plugins "
             "version>/cni-plugins-linux-<architecture>-<plugins version>.tgz).",
-            default_text="C(cluster_cni_plugins_url), or else to "
+            default_text="C(cluster_cni_plugins_url), or else "
             "V(https://github.com/containernetworking/plugins/releases/download)",
             stands_for="cluster_cni_plugins_url",
         ),

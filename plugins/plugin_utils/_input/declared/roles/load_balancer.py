@@ -36,7 +36,8 @@ ROLE = Role(
         ),
         "load_balancer_backends": Option(
             "dict",
-            "Addresses of the control planes, by their names in HAProxy's log and statistics.",
+            "Addresses of the control planes, by their names in HAProxy's log and statistics. They do not have to "
+            "answer yet.",
             default={},
             form=value_formats.BACKENDS,
         ),
@@ -46,37 +47,36 @@ ROLE = Role(
         "load_balancer_bind_address": Option(
             "str",
             "The address to listen on. V(*) means all IPv4 addresses, V(::) all IPv4 and IPv6 addresses.",
-            default_text="C(cluster_load_balancer_bind_address), or else to V(*). If "
-            "C(cluster_control_plane_endpoint), C(cluster_virtual_ip) or the first "
-            "C(cluster_service_subnet) has IPv6, to V(::)",
+            default_text="C(cluster_load_balancer_bind_address), or else V(*). If C(cluster_control_plane_endpoint), "
+            "C(cluster_virtual_ip) or the first C(cluster_service_subnet) has IPv6, to V(::)",
             form=value_formats.BIND_HOST,
         ),
         "load_balancer_port": Option(
             "int",
             "The port to listen on.",
-            default_text="C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint). "
-            "If C(cluster_load_balancer) is V(local), to that of C(cluster_external_endpoint), or "
-            "6443",
+            default_text="C(cluster_load_balancer_port), or else the port of C(cluster_control_plane_endpoint). If "
+            "C(cluster_load_balancer) is V(local), that of C(cluster_external_endpoint), or 6443",
             form=value_formats.PORT,
         ),
         "load_balancer_monitor_port": Option(
             "int",
-            "A port on 127.0.0.1 where HAProxy reports by HTTP whether an API server is ready. 0 disables it.",
+            "A port on 127.0.0.1 where HAProxy reports by HTTP whether an API server is ready. keepalived checks it. "
+            "0 disables it.",
             default_text="C(cluster_load_balancer_monitor_port) or 8405 if there is a C(cluster_virtual_ip) and "
-            "C(cluster_virtual_ip_provider) is V(keepalived), or else to 0",
+            "C(cluster_virtual_ip_provider) is V(keepalived), or else 0",
             form=value_formats.PORT_OR_ZERO,
         ),
         "load_balancer_transparent": Option(
             "bool",
             "Whether to listen on O(load_balancer_bind_address) even if this host does not have it.",
-            default_text="V(true) if this address is C(cluster_virtual_ip), or else to V(false)",
+            default_text="V(true) if this address is C(cluster_virtual_ip), or else V(false)",
             form=value_formats.BOOLEAN,
         ),
         "load_balancer_idle_timeout": Option(
             "str",
-            "The time after which HAProxy closes idle connections, such as V(24h). Watches, C(kubectl exec) and "
-            "C(kubectl logs -f) can be idle for a long time. After a reload, the old process also runs up to this "
-            "time, until its connections end.",
+            "The time after which HAProxy closes idle connections, with a unit, such as V(24h). Watches, C(kubectl "
+            "exec) and C(kubectl logs -f) can be idle for a long time. After a reload, the old process also runs up "
+            "to this time, until its connections end.",
             default="24h",
             form=value_formats.HAPROXY_TIMEOUT,
         ),

@@ -42,7 +42,7 @@ ROLE = Role(
         "local_proxy_endpoints": Option(
             "list",
             "Where to listen, each a loopback address with a port. A change closes all connections once.",
-            default_text="the control plane endpoint if C(cluster_load_balancer) is V(local), or else to "
+            default_text="the control plane endpoint if C(cluster_load_balancer) is V(local), or else "
             "V(127.0.0.1:7445)",
             elements="str",
         ),

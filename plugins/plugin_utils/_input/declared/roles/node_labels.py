@@ -23,7 +23,8 @@ ROLE = Role(
     options={
         "node_labels_nodes": Option(
             "list",
-            "The nodes. The role does not change others.",
+            "The nodes, each with C(name), and optionally C(labels), C(taints) and C(schedulable). The role does not "
+            "change others.",
             required=True,
             elements="dict",
             fields={

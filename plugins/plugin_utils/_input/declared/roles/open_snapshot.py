@@ -18,11 +18,17 @@ ROLE = Role(
         ),
     },
     options={
-        "open_snapshot_file": Option("path", "The path of the snapshot on the controller. It is required.", default=""),
+        "open_snapshot_file": Option(
+            "path",
+            "The path of the encrypted snapshot on the controller. It is required.",
+            default="",
+            default_text="required",
+        ),
         "open_snapshot_private_key": Option(
             "path",
             "The path of the private key on the controller, as C(age-keygen) writes it, or in PEM. It is required.",
             default="",
+            default_text="required",
         ),
         "open_snapshot_passphrase_secret": Option(
             "str", "The passphrase of a private key in PEM.", default="", no_log=True, version_added="1.1.0"
@@ -33,11 +39,12 @@ ROLE = Role(
         "open_snapshot_files_dest": Option(
             "path",
             "A folder on this host for the certificates, keys and other files, each with its full path. With V(/), "
-            "they go to their original places. By default, they are not written.",
+            "they go to their original places.",
             default="",
+            default_text="not written",
         ),
         "open_snapshot_cluster_id": Option(
-            "str", "The expected ID of the cluster. By default, any cluster is accepted.", default=""
+            "str", "The expected ID of the cluster.", default="", default_text="any cluster"
         ),
         "open_snapshot_package_manager": Option(
             "str", "The name of the Ansible module that installs packages on this host.", default="auto"

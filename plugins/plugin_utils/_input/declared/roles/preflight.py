@@ -5,8 +5,31 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from ... import value_formats
 from ..kinds import EntryPoint, Option, Role
+
+
+class Tool(NamedTuple):
+    """A package by its names with apt and dnf, and the last minor version of Kubernetes that needs it."""
+
+    apt: str
+    dnf: str
+    last: int = 999
+
+
+TOOLS = (
+    Tool("conntrack", "conntrack-tools", last=31),
+    Tool("ebtables", "ebtables", last=31),
+    Tool("socat", "socat", last=31),
+    Tool("ethtool", "ethtool", last=32),
+    Tool("iproute2", "iproute", last=32),
+    Tool("iproute2", "iproute-tc", last=32),
+    Tool("iptables", "iptables"),
+    Tool("kmod", "kmod"),
+)
+"""What kubeadm's preflight checks and the kubelet need. The role installs it, and a bundle contains it."""
 
 ROLE = Role(
     entry_points={
@@ -31,10 +54,10 @@ ROLE = Role(
         ),
         "preflight_packages": Option(
             "list",
-            "Packages to install.",
-            default_text="those that kubeadm and the kubelet of C(cluster_kubernetes_version) need. If "
-            "C(preflight_package_manager) is V(dnf), V(dnf5) or V(yum), they have the names of the "
-            "Red Hat family. Otherwise, they have those of Debian",
+            "Packages to install. If C(preflight_package_manager) is V(dnf), V(dnf5) or V(yum), the defaults have the "
+            "names of the Red Hat family. Otherwise, they have those of Debian.",
+            default_text="iptables and kmod. Up to Kubernetes 1.32 (C(cluster_kubernetes_version)) also ethtool and "
+            "iproute2, and up to 1.31 also conntrack, ebtables and socat",
             elements="str",
             form=value_formats.LIST,
         ),
@@ -50,7 +73,7 @@ ROLE = Role(
             "Whether to keep swap. Otherwise, the role disables it, also in C(/etc/fstab) and systemd. The kubelet "
             "only starts with swap if its configuration allows it.",
             default_text="V(true) if C(failSwapOn) is false in C(cluster_kubelet_configuration) or "
-            "C(cluster_node_kubelet_configuration), and otherwise to V(false)",
+            "C(cluster_node_kubelet_configuration), and otherwise V(false)",
         ),
         "preflight_kernel_modules": Option(
             "dict",
@@ -61,28 +84,29 @@ ROLE = Role(
         ),
         "preflight_sysctls": Option(
             "dict",
-            "Kernel parameters by name. To add to the defaults, set C(cluster_sysctls) instead.",
-            default_text="IP forwarding, and iptables for bridged packets. With IPv6 in C(cluster_pod_subnet), "
-            "also to IPv6 forwarding",
+            "Kernel parameters by name. Your value replaces all defaults. To add to them, set C(cluster_sysctls) "
+            "instead.",
+            default_text="IP forwarding, and iptables for bridged packets. With IPv6 in C(cluster_pod_subnet), also "
+            "IPv6 forwarding",
             form=value_formats.SYSCTLS,
         ),
         "preflight_iptables": Option(
             "str",
             "The variant of iptables, ip6tables, arptables and ebtables. V(keep) does not change it.",
-            default_text="C(cluster_iptables), or else to V(keep). If C(cluster_kubernetes_version) is before "
-            "1.22, to V(legacy)",
+            default_text="C(cluster_iptables), or else V(keep). If C(cluster_kubernetes_version) is before 1.22, to "
+            "V(legacy)",
             choices=("legacy", "nft", "keep"),
         ),
         "preflight_selinux": Option(
             "str",
             "The new mode of an enforcing SELinux. V(keep) does not change it.",
-            default_text="C(cluster_selinux), or else to V(permissive). C(site.yml) then changes only new hosts",
+            default_text="C(cluster_selinux), or else V(permissive). C(site.yml) then changes only new hosts",
             choices=("permissive", "keep"),
         ),
         "preflight_hosts_entries": Option(
             "bool",
             "Whether to add O(preflight_hosts) to C(/etc/hosts).",
-            default_text="C(cluster_hosts_entries), or else to V(false)",
+            default_text="C(cluster_hosts_entries), or else V(false)",
             form=value_formats.BOOLEAN,
         ),
         "preflight_hosts": Option(

@@ -23,6 +23,7 @@ ROLE = Role(
             "The path of the private key on the controller, as C(age-keygen) writes it, or in PEM. Only local "
             "backups need none.",
             default="",
+            default_text="required, except for local backups",
         ),
         "rehearse_restore_passphrase_secret": Option(
             "str", "The passphrase of a private key in PEM.", default="", no_log=True, version_added="1.1.0"
@@ -38,6 +39,7 @@ ROLE = Role(
             "C(rehearse_restore.yml), V(latest) is the newest one in the bucket or folder of C(cluster_backup), or "
             "a local backup.",
             default="",
+            default_text="the newest one of this cluster",
         ),
         "rehearse_restore_timeout_seconds": Option(
             "int", "How long to wait for etcd, the API server, and each of its answers.", default=300

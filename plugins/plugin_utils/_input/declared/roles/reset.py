@@ -31,12 +31,12 @@ ROLE = Role(
         "reset_cri_socket": Option(
             "str",
             "The socket of the container runtime, if the kubelet's configuration does not have it.",
-            default_text="C(cluster_cri_socket), or to the default socket of O(reset_container_runtime)",
+            default_text="C(cluster_cri_socket), or the default socket of O(reset_container_runtime)",
         ),
         "reset_etcd_data_dir": Option(
             "str",
             "The data directory of the host's etcd member. If it is empty, only the directory in its manifest is used.",
-            default_text="C(cluster_etcd_data_dir), to C(etcd.local.dataDir) of C(cluster_configuration), or to "
+            default_text="C(cluster_etcd_data_dir), to C(etcd.local.dataDir) of C(cluster_configuration), or "
             "C(/var/lib/etcd). With C(cluster_etcd_endpoints), it is empty",
         ),
         "reset_load_balancer": Option(
@@ -44,7 +44,8 @@ ROLE = Role(
         ),
         "reset_keep_snapshots": Option(
             "bool",
-            "Whether to keep the local backups, and the snapshots that upgrades and repairs have left on the host.",
+            "Whether to keep the local backups, and the snapshots that upgrades and repairs have left in "
+            "C(/var/backups/kubeadm.ha).",
             default=False,
             version_added="1.2.0",
         ),

@@ -35,14 +35,6 @@ ROLE = Role(
             version_added="1.1.0",
             options=["snapshot_etcd_hosts", "snapshot_package_manager"],
         ),
-        "hand_over": EntryPoint(
-            "Copy the newest local backup to another control plane",
-            [
-                "For C(remove_node.yml), which runs it on the control plane that leaves.",
-            ],
-            version_added="2.0.0",
-            options=[],
-        ),
         "latest": EntryPoint(
             "Bring the newest snapshot to the controller",
             [
@@ -60,9 +52,9 @@ ROLE = Role(
         "snapshot_public_key": Option(
             "raw",
             "The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required. "
-            "Several keys are a list, or have a line each. Each of their private keys opens the snapshot. One "
-            "X25519 or RSA key in PEM also works, but is deprecated.",
+            "Several keys are a list, or have a line each. Each of their private keys opens the snapshot.",
             default="",
+            default_text="required",
         ),
         "snapshot_directory": Option(
             "path",

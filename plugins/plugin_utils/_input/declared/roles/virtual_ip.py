@@ -67,14 +67,14 @@ ROLE = Role(
             "str",
             "A password of at most eight characters, which VRRP sends in plain text. With a password, keepalived "
             "uses version 2 of VRRP, which sends only one packet each second.",
-            default_text="C(cluster_virtual_ip_password), or else to none",
+            default_text="C(cluster_virtual_ip_password), or else none",
             no_log=True,
             stands_for="cluster_virtual_ip_password",
         ),
         "virtual_ip_monitor_port": Option(
             "int",
             "The port on 127.0.0.1 where HAProxy reports whether an API server is ready.",
-            default_text="C(cluster_load_balancer_monitor_port), or else to 8405",
+            default_text="C(cluster_load_balancer_monitor_port), or else 8405",
             form=value_formats.PORT,
         ),
         "virtual_ip_advert_seconds": Option(
@@ -90,9 +90,8 @@ ROLE = Role(
         "virtual_ip_port": Option(
             "int",
             "The port of the API at the virtual IP.",
-            default_text="C(cluster_load_balancer_port), or else to the port of C(cluster_control_plane_endpoint). "
-            "If C(cluster_load_balancer) is V(local), to that of C(cluster_external_endpoint), or "
-            "6443",
+            default_text="C(cluster_load_balancer_port), or else the port of C(cluster_control_plane_endpoint). If "
+            "C(cluster_load_balancer) is V(local), that of C(cluster_external_endpoint), or 6443",
             form=value_formats.PORT,
         ),
         "virtual_ip_kubeconfig": Option(

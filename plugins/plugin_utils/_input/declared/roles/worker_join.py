@@ -44,7 +44,7 @@ ROLE = Role(
             "The kubelet's C(--node-ip), with which it registers the node. One address, or one of IPv4 and one of "
             "IPv6 with a comma between them. A C(node-ip) or a C(cloud-provider) in C(cluster_join_configuration) "
             "replaces it.",
-            default_text="C(cluster_node_address), or to the kubelet's choice",
+            default_text="C(cluster_node_address), or the kubelet's choice",
             version_added="1.0.0",
         ),
         "worker_join_resolv_conf": Option(
@@ -57,7 +57,7 @@ ROLE = Role(
         "worker_join_cri_socket": Option(
             "str",
             "The container runtime's socket, for the default of O(worker_join_node).",
-            default_text="C(cluster_cri_socket), or to the socket of C(cluster_container_runtime)",
+            default_text="C(cluster_cri_socket), or the socket of C(cluster_container_runtime)",
             stands_for="cluster_cri_socket",
         ),
         "worker_join_node": Option(
@@ -70,14 +70,14 @@ ROLE = Role(
         "worker_join_ignore_preflight_errors": Option(
             "list",
             "Names of kubeadm's preflight checks whose errors it ignores.",
-            default_text="C(cluster_kubeadm_ignore_preflight_errors), or to none",
+            default_text="C(cluster_kubeadm_ignore_preflight_errors), or none",
             elements="str",
             stands_for="cluster_kubeadm_ignore_preflight_errors",
         ),
         "worker_join_patches": Option(
             "dict",
             "Patches for the files that kubeadm generates on this host, by their file names.",
-            default_text="C(cluster_patches), or to none",
+            default_text="C(cluster_patches), or none",
             stands_for="cluster_patches",
         ),
     },
