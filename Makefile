@@ -89,6 +89,10 @@ plan: $(VENV)/installed ## show what a run would change on the running lab
 check: $(VENV)/installed ## run lint, types and unit tests; needs no root and no lab
 	UNIT_EXAMPLES=$${UNIT_EXAMPLES:-10} $(MAKE) --no-print-directory --jobs=2 --output-sync --keep-going unit lint types
 
+.PHONY: generate
+generate: $(VENV)/installed ## write the pages, tables and argument specs that follow from plugins/plugin_utils/_input/declared
+	PYTHONPATH=.collections python tests/generate.py
+
 .PHONY: lint
 lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and documentation
 	ruff check
@@ -100,7 +104,7 @@ lint: $(VENV)/installed ## check the style of Python, YAML, roles, modules and d
 types: $(VENV)/installed ## check the types of all source files, except those in .config/untyped.txt
 	git ls-files --cached --others --exclude-standard 'plugins/*.py' 'roles/*.py' 'playbooks/*.py' 'tests/lab/*.py' \
 		| grep -vxFf .config/untyped.txt | sed 's,^plugins/,.collections/ansible_collections/kubeadm/ha/&,' | xargs mypy
-	MYPYPATH=tests:tests/shared mypy tests/run tests/runner tests/shared/passed.py tests/shared/reach.py
+	MYPYPATH=tests:tests/shared mypy tests/run tests/runner tests/shared/passed.py tests/generate.py tests/shared/reach.py
 
 .PHONY: sanity
 sanity: $(VENV)/installed ## run the sanity tests of ansible-test

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import functools
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -34,9 +34,6 @@ ARBITRARY_COMMANDS = {
     for module in ("command", "shell", "raw", "script", "expect")
 }
 MAGIC = {"inventory_hostname", "inventory_dir", "hostvars", "item", "omit", "lookup", "query", "role_path", "dict"}
-
-# The types of variables in docs/variables.md.
-TYPES = {str: "string", int: "number", bool: "boolean", list: "list", dict: "mapping"}
 
 by_role = pytest.mark.parametrize("role", ROLES)
 by_playbook = pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: str(path.relative_to(ROOT)))
@@ -182,27 +179,16 @@ def commands_in(path: Path) -> list[str]:
     return found
 
 
-def readers(names: Iterable[str]) -> dict[str, set[str]]:
-    """The roles and playbooks that read each of these variables."""
-    places = {role: {name for path in working_files(role) for name in names_read(path)} for role in ROLES}
-    for playbook in PLAYBOOKS[1:]:
-        whole = playbook.relative_to(ROOT / "playbooks").parts[0].removeprefix("_").removesuffix(".yml")
-        places.setdefault(f"{whole.replace('shared', 'site')}.yml", set()).update(names_read(playbook))
-    return {name: {place for place, read in places.items() if name in read} for name in names}
-
-
 def cluster_variables() -> set[str]:
     """The ``cluster_*`` variables that roles and playbooks read, without the options of roles."""
     files = [*PLAYBOOKS, *(path for role in ROLES for path in working_files(role))]
     read = {name for path in files for name in names_read(path) if name.startswith("cluster_")}
-    return read - {option for role in ROLES for option in options(role)}
+    return read - users_variables.OPTIONS.keys()
 
 
-def described_variables() -> dict[str, list[str]]:
-    """The rows of the tables in docs/variables.md: all cells after the first one, by variable."""
-    rows = re.findall(r"^\| `(cluster_\w+)` \|(.*)\|$", VARIABLES.read_text(encoding="utf-8"), re.MULTILINE)
-    assert len(rows) == len(dict(rows)), "a variable is described twice"
-    return {name: [cell.strip() for cell in cells.split(" | ")] for name, cells in rows}
+def declared_variables() -> set[str]:
+    """The ``cluster_*`` variables of users, and those that a run sets itself."""
+    return {*users_variables.VARIABLES, *users_variables.REGISTERED}
 
 
 def examples(path: Path) -> list[Any]:
@@ -261,16 +247,9 @@ def test_entry_points_and_options_are_documented(role: str) -> None:
         assert role_file(role, "tasks", f"{name}.yml").is_file()
         for key in ("short_description", "description", "author", "version_added"):
             assert entry_point.get(key), (name, key)
-        assert {key: options(role).get(key) for key in entry_point["options"]} == entry_point["options"]
     assert [
         name for name, option in options(role).items() if not (option.get("description") and option.get("type"))
     ] == []
-
-
-@by_role
-def test_documented_defaults_are_the_real_ones(role: str) -> None:
-    static = {name: value for name, value in defaults(role).items() if is_static(value)}
-    assert {name: option["default"] for name, option in options(role).items() if "default" in option} == static
 
 
 @by_role
@@ -383,36 +362,22 @@ def test_readme_has_a_valid_example(role: str) -> None:
 @by_role
 def test_readme_names_only_existing_variables(role: str) -> None:
     text = role_file(role, "README.md").read_text(encoding="utf-8")
+    text = re.sub(r"(?s)<!-- BEGIN.*<!-- END", "", text)  # the generator knows only existing variables
     assert text.startswith(f"# kubeadm.ha.{role}\n")
     assert "(meta/argument_specs.yml)" in text
     assert "(../../docs/tested.md" in text
     named = set(re.findall(r"`((?:cluster|" + "|".join(ROLES) + r")_\w+)`", text))
-    known = {option for other in ROLES for option in options(other)} | set(described_variables()) | set(ROLES)
+    known = users_variables.all_names() | declared_variables() | set(ROLES)
     assert {name for name in named if name not in known} == set()
 
 
-def test_every_variable_is_documented_and_no_other() -> None:
-    assert cluster_variables() - set(described_variables()) == set()
-    plugins = [path for path in (ROOT / "plugins").rglob("*.py") if path.name != "variables.py"]
+def test_every_variable_is_declared_and_no_other() -> None:
+    assert cluster_variables() - declared_variables() == set()
+    plugins = [path for path in (ROOT / "plugins").rglob("*.py") if "declared" not in path.parts]
     read = cluster_variables() | {
         name for path in plugins for name in re.findall(r'"(cluster_\w+)"', path.read_text(encoding="utf-8"))
     }
-    assert set(described_variables()) - read == set()
-
-
-def test_documented_types_and_defaults_are_the_real_ones() -> None:
-    described = {name: cells for name, cells in described_variables().items() if name in users_variables.VARIABLES}
-    assert set(described) == set(users_variables.VARIABLES)
-    for name, variable in users_variables.VARIABLES.items():
-        kind, default, _meaning = described[name]
-        assert kind == TYPES[variable.type], name
-        if variable.default is not None:
-            assert default.strip("`") == str(variable.default).replace("False", "false"), name
-
-
-def test_variables_of_a_run_are_documented_with_their_readers() -> None:
-    cells = {name: cells for name, cells in described_variables().items() if name not in users_variables.VARIABLES}
-    assert {name: set(re.findall(r"`([\w.]+)`", cell[-1])) for name, cell in cells.items()} == readers(cells)
+    assert users_variables.VARIABLES.keys() - read == set()
 
 
 def defaults_in(text: str) -> Iterator[tuple[str, nodes.Filter, str]]:
@@ -441,15 +406,13 @@ def test_roles_read_variables_with_their_types_and_defaults(role: str) -> None:
 
 
 def test_each_variable_of_users_has_an_example() -> None:
-    files = [*PLAYBOOKS, *(path for role in ROLES for path in working_files(role))]
-    set_here = {name for path in files for task in tasks_in(load(path)) for name in names_set(task)}
     shown = {name for example in examples(VARIABLES) for name in example}
-    assert shown == set(described_variables()) - set_here
+    assert shown == users_variables.VARIABLES.keys()
 
 
 def test_inventories_set_only_documented_variables() -> None:
     files = [path for kind in ("group_vars", "host_vars") for path in ROOT.glob(f"inventories/**/{kind}/**/*.yml")]
-    known = {*described_variables(), *(option for role in ROLES for option in options(role))}
+    known = users_variables.all_names()
     assert files
     unknown = {name for path in files for name in load(path) if not name.startswith("ansible_")} - known
     assert unknown == set()

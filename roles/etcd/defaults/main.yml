@@ -1,17 +1,25 @@
 ---
-etcd_version: "{{ cluster_kubernetes_version }}"
+# BEGIN constants: make generate writes this
+etcd_authority: ''
 etcd_hosts: {}
-etcd_node_name: "{{ etcd_hosts[inventory_hostname].node_name }}"
-etcd_address: "{{ etcd_hosts[inventory_hostname].address }}"
+etcd_profiles:
+  - etcd-server
+  - etcd-peer
+  - etcd-healthcheck-client
+  - apiserver-etcd-client
+etcd_renew_days: 0
 etcd_package_manager: auto
-etcd_packages: [python3-cryptography]
-etcd_initial_cluster: ""
+etcd_packages:
+  - python3-cryptography
+etcd_initial_cluster: ''
 etcd_endpoints: []
 etcd_timeout_seconds: 300
+# END constants
 
-etcd_authority: ""
-etcd_profiles: [etcd-server, etcd-peer, etcd-healthcheck-client, apiserver-etcd-client]
-etcd_renew_days: 0
+etcd_version: "{{ cluster_kubernetes_version }}"
+etcd_node_name: "{{ etcd_hosts[inventory_hostname].node_name }}"
+etcd_address: "{{ etcd_hosts[inventory_hostname].address }}"
+
 
 etcd_data_dir: "{{ cluster_etcd_data_dir | default('/var/lib/etcd', true) }}"
 etcd_client_port: "{{ cluster_etcd_client_port | default(2379, true) | int }}"

@@ -1,4 +1,5 @@
 ---
+# make generate writes this file from plugins/plugin_utils/_input/declared/roles/snapshot.py.
 argument_specs:
   main:
     short_description: Take an encrypted snapshot of the cluster, and store it on the controller
@@ -9,11 +10,10 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       snapshot_public_key:
-        description:
-          - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
-          - Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
+        description: The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
+          Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
         type: raw
-        default: ""
+        default: ''
       snapshot_directory:
         description:
           - Where to store the snapshots on the controller.
@@ -22,16 +22,15 @@ argument_specs:
       snapshot_etcd_hosts:
         description: The hosts that run only etcd. The one with the key of etcd's CA encrypts it for the snapshot.
         type: list
-        version_added: 1.1.0
         elements: str
         default: []
+        version_added: 1.1.0
       snapshot_keep:
-        description:
-          - How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are removed after the
-            new one is stored and verified.
+        description: How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are
+          removed after the new one is stored and verified.
         type: int
-        version_added: 1.0.0
         default: 0
+        version_added: 1.0.0
       snapshot_package_manager:
         description: The name of the Ansible module that installs packages on this host.
         type: str
@@ -49,18 +48,16 @@ argument_specs:
       - The kubeadm.ha developers (@kubeadm-ha)
     options:
       snapshot_public_key:
-        description:
-          - The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
-          - Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
+        description: The public key C(age1…) of the recipient, as C(age-keygen) prints it, or its path. It is required.
+          Several keys are a list, or have a line each. Each of their private keys opens the snapshot.
         type: raw
-        default: ""
+        default: ''
       snapshot_keep:
-        description:
-          - How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are removed after the
-            new one is stored and verified.
+        description: How many snapshots of this cluster to keep on the controller. V(0) keeps all. Older ones are
+          removed after the new one is stored and verified.
         type: int
-        version_added: 1.0.0
         default: 0
+        version_added: 1.0.0
       snapshot_timeout_seconds:
         description: How long to wait for each answer of etcd.
         type: int
@@ -76,9 +73,9 @@ argument_specs:
       snapshot_etcd_hosts:
         description: The hosts that run only etcd. The one with the key of etcd's CA encrypts it for the snapshot.
         type: list
-        version_added: 1.1.0
         elements: str
         default: []
+        version_added: 1.1.0
       snapshot_package_manager:
         description: The name of the Ansible module that installs packages on this host.
         type: str
