@@ -6,7 +6,7 @@
     __operation_plan: _open_snapshot/tasks/plan.yml
 
 - name: Open a snapshot
-  hosts: "{{ lookup('kubeadm.ha.renamed', 'open_snapshot_host') or [] }}"
+  hosts: "{{ open_snapshot_host | default([], true) }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   roles:

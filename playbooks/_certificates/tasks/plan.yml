@@ -18,10 +18,9 @@
   when: "'certificates_look_first' in group_names"
 
 - name: Refuse a renewal that could not finish
-  kubeadm.ha.internal.certificates_plan:
-    hosts: "{{ groups.certificates_look_first }}"
-    look: __certificates_found
+  kubeadm.ha.internal.certificates_restart_check:
+    scope: "{{ groups.certificates_look_first }}"
     observation: __certificates_observation
-    rotate_ca: "{{ certificates_rotate_ca | default('', true) }}"
+    replaces_ca: "{{ certificates_rotate_ca | default('', true) is truthy }}"
   run_once: true
   when: groups.certificates_look_first is defined

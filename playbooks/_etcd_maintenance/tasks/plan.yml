@@ -1,10 +1,10 @@
 ---
-- name: Check the variables of the role
+- name: Check the variables
   ansible.builtin.validate_argument_spec:
-    argument_spec: "{{ (lookup('ansible.builtin.file', __etcd_maintenance_specs) | from_yaml).argument_specs.main.options }}"
+    argument_spec:
+      etcd_maintenance_force: {type: bool}
+      etcd_maintenance_timeout_seconds: {type: int}
   run_once: true
-  vars:
-    __etcd_maintenance_specs: "{{ playbook_dir }}/../../roles/etcd_maintenance/meta/argument_specs.yml"
 
 - name: Read the state of the control planes and etcd hosts
   ansible.builtin.import_tasks: ../../_shared/tasks/observe_members.yml

@@ -10,7 +10,7 @@
       vars:
         needed: [open_snapshot_host, open_snapshot_file, open_snapshot_private_key]
         missing: >-
-          {{ needed | zip(query('kubeadm.ha.renamed', *needed)) | rejectattr(1) | map('first')
+          {{ needed | zip(query('ansible.builtin.vars', *needed, default='')) | rejectattr(1) | map('first')
           | map('regex_replace', '(.+)', 'cluster: \1: found none, expected a value [MissingVariable]. Set it with -e.') }}
 
     - name: Refuse an unknown host
@@ -18,4 +18,4 @@
         msg: "cluster: open_snapshot_host: found {{ pattern }}, expected a host of the inventory [MissingHosts]. Correct it."
       when: pattern != 'localhost' and not query('ansible.builtin.inventory_hostnames', pattern)
       vars:
-        pattern: "{{ [lookup('kubeadm.ha.renamed', 'open_snapshot_host')] | flatten | join(',') }}"
+        pattern: "{{ [open_snapshot_host] | flatten | join(',') }}"

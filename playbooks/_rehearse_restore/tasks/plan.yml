@@ -13,7 +13,7 @@
         - rehearse_restore_snapshot | default('') != 'latest' # local backups need none
 
     - name: Refuse an inventory without a control plane
-      kubeadm.ha.internal.cluster_plan: # without hosts, it names the groups that have other names
+      kubeadm.ha.internal.inventory_check: # without hosts, it names the groups that have other names
         control_plane: []
         workers: []
         load_balancers: []

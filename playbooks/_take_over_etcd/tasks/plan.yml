@@ -11,6 +11,8 @@
   any_errors_fatal: true
   register: __take_over_etcd
 
-- name: Print the plan
-  ansible.builtin.debug:
-    msg: "{{ inventory_hostname }}: {{ 'move etcd to a static pod' if __take_over_etcd.stacked is defined else 'nothing to do' }}"
+- name: Plan the move
+  kubeadm.ha.internal.take_over_etcd_plan:
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: __take_over_etcd
+  run_once: true

@@ -6,8 +6,8 @@
 
 - name: Plan their renewal
   kubeadm.ha.internal.certificates_plan:
-    hosts: "{{ ansible_play_hosts_all }}"
-    look: __certificates_found
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: __certificates_found
     days: "{{ certificates_days }}"
     renew: "{{ certificates_renew }}"
     renewed: "{{ certificates_renewed }}"

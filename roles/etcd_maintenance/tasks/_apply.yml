@@ -3,7 +3,7 @@
   kubeadm.ha.etcd_maintenance:
     force: "{{ etcd_maintenance_force }}"
     timeout_seconds: "{{ etcd_maintenance_timeout_seconds }}"
-  delegate_to: "{{ __etcd_maintenance_found.item }}"
+  delegate_to: "{{ __etcd_maintenance_plan.host }}"
   run_once: true
   register: etcd_maintenance_made
 

@@ -13,14 +13,8 @@
   ignore_unreachable: true # one control plane is enough
   ignore_errors: true # noqa: ignore-errors
 
-- name: Print the plan
-  ansible.builtin.debug:
-    msg: "{{ __etcd_maintenance_found.plan }}"
-  when: __etcd_maintenance_found is truthy
+- name: Plan the defragmentation
+  kubeadm.ha.internal.etcd_maintenance_plan:
+    observation: __etcd_maintenance_look
   run_once: true
-
-- name: Refuse the maintenance, and list all reasons
-  ansible.builtin.fail:
-    msg: "{{ (['Nothing was changed.'] + __etcd_maintenance_failures) | join('\n  Error: ') }}"
-  when: __etcd_maintenance_found is falsy or __etcd_maintenance_found is failed
-  run_once: true
+  register: __etcd_maintenance_plan

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The action health_report reads the results that the role health registers."""
+"""The action health_report reads the results that the tasks of health.yml register."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible.template import Templar
 from ansible_collections.kubeadm.ha.plugins.action.internal import health_report
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
-PROBE_TASKS = Path(__file__).resolve().parents[4] / "roles/health/tasks/probe.yml"
+PROBE_TASKS = Path(__file__).resolve().parents[4] / "playbooks/_health/tasks/probe_pods.yml"
 CLUSTER = {"cluster_kubernetes_version": "1.34.3", "cluster_control_plane_endpoint": "192.0.2.10:6443"}
 
 

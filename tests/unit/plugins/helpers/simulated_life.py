@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption im
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
 from ansible_collections.kubeadm.ha.plugins.modules.internal.encryption_keys import labels_after
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.certificates import ca_rotation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import diagnosis
@@ -31,7 +32,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import ca_rotation, key_rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import key_rotation
 
 from .simulated_cluster import ENDPOINT, Damaged, Host
 

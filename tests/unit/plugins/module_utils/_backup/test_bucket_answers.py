@@ -9,9 +9,9 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.action.internal import health_report
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health.request import check_bucket
 
 BUSY = (503, b"<Error><Code>SlowDown</Code></Error>")
 EXPIRY = "<Status>Enabled</Status><NoncurrentVersionExpiration/>"
@@ -95,6 +95,5 @@ def test_health_looks_for_the_last_backup_from_the_controller(server, status, da
     path = "197b9d1d201b-f7a58b-20260101T000000Z/lab-116cec24d802-2026010{}T000000Z.tar.age"
     listing = f"<ListBucketResult><Contents><Key>production/{path.format(day)}</Key></Contents></ListBucketResult>"
     server.answers = [(status, listing.encode())]
-    recorded = {"settings": "a", "last": {"path": path.format(2)}}
-    findings = health_report._bucket({"s3": server.s3, "digest": "a"}, recorded)
+    findings = check_bucket(server.s3, path.format(2))
     assert [finding.problem.code for finding in findings] == codes

@@ -11,8 +11,8 @@ import pytest
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import KUBELET_REQUESTED_SERVING
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.x509 import Certificate
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import ca_rotation
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane.ca_rotation import (
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.certificates import ca_rotation
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.certificates.ca_rotation import (
     API_SERVER,
     REMOVE,
     SIGN,

@@ -11,7 +11,7 @@
 - name: Collect logs and configurations, for at most 10 minutes
   kubeadm.ha.internal.support_bundle:
     step: collect
-    api: "{{ item in health_control_plane }}"
+    api: "{{ item in cluster_plan_control_plane }}"
   loop: "{{ __health_bundle.hosts }}"
   delegate_to: "{{ item }}"
   run_once: true

@@ -1,0 +1,37 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The plan of etcd_maintenance.yml, from what the module ``etcd_maintenance`` would do. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+
+from ..._frame.plan import Plan, Step, failure_of
+
+
+def plan(attempts: Sequence[Mapping[str, Any]]) -> Plan:
+    """Plan the maintenance.
+
+    Args:
+        attempts: the results of the module in check mode, each with its control plane as ``item``. They end with the
+            first one that has reached etcd.
+    """
+    last = attempts[-1]
+    text = "\n".join(last.get("plan", ()))
+    has_reached_etcd = "plan" in last
+    if not has_reached_etcd or last.get("failed"):
+        return Plan(text=text, failure=failure_of(_errors(attempts)))
+    return Plan(steps=[Step("defragment", last["defragmented"])], text=text, values={"host": last["item"]})
+
+
+def _errors(attempts: Sequence[Mapping[str, Any]]) -> list[str]:
+    unreachable = [
+        str(Problem(attempt["item"], "connection", "no answer", "one", "Check SSH.", "Unreachable"))
+        for attempt in attempts
+        if "unreachable" in attempt
+    ]
+    return unreachable + [attempt["msg"] for attempt in attempts if "unreachable" not in attempt]
