@@ -12,6 +12,7 @@ action_groups:
     - certificate_request
     - certificate_timer
     - internal.certificates_plan
+    - internal.certificates_restart_check
     - cluster_backup
     - cluster_ca
     - cluster_ca_published
@@ -35,6 +36,7 @@ action_groups:
     - internal.etcd_former_data
     - etcd_image
     - etcd_maintenance
+    - internal.etcd_maintenance_plan
     - etcd_member
     - etcd_member_info
     - internal.etcd_protection
@@ -97,10 +99,13 @@ action_groups:
     - internal.reset_plan
     - internal.reset_variables
     - self_hosting
+    - internal.self_hosting_check
+    - internal.self_hosting_plan
     - service_config
     - snapshot_etcd_key
     - static_pod_restart
     - internal.support_bundle
+    - internal.take_over_etcd_plan
     - internal.upgrade_plan
     - internal.upgrade_settings
     - user_access

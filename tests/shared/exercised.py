@@ -57,6 +57,7 @@ BY_FILE = {
     "tests/operations/test_maintenance.py": (
         "before_shutdown",
         "etcd_maintenance.yml",
+        "etcd_maintenance_plan",
         "node_ready",
         "reboot.yml",
         "reboot_plan",
@@ -70,7 +71,7 @@ BY_FILE = {
     "tests/faults/test_etcd_data.py": ("etcd_protection",),
     "tests/operations/test_recover.py": ("control_plane_pods", "etcd_wipe"),
     "tests/operations/test_reset.py": ("kubeadm_reset", "reset.yml", "reset_plan", "reset_variables"),
-    "tests/operations/test_rotate_ca.py": ("cluster_ca", "cluster_ca_published"),
+    "tests/operations/test_rotate_ca.py": ("certificates_restart_check", "cluster_ca", "cluster_ca_published"),
     "tests/operations/test_scale.py": ("remove_node.yml", "remove_node_hosts", "remove_node_plan"),
     "tests/operations/test_secrets.py": (
         "export.yml",
@@ -100,7 +101,7 @@ BY_FILE = {
         "upgrade_plan",
         "upgrade_settings",
     ),
-    "tests/systems/test_self_hosting.py": ("self_hosting.yml",),
+    "tests/systems/test_self_hosting.py": ("self_hosting.yml", "self_hosting_check", "self_hosting_plan"),
     "tests/upgrade/test_export.py": ("kubespray_node",),
     "tests/variants/test_certificates.py": ("pki_export", "pki_import"),
     "tests/variants/test_firewall_open.py": ("host_firewall",),
@@ -115,7 +116,7 @@ UNRECORDED = {
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
     "tests/etcd/test_restore.py": ("etcd_restore",),  # the same
     "tests/offline/test_bundle.py": ("bundle_packages",),  # the action host_packages calls it
-    "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml",),  # without the search for secrets
+    "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml", "take_over_etcd_plan"),  # without the search for secrets
 }
 """These are not in recorded runs, so no record proves this list."""
 

@@ -22,7 +22,7 @@ To add a check:
 3. Add it to ``ALL``. If only some clusters need it, add it to ``_checks_for`` instead.
 4. Declare a new code in _input/declared/messages, and add a case to this file's unit tests, test_checks.py.
 
-``report`` turns the findings into health.json, and ``formats`` prints that. The action plugin ``health_report`` adds
+``report`` turns the findings into health.json, and ``formats`` prints that. ``_operations/health`` adds
 the findings that need more than a ``State``, such as those of ``backups``.
 """
 

@@ -32,7 +32,7 @@ RESULT = {"self_hosted": True, "state": {}, "reasons": []}
         (upgrade_plan, {}),
         (reboot_plan, {"info": "look"}),
         (encryption_plan, {}),
-        (certificates_plan, {"hosts": ["cp1"], "look": "look", "observation": None, "renew": True}),
+        (certificates_plan, {"renew": True}),
         (remove_node_plan, {"name": "w1", "observed": [{"item": {"host": "cp1"}, **RESULT}]}),
     ],
 )
