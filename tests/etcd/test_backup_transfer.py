@@ -2,8 +2,10 @@
 """Backups move to a host that stays, with real etcd and age."""
 
 import os
+import re
 from pathlib import Path
 
+import pytest
 import test_local_backups
 from test_cluster_snapshot import CANARY, unpacked
 
@@ -42,3 +44,16 @@ def test_local_backup_opens_with_the_key_of_its_new_host(timer, tmp_path, monkey
     on("cp2").receive(copy)
     assert CANARY.encode() in unpacked(Path(on("cp2").path), Path(installed.KEY))["/etcd.db"]
     assert not on("cp2").is_needed()
+
+
+@pytest.mark.parametrize(("own", "is_needed"), [("newer", False), ("older", True), ("cut off", True), ("other", True)])
+def test_host_needs_no_backup_if_it_has_a_newer_one_that_can_be_restored(timer, own, is_needed):
+    """Otherwise the copy could end the removal for lack of space, or take the place of newer backups."""
+    (name,) = installed.local_backups()
+    offered = re.sub(r"\d{4}(?=\d{4}T\d{6}Z\.tar)", "2999" if own == "older" else "2001", name)
+    if own == "cut off":
+        path = Path(installed.LOCAL, name)
+        path.write_bytes(path.read_bytes()[:-1])
+    if own == "other":
+        offered = "0" * 12 + offered[12:]  # of another cluster
+    assert TimerBackup(offered).is_needed() == is_needed

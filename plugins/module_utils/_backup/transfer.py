@@ -14,7 +14,7 @@ from .._common.files import replacing
 from .._common.problems import refuse
 from .._pki import sealing
 from .._snapshot import decryption, stream
-from . import installed, local
+from . import catalog, installed, local
 
 
 class Transfer(ABC):
@@ -49,7 +49,13 @@ class TimerBackup(Transfer):
         self.name, self.path = name, f"{installed.LOCAL}/{name}"
 
     def is_needed(self) -> bool:
-        return self.name not in installed.local_backups()
+        """An older backup than its own could only fill the disk, or take the place of newer ones."""
+        own = installed.local_backups()
+        if self.name in own:
+            return False
+        (offered,) = catalog.parse([self.name])
+        newer = [backup for backup in catalog.of_line(own, offered.cluster, offered.line) if backup > offered]
+        return all(local.damage(backup.path) for backup in newer)
 
     def public_key(self) -> str:
         return local.public_key()

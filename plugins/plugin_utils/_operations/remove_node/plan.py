@@ -79,7 +79,7 @@ def _locate(request: Request, observations: Observations) -> tuple[str, Target] 
 def _steps(request: Request, removal: Removal, *, runs_hooks: bool) -> list[Step]:
     """Return the steps in the order of the playbook. A description begins with what the step changes."""
     target = removal.target
-    host, api_host, node = target.host, removal.api_host, f"node {target.node}"
+    host, api_host, heir, node = target.host, removal.api_host, removal.heir, f"node {target.node}"
 
     def step(description: str, hosts: Sequence[str], group: str = "", *, when: object = True) -> Step:
         return Step(description, hosts if when else (), group, subject=target.node)
@@ -93,9 +93,13 @@ def _steps(request: Request, removal: Removal, *, runs_hooks: bool) -> list[Step
     drain = f"{node}: drain it within {request.drain_seconds} s, or keep it"
     reset = f"{host}: reset it and its load balancer" if removal.balances else f"{host}: reset it"
     delete_data = f"{host}: delete its local backups, and its snapshots and copies of etcd"
-    copies = [*removal.rollback_snapshots, *(["its newest local backup"] if removal.has_local_backup else [])]
+    copy_backup = f"{host}: copy its newest local backup to {heir}, unless {heir} has a newer one"
     return [
-        *(step(f"{host}: copy {copy} to {removal.heir}", [host], "remove_node_hand_over") for copy in copies),
+        *(
+            step(f"{host}: copy {path} to {heir}", [host], "remove_node_hand_over")
+            for path in removal.rollback_snapshots
+        ),
+        step(copy_backup, [host], "remove_node_hand_over", when=removal.has_local_backup),
         step("", [host], "remove_node_before_drain", when=runs_hooks and removal.begins),
         step(remove_server, removal.balancers, "remove_node_load_balancers"),
         step(drain, [api_host], "remove_node_drain", when=removal.drains),

@@ -560,6 +560,6 @@ def test_newest_snapshot_of_each_version_is_copied_before_all_other_steps():
 
 def test_local_backup_goes_to_a_control_plane_that_stays():
     removal = planned(asked("cp1"), looks={"cp1": look("cp1", backup={"local": ["line/name.tar.age"]})})
-    assert removal.values["steps"][0] == "cp1: copy its newest local backup to cp2"
+    assert removal.values["steps"][0] == "cp1: copy its newest local backup to cp2, unless cp2 has a newer one"
     assert "remove_node_hand_over" in removal.groups["cp1"]
     assert removed(asked("cp1")).heir == ""
