@@ -1,7 +1,18 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read certificates and keys with the standard library, because nodes may not have python3-cryptography.
+"""Read certificates and keys with the standard library, for hosts that do not have python3-cryptography.
+
+This parser stays, because a repair must work on a host that can install nothing, and check mode installs nothing.
+Workers do not get the package. Control planes get it only after the plan, and those of release 1.x can lack it. Such a
+host still has to read:
+
+- the hash of a CA, to know its cluster before a join, a reset or a restore;
+- lifetimes, names and issuers, to find certificates that have expired or have to be replaced;
+- the public half of a private key, to find a key that does not belong to its certificate.
+
+Code that has the library also takes ``Certificate`` from here, so that all compare the same values. For anything else,
+it uses the library: see ``certificates`` in this package, and ``_input/pem.py`` on the controller.
 
 Only some fields are read, and no signature is verified. Formats: RFC 5280, section 4.1 for certificates; RFC 8017,
 appendix A.1 for RSA keys; RFC 5915 and 5480 for EC keys; RFC 5208 for keys of any type.

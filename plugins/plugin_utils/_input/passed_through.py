@@ -14,10 +14,9 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
-from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
-from . import backup, coredns, documents, limits, schedules, security, setting_names
+from . import backup, coredns, documents, limits, pem, schedules, security, setting_names
 from .charts import chart_checks
 from .manifests import entry as manifest_entry
 
@@ -205,12 +204,10 @@ def _check_mirror(subject: str, registry: str, mirror: container_runtimes.Mirror
         yield _invalid(subject, f"a damaged certificate in the ca of {url}", "PEM certificates", action)
 
 
-def _has_certificate(pem: str) -> bool:
+def _has_certificate(text: str) -> bool:
     """Return whether Go finds a certificate. It ignores one whose first or last line has anything else."""
-    for block in re.findall(r"(?m)^-----BEGIN CERTIFICATE-----[ \t\r]*\n[^-]*^-----END CERTIFICATE-----", pem):
-        with contextlib.suppress(x509.MalformedCertificate):
-            return bool(x509.parse(block))
-    return False
+    blocks = re.findall(r"(?m)^-----BEGIN CERTIFICATE-----[ \t\r]*\n[^-]*^-----END CERTIFICATE-----", text)
+    return any(map(pem.is_certificate, blocks))
 
 
 def _check_tables(variable: str, settings: Mapping[str, Any]) -> Problems:

@@ -17,11 +17,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import is_host_address, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import LARGEST, is_below
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER_PROGRAM, RECORD
 
-from . import advice
+from . import advice, pem
 
 _FILE_KEYS = ("path", "content", "src", "pods", "secret")
 _CLAIMS = ("username_claim", "groups_claim")
@@ -143,10 +142,9 @@ def check_oidc(variable: str, settings: Mapping[str, Any]) -> Iterator[Problem]:
 
 
 def _has_only_certificates(text: Any) -> bool:
-    try:
-        return "PRIVATE KEY" not in text and "-----\n" in text.replace("\r", "") and bool(x509.parse_all(text))
-    except (TypeError, AttributeError, x509.MalformedCertificate):
+    if not isinstance(text, str) or "PRIVATE KEY" in text:
         return False
+    return "-----\n" in text.replace("\r", "") and pem.has_only_whole_certificates(text)
 
 
 def check_certificate_names(variable: str, names: list[Any]) -> Iterator[Problem]:

@@ -1,13 +1,18 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks a file of tasks with Ansible's own parser. Its messages are not passed on, because they can quote secrets."""
+"""Checks a file of tasks with Ansible's syntax check. Its messages are not passed on, because they can quote secrets.
+
+That check has no password for the vault, follows no includes, and reads no conditions. So this file reads the tasks,
+follows imports and includes, and gives each task to the check by itself.
+"""
 
 from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+import tempfile
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -15,27 +20,18 @@ import jinja2
 import yaml
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
-from ansible.parsing.mod_args import ModuleArgsParser
-from ansible.playbook.block import Block
-from ansible.playbook.role.include import RoleInclude
-from ansible.playbook.role_include import IncludeRole
-from ansible.playbook.task import Task
-from ansible.playbook.task_include import TaskInclude
 
-from . import advice, documents, limits
+from . import advice, documents, limits, syntax_check
 
 _COLLECTIONS = ("kubeadm.ha", "ansible.legacy")
 _SECTIONS = ("block", "rescue", "always")
-_INCLUDES = {
-    "import_tasks": TaskInclude,
-    "include_tasks": TaskInclude,
-    "import_role": IncludeRole,
-    "include_role": IncludeRole,
-}
+_INCLUDE = re.compile(r"(?:ansible\.(?:builtin|legacy)\.)?(?P<how>import|include)_(?P<what>tasks|role)")
 # With these keywords, a task can be skipped, or its failure can be harmless.
 _OPTIONAL = re.compile(r"when|loop|with_\w+|ignore_errors|rescue|tags")
-# Ansible's parser does not expect every type.
-_PARSER_ERRORS = (AnsibleError, AttributeError, LookupError, TypeError, ValueError)
+# Without a space after the colon, YAML makes a password a part of the name. So only its first word counts.
+_KEYWORD_IN_ERROR = re.compile(r"'(\w+)[^']*' is not a valid attribute for a (?:Task|Block|Include)")
+_MODULES_IN_ERROR = re.compile(r"conflicting action statements: (.+?), (\S+)")
+_FULL_NAME = re.compile(r"\w+(\.\w+){2,}")
 
 
 class InvalidTasks(Exception):
@@ -75,15 +71,31 @@ def validate(path: str, loader: DataLoader) -> None:
     """
     if not os.path.isfile(path):
         raise InvalidTasks(f"no file {path}", "Correct it. A relative path starts at the inventory's folder.")
-    _Validator(loader).check_file(_Place((path,)))
+    with tempfile.NamedTemporaryFile(suffix=".yml") as empty_file:
+        collector = _Collector(loader, empty_file.name)
+        collector.add_file(_Place((path,)))
+        mistake = syntax_check.first_mistake([task for task, _place in collector.tasks], loader.get_basedir())
+    if mistake:
+        raise _refused(mistake.message, path if mistake.index is None else str(collector.tasks[mistake.index][1]))
+    for name, place in collector.roles.items():
+        _check_role(name, place, loader.get_basedir())
 
 
-class _Validator:
-    def __init__(self, loader: DataLoader) -> None:
-        self._loader = loader
+class _Collector:
+    """Collects the tasks of files.
+
+    Attributes:
+        tasks: each task and block, without the tasks that it has or imports.
+        roles: the roles that have to exist.
+    """
+
+    def __init__(self, loader: DataLoader, empty_file: str) -> None:
+        self.tasks: list[tuple[Mapping[str, Any], _Place]] = []
+        self.roles: dict[str, _Place] = {}
+        self._loader, self._empty_file = loader, empty_file
         self._checked: set[tuple[str, bool]] = set()
 
-    def check_file(self, place: _Place) -> None:
+    def add_file(self, place: _Place) -> None:
         path = place.files[-1]
         if (path, place.must_run) in self._checked:
             return
@@ -97,13 +109,13 @@ class _Validator:
         if any("hosts" in task for task in tasks):
             raise InvalidTasks(f"a playbook in {path}", "Write only its tasks.")
         for number, task in enumerate(tasks, 1):
-            self._check_entry(task, replace(place, number=number))
+            self._add_entry(task, replace(place, number=number))
 
     def _load(self, path: str) -> Any:
         try:
             limits.VARIABLE.check(os.path.getsize(path))
             content, _is_plain = self._loader._get_file_contents(path)
-            documents.measure(content.decode(errors="replace"), limits.VARIABLE)
+            documents.measure(documents.decoded(content, errors="replace"), limits.VARIABLE)
             return self._loader.load_from_file(path, cache="none")
         except limits.TooLarge as error:
             raise limits.TooLarge(f"{error.found} in {path}", error.expected) from None
@@ -111,20 +123,23 @@ class _Validator:
             action = "Correct the file. If it is encrypted, give the vault's password."
             raise InvalidTasks(f"a file that cannot be read as YAML, {path}", action) from None
 
-    def _check_entry(self, entry: Mapping[str, Any], place: _Place) -> None:
+    def _add_entry(self, entry: Mapping[str, Any], place: _Place) -> None:
         if place.must_run:
             _check_condition(entry, "when", place)
         if any(_OPTIONAL.fullmatch(str(keyword)) for keyword in entry):
             place = replace(place, must_run=False)
+        if place.must_run:
+            _check_values(entry, place)
         place = replace(place, collections=(*_as_list(entry.get("collections") or []), *place.collections))
-        # Ansible needs the play to resolve groups of modules.
-        entry = {keyword: value for keyword, value in entry.items() if keyword != "module_defaults"}
+        entry = {**entry, "collections": place.collections}
         if any(section in entry for section in _SECTIONS):
-            self._check_block(entry, place)
+            self._add_block(entry, place)
+        elif include := next(filter(None, (_INCLUDE.fullmatch(str(keyword)) for keyword in entry)), None):
+            self._add_include(entry, include, place)
         else:
-            self._check_task(entry, place)
+            self.tasks.append((entry, place))
 
-    def _check_block(self, block: Mapping[str, Any], place: _Place) -> None:
+    def _add_block(self, block: Mapping[str, Any], place: _Place) -> None:
         for section in _SECTIONS:
             if section not in block:
                 continue
@@ -133,60 +148,28 @@ class _Validator:
             if block[section] and not block.get("block"):
                 raise InvalidTasks(f"{section} without block in {place}")
             for task in block[section]:
-                self._check_entry(task, place)
-        keywords = {keyword: value for keyword, value in block.items() if keyword not in _SECTIONS}
-        try:
-            Block.load({**keywords, "block": []}, loader=self._loader)
-        except _PARSER_ERRORS:
-            raise _refused([keyword for keyword in keywords if keyword not in Block.fattributes], place) from None
+                self._add_entry(task, place)
+        self.tasks.append(({**block, **{section: [] for section in _SECTIONS}}, place))
 
-    def _check_task(self, entry: Mapping[str, Any], place: _Place) -> None:
-        task = self._parse(entry, place)
-        action = _short_name(task.action)
-        is_import = action in ("import_tasks", "import_role")
-        if is_import and task.loop is not None:
-            raise InvalidTasks(f"{action} with a loop in {place}", f"Use {action.replace('import', 'include')}.")
-        if place.must_run:
-            _check_values(task, entry, place)
-        if not is_import and not place.must_run:
+    def _add_include(self, entry: Mapping[str, Any], include: re.Match[str], place: _Place) -> None:
+        action, is_import = include[0], include["how"] == "import"
+        if is_import:
+            keywords = {keyword: value for keyword, value in entry.items() if keyword not in (action, "args")}
+            self.tasks.append(({**keywords, "import_tasks": self._empty_file}, place))
+            # An include has the same options, and the check does not load what it names.
+            options = {f"include_{include['what']}": entry[action], "args": entry.get("args") or {}}
+            self.tasks.append((options, place))
+        else:
+            self.tasks.append((entry, place))
+        name = _included_name(entry[action] or entry.get("args"))
+        if not name or "{" in name or not (is_import or place.must_run):
             return
-        if isinstance(task, IncludeRole):
-            self._check_role(str(task.args.get("name", task.args.get("role"))), place)
-        elif isinstance(task, TaskInclude):
-            self._check_included(str(task.args["_raw_params"]), place)
+        if include["what"] == "role":
+            self.roles.setdefault(name, place)
+        else:
+            self._add_included_file(name, place)
 
-    def _parse(self, entry: Mapping[str, Any], place: _Place) -> Any:
-        fields = {**entry, "collections": list(place.collections)}
-        try:
-            action = ModuleArgsParser(fields, collection_list=list(place.collections)).parse()[0]
-        except _PARSER_ERRORS:
-            remedy = "Correct the task, or install the collection of its module."
-            raise InvalidTasks(f"an unknown module or keyword in {place}", remedy) from None
-        task_class = _INCLUDES.get(_short_name(action), Task)
-        try:
-            return task_class.load(fields, loader=self._loader)
-        except _PARSER_ERRORS:
-            is_dynamic = task_class is not Task and _short_name(action).startswith("include_")
-            allowed = {
-                action,
-                "local_action",
-                *(task_class.VALID_INCLUDE_KEYWORDS if is_dynamic else task_class.fattributes),
-            }
-            unknown = [keyword for keyword in entry if keyword not in allowed]
-            raise _refused(sorted(unknown, key=lambda keyword: str(keyword).startswith("with_")), place) from None
-
-    def _check_role(self, name: str, place: _Place) -> None:
-        if "{" in name:
-            return
-        try:
-            RoleInclude.load({"role": name}, None, loader=self._loader, collection_list=list(place.collections))
-        except AnsibleError:
-            action = "Correct its name, or add its folder to roles_path."
-            raise InvalidTasks(f"the unknown role {name} in {place}", action) from None
-
-    def _check_included(self, name: str, place: _Place) -> None:
-        if "{" in name:
-            return
+    def _add_included_file(self, name: str, place: _Place) -> None:
         folders = map(os.path.dirname, reversed(place.files))
         candidates = (self._loader.path_dwim_relative(self._loader.get_basedir(), folder, name) for folder in folders)
         path = next(filter(os.path.isfile, candidates), None)
@@ -195,23 +178,57 @@ class _Validator:
             raise InvalidTasks(f"the missing file {name} in {place}", action)
         if path in place.files:
             raise InvalidTasks(f"an endless import of {name} in {place}")
-        self.check_file(replace(place, files=(*place.files, path)))
+        self.add_file(replace(place, files=(*place.files, path)))
 
 
-def _refused(unknown_keywords: list[str], place: _Place) -> InvalidTasks:
-    if not unknown_keywords:
-        return InvalidTasks(f"an option or a value that Ansible refuses in {place}")
-    # Without a space after the colon, YAML makes a password a part of the name.
-    keyword = re.split(r"\W", str(unknown_keywords[0]))[0]
-    found = f"the keyword {keyword} in {place}"
-    if keyword in Task.fattributes:
-        return InvalidTasks(found, "Move it to the tasks inside. Ansible does not allow it here.")
-    if suggested := advice.choice(keyword, Task.fattributes):
-        return InvalidTasks(found, f"Did you mean {suggested}?")
-    return InvalidTasks(found, "Correct its name. Indent an option of a module below that module.")
+def _included_name(options: Any) -> str:
+    """Return the file or the role in the options of an import or an include."""
+    if isinstance(options, Mapping):
+        return str(options.get("file") or options.get("name") or options.get("role") or "")
+    named = re.search(r"""\b(?:file|name|role)=["']?([^\s"']+)""", str(options))
+    return named[1] if named else str(options or "").strip()
 
 
-def _check_values(task: Any, entry: Mapping[str, Any], place: _Place) -> None:
+def _check_role(name: str, place: _Place, playbook_folder: str) -> None:
+    """Check only that a role exists. Its files can need the vault, or the variables of the run."""
+    task = {"import_role": {"name": name}, "collections": place.collections}
+    mistake = syntax_check.first_mistake([task], playbook_folder)
+    if mistake and f"the role '{name}' was not found" in mistake.message:
+        action = "Correct its name, or add its folder to roles_path."
+        raise InvalidTasks(f"the unknown role {name} in {place}", action)
+
+
+def _refused(message: str, place: str) -> InvalidTasks:
+    """Say what a message of Ansible says, without the values that it quotes."""
+    if unknown := _KEYWORD_IN_ERROR.search(message):
+        return _unknown_keyword([unknown[1]], place)
+    if modules := _MODULES_IN_ERROR.search(message):  # Ansible takes an unknown keyword for a second module
+        names = [re.split(r"\W", name)[0] for name in modules.groups() if not _FULL_NAME.fullmatch(name)]
+        if names:
+            return _unknown_keyword(names, place)
+    if modules or "module/action" in message:
+        action = "Correct the task, or install the collection of its module."
+        return InvalidTasks(f"an unknown module or keyword in {place}", action)
+    if "cannot use loops" in message:
+        return InvalidTasks(f"an import with a loop in {place}", "Use include_tasks or include_role.")
+    action = "Correct the file. For details, import it in a playbook, and run ansible-playbook --syntax-check."
+    return InvalidTasks(f"an option or a value that Ansible refuses in {place}", action)
+
+
+def _unknown_keyword(names: Sequence[str], place: str) -> InvalidTasks:
+    """Report the name that is similar to a keyword, or else the last one."""
+    keywords = syntax_check.keywords()
+    for name in reversed(names):
+        found = f"the keyword {name} in {place}"
+        if name in keywords:
+            return InvalidTasks(found, "Move it to the tasks inside. Ansible does not allow it here.")
+        if suggested := advice.choice(name, keywords):
+            return InvalidTasks(found, f"Did you mean {suggested}?")
+    action = "Correct its name. Indent an option of a module below that module."
+    return InvalidTasks(f"the keyword {names[-1]} in {place}", action)
+
+
+def _check_values(entry: Mapping[str, Any], place: _Place) -> None:
     """Check the values that Ansible reads only when it runs the task."""
     for keyword in ("until", "failed_when", "changed_when"):
         _check_condition(entry, keyword, place)
@@ -220,8 +237,8 @@ def _check_values(task: Any, entry: Mapping[str, Any], place: _Place) -> None:
         if not isinstance(value, str) or "{" in value:
             continue
         try:
-            task.get_validated_value(keyword, task.fattributes[keyword], value, None)
-        except _PARSER_ERRORS:
+            float(value)
+        except ValueError:
             action = "Write only a number. Times are in seconds."
             raise InvalidTasks(f"{keyword} without a number in {place}", action) from None
 
@@ -235,10 +252,6 @@ def _check_condition(entry: Mapping[str, Any], keyword: str, place: _Place) -> N
             jinja2.Environment(autoescape=True).parse(f"{{{{ {condition} }}}}")
         except (jinja2.TemplateSyntaxError, RecursionError):
             raise InvalidTasks(f"a syntax error after {keyword} in {place}") from None
-
-
-def _short_name(action: object) -> str:
-    return re.sub(r"^ansible\.(builtin|legacy)\.", "", str(action))
 
 
 def _as_list(value: Any) -> list[Any]:

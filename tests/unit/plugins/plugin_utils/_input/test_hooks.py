@@ -17,6 +17,7 @@ def check(tmp_path):
         for name, content in {"hook": text, "good": "- ping:", "empty": "", "bad": "- {ping: , wen: a}"}.items():
             (tmp_path / f"{name}.yml").write_text(content)
         loader = DataLoader()
+        loader.set_basedir(str(tmp_path))
         loader.set_vault_secrets(VAULT)
         return hooks.read(inventory(cluster_hook_after_node=f"{tmp_path}/hook.yml"), ["w1"], loader)[1]
 
@@ -27,6 +28,7 @@ def check(tmp_path):
     ("task", "words"),
     [
         ("{command: hunter2, retires: 3}", "Did you mean retries?"),
+        ("{regster: a, ansible.builtin.command: hunter2}", "Did you mean register?"),
         ("{ping: , password:hunter2}", "task 1"),
         ("{ping: , 1: 2}", "task 1"),
         ("{ping: , vars: hunter2}", "task 1"),
@@ -45,6 +47,9 @@ def check(tmp_path):
         ("{import_tasks: good.yml, loop: [1]}", "loop"),
         ("{include_tasks: good.yml, become: true}", "keyword become"),
         ("import_role: {name: gone}", "role gone"),
+        ("include_role: name=gone", "role gone"),
+        ("import_role: {name: kubeadm.ha.reset, task_from: hunter2}", "task 1"),
+        ("ping:\n- block: [ping: , no.such.module: ]", "task 2"),
         ("hosts: all", "playbook"),
         ("{hunter2", "YAML"),
     ],
@@ -66,6 +71,9 @@ VALID = """
 - include_tasks: {file: good.yml, apply: {become: true}}
 - include_tasks: "{{ hook_operation }}.yml"
 - import_tasks: empty.yml
+- import_tasks: "{{ folder }}/good.yml"
+- import_role: {name: "{{ role }}"}
+- {debug: {msg: 2030-01-01}, vars: {text: "a\\nb \\U0001F600", secret: !vault "$ANSIBLE_VAULT;1.1;AES256\\n00"}}
 - meta: reset_connection
 """
 
@@ -73,6 +81,14 @@ VALID = """
 def test_valid_tasks_pass_also_if_they_are_encrypted(check):
     assert check(VALID) == []
     assert check(VaultLib(VAULT).encrypt(VALID).decode()) == []
+
+
+def test_role_beside_the_playbook_passes_also_if_it_needs_the_vault(check, tmp_path):
+    (tmp_path / "roles/own/vars").mkdir(parents=True)
+    (tmp_path / "roles/own/vars/main.yml").write_bytes(VaultLib(VAULT).encrypt("a: 1"))
+    assert check("- import_role: {name: own}") == []
+    (problem,) = check("- import_role: {name: own}\n- import_role: {name: gone}")
+    assert "role gone in task 2" in problem.found
 
 
 def test_large_hook_is_refused_before_ansible_reads_it(check, monkeypatch):
