@@ -1,101 +1,63 @@
 ---
+# The plan chooses one kind of run, and puts the hosts into the groups of its plays. The other plays have no hosts.
+#   Diagnosis: without recover_apply, all hosts are in the group cluster_dead, so that no later play contacts one.
+#   Repair:    keeps etcd's data. It removes what is lost, and goes on like site.yml. Its groups are recover_*.
+#   Restore:   replaces that data, and builds the control planes again. Its groups are restore_*.
 - name: Plan
   ansible.builtin.import_playbook: _shared/open.yml
   vars:
     __operation: recover
     __operation_plan: _recover/tasks/plan.yml
 
-- name: Delete snapshots that earlier runs have decrypted
-  hosts: control_plane:etcd:!cluster_dead
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Delete the decrypted snapshot
-      ansible.builtin.import_tasks: _recover/tasks/delete_decrypted_snapshot.yml
-
-- name: Repair members and nodes, or restore etcd in place if the control planes cannot be rebuilt
-  ansible.builtin.import_playbook: _recover/repairs.yml
-
-- name: Plan the rest of a repair
-  ansible.builtin.import_playbook: _recover/rest_of_repair.yml
-
-# From here on, these are the phases of site.yml, with those of a restore between them.
-- name: Begin the restore
+- name: Both | Delete decrypted snapshots; in a restore, mark the workers that get other binaries
   ansible.builtin.import_playbook: _recover/begin.yml
 
-- name: Prepare the hosts
+# It also restores etcd in place, for control planes that cannot be built again.
+- name: Repair | Remove lost members and nodes, and plan the build
+  ansible.builtin.import_playbook: _recover/repair.yml
+
+- name: Both | Prepare the hosts
   ansible.builtin.import_playbook: _site/hosts.yml
+  vars: &early_build
+    # A restore has no API to plan from yet, so it brings its own plan of the build. A repair has registered one.
+    cluster_plan_made: "{{ recover_made.restore.build }}"
+    __kubernetes_packages_restores: "{{ recover_made.is_restore or 'recover_returned' in group_names }}"
 
-- name: Run the load balancers and the virtual IP
+- name: Both | Run the load balancers and the virtual IP
   ansible.builtin.import_playbook: _site/load_balancers.yml
+  vars: *early_build
 
-- name: Prepare the nodes (preflight, container runtime, binaries)
+- name: Both | Prepare the nodes (preflight, container runtime, binaries)
   ansible.builtin.import_playbook: _site/nodes.yml
+  vars: *early_build
 
-- name: Restore the data
-  ansible.builtin.import_playbook: _recover/data.yml
+- name: Restore | Test the restored data, save the present state, and clear the hosts
+  ansible.builtin.import_playbook: _recover/restore_data.yml
 
-- name: Run etcd on its own hosts
+- name: Both | Run etcd on its own hosts
   ansible.builtin.import_playbook: _site/etcd.yml
+  vars: *early_build
 
-- name: Build the first control plane on the restored data
-  ansible.builtin.import_playbook: _recover/control_plane.yml
+- name: Restore | Build the first control plane on the restored data, and plan the rest of the build
+  ansible.builtin.import_playbook: _recover/restore_control_plane.yml
 
-- name: Change the settings of the running nodes
+- name: Both | Change the settings of the running nodes
   ansible.builtin.import_playbook: _site/settings.yml
 
-- name: Complete the first control plane
+- name: Both | Complete the first control plane
   ansible.builtin.import_playbook: _site/first_control_plane.yml
 
-- name: Join the other nodes
+- name: Both | Join the other nodes
   ansible.builtin.import_playbook: _site/joins.yml
 
-- name: Remove the rules for policies that nothing keeps up any more
-  ansible.builtin.import_playbook: _recover/policies.yml
+- name: Restore | Remove the rules for policies that nothing keeps up any more
+  ansible.builtin.import_playbook: _recover/restore_policies.yml
 
-- name: Install the charts, clean up, and verify
+- name: Both | Install the charts, clean up, and verify
   ansible.builtin.import_playbook: _site/finish.yml
 
-- name: Report no success after the loss of a host
-  ansible.builtin.import_playbook: _recover/gate.yml
-
-- name: Restart pods with stale addresses
-  ansible.builtin.import_playbook: _recover/pod_addresses.yml
-
-- name: Encrypt the former data of etcd
-  ansible.builtin.import_playbook: _recover/encrypt.yml
-
-- name: Check what the repair has left
-  ansible.builtin.import_playbook: _recover/check.yml
-
-- name: Report the repair
-  # The other hosts only show whether they have failed. An inventory can have a node with the name localhost.
-  hosts: >-
-    {{ ('localhost' in groups.cluster_dead | default([]))
-    | ternary('localhost', 'localhost:control_plane:workers:load_balancers:etcd:!cluster_dead') }}
-  connection: local
-  gather_facts: false
-  run_once: true
-  vars:
-    finished: "{{ ansible_play_hosts | length == ansible_play_hosts_all | length }}"
-    # Hosts that the inventory has in cluster_dead have no result. After a diagnosis, all hosts are in that group.
-    nodes: "{{ groups.control_plane + groups.workers | default([]) }}"
-    planned: "{{ nodes | map('extract', hostvars, 'recover_made') | select('defined') | first }}"
-    checked: "{{ nodes | map('extract', hostvars, '__recover_checked') | select('defined') | first | default({}) }}"
-    made: "{{ planned | combine({'cases': checked.cases | default(planned.cases)}) }}"
-    restore: "{{ made.restore | default({}) | dict2items | selectattr('key', 'in', ['source', 'age_seconds', 'differences', 'steps']) | items2dict }}"
-    started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"
-  tasks:
-    - name: Set the statistic recover_made
-      ansible.builtin.set_stats:
-        data:
-          recover_result: &result "{{ made | combine({'seconds': now().strftime('%s') | int - started | int, 'restore': restore}) }}"
-          recovery_made: *result # its name in release 0.1
-
-    - name: Print a summary
-      ansible.builtin.debug:
-        msg: "{{ lookup('ansible.builtin.template', '_recover/summary.j2').splitlines() }}"
-      when: made.applied
+- name: Both | Restart pods with stale addresses, encrypt former data, check the repair, and print a summary
+  ansible.builtin.import_playbook: _recover/finish.yml
 
 - name: Return the result
   ansible.builtin.import_playbook: _shared/close.yml

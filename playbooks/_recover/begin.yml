@@ -1,21 +1,11 @@
 ---
-# The plan of a restore puts the hosts into these groups:
-#   restore_hosts                     all hosts that answer
-#   restore_data, restore_first       the host of the first etcd member, and the first control plane
-#   restore_receives                  hosts that get files of the snapshot
-#   restore_stops, restore_saves      if etcd has a quorum: the control planes, and the host that saves the present state
-#   restore_cleared                   hosts that are built again; restore_other_version has the workers with other binaries
-#   restore_staying                   workers that only connect again
-- name: Use the plan of the restore
-  hosts: restore_hosts:recover_returned
+- name: Delete snapshots that earlier runs have decrypted
+  hosts: control_plane:etcd:!cluster_dead
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Pass the plan of the restore to the plays of site.yml
-      ansible.builtin.set_fact:
-        cluster_plan_made: "{{ recover_made.restore.build if groups.restore_hosts is defined else cluster_plan_made }}"
-        __kubernetes_packages_restores: true
-      run_once: true
+    - name: Delete the decrypted snapshot
+      ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
 
 - name: Mark workers that get other binaries
   hosts: restore_other_version

@@ -12,20 +12,24 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase  # type: ignore[import-untyped]
 
-from ansible_collections.kubeadm.ha.plugins.action import real_recover_plan  # type: ignore[attr-defined]
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import diagnosis, recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.plan import plan
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.request import Request
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 
-def _plan(options: dict[str, Any], restores: str | None) -> dict[str, Any]:
+def _plan(options: dict[str, Any], inventory: Inventory, restores: str | None) -> dict[str, Any]:
     wanted = Wanted(versions.parse("1.36.2"), "192.0.2.10:6443", frozenset(options["control_plane"]))
     seen = {host: Observation(host, "192.0.2.11") for host in wanted.control_plane}
     actions = [recover.Action(recover.RESTORE, restores, "", restores)] if restores else []
-    ask = recover.Ask(snapshot=options["snapshot"], private_key=options["private_key"])
+    ask = recover.Ask(snapshot=options["snapshot"], private_key=bool(options["sources"]["private_key"]))
     made = recover.Recovery(actions=actions, restores=restores)
-    return dict(real_recover_plan.answer(wanted, seen, made, ask, apply=options["apply"]))
+    diagnosis.diagnose = lambda *_given: diagnosis.Diagnosis(made)  # each task has a process of its own
+    planned = plan(Request(inventory, wanted, seen, ask, apply=options["apply"]))
+    return {**planned.values, "groups": planned.groups}
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
@@ -34,10 +38,10 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         name = self._task.action.rpartition(".")[2] + ("_check" if self._task.check_mode else "")
         if name == variables.get("fake_fails"):
             return {"failed": True, "msg": f"{name} has failed"}
-        if name == "cluster_plan":
+        if name == "inventory_check":
             return {"checked_at": time.time(), "network_objects": []}
         if name == "recover_plan":
-            return _plan(options, variables.get("fake_restores"))
+            return _plan(options, Inventory(options, variables, self._templar), variables.get("fake_restores"))
         if name == "open_snapshot":
             Path(options["dest"]).write_text(f"decrypted {options['src']}")
         if name == "etcd_restore" and options["source"] == recover.FROM_SNAPSHOT:

@@ -15,10 +15,20 @@ import yaml
 from support import JOBS, ROOT, Run, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import SNAPSHOTS
-from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import IS_OLD
 
-FAKED = ("cluster_plan", "recover_plan", "open_snapshot", "etcd_restore", "control_plane_pods", "kubelet_restart")
-LOOK = "- {kubeadm.ha.internal.cluster_plan: {}, register: cluster_plan_check, run_once: true}"
+FAKED = (
+    "internal/inventory_check",
+    "internal/recover_plan",
+    "open_snapshot",
+    "etcd_restore",
+    "control_plane_pods",
+    "kubelet_restart",
+)
+WITHOUT_TASKS = (
+    "playbooks/_shared/tasks/read_hosts.yml",
+    "roles/cluster_plan/tasks/main.yml",
+    "roles/open_snapshot/tasks/library.yml",
+)
 
 
 @dataclass(frozen=True)
@@ -39,7 +49,7 @@ class Copy:
         inventory = self.folder / "hosts.ini"
         inventory.write_text(
             f"{groups}\n[all:vars]\nansible_connection=local\nansible_python_interpreter={sys.executable}\n"
-            "cluster_control_plane_endpoint=192.0.2.10:6443\n"
+            "cluster_control_plane_endpoint=192.0.2.10:6443\ncluster_kubernetes_version=1.36.2\n"
         )
         return playbook(
             "-e",
@@ -63,18 +73,16 @@ def copy(tmp_path: Path) -> Copy:
     for path in made.collection.rglob("*.yml"):
         path.write_text(path.read_text().replace(SNAPSHOTS, str(made.snapshots)))
     actions = made.collection / "plugins/action"
-    shutil.copy(actions / "recover_plan.py", actions / "real_recover_plan.py")
     for name in FAKED:
         shutil.copy(Path(__file__).with_name("fake_recovery.py"), actions / f"{name}.py")
     runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())
     for name in FAKED:  # a routed action plugin would win against the fake one
-        runtime["plugin_routing"]["modules"].pop(name, None)
+        runtime["plugin_routing"]["modules"].pop(name.replace("/", "."), None)
     (made.collection / "meta/runtime.yml").write_text(yaml.safe_dump(runtime))
-    (made.collection / "roles/cluster_plan/tasks/look.yml").write_text(LOOK)
-    (made.collection / "roles/open_snapshot/tasks/library.yml").write_text("[]")
-    of_site = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())[1:-1]
-    for phase in ("phases/recover_plan.yml", *(one["ansible.builtin.import_playbook"] for one in of_site)):
-        path = made.collection / "playbooks" / phase
+    for path in WITHOUT_TASKS:
+        (made.collection / path).write_text("[]")
+    for phase in yaml.safe_load((ROOT / "playbooks/site.yml").read_text())[1:-1]:
+        path = made.collection / "playbooks" / phase["ansible.builtin.import_playbook"]
         path.write_text("- {hosts: '!all', gather_facts: false}")
     return made
 
@@ -89,11 +97,7 @@ def test_blank_private_key_restores_the_named_snapshot(copy: Copy, key: str | No
     named = copy.snapshots / "named.db"
     named.write_text("wanted data")
     run = copy.restore(recover_snapshot=str(named), recover_private_key=key)
-    if key is None and IS_OLD:  # ansible-core 2.18 refuses null for each text option of a role
-        assert "argument 'recover_private_key'" in run.output
-        assert restored(run) == []
-    else:
-        assert restored(succeed(run)) == ["wanted data"]
+    assert restored(succeed(run)) == ["wanted data"]
     assert named.exists()
 
 

@@ -1,9 +1,9 @@
 ---
+- name: Check the inventory
+  ansible.builtin.import_tasks: ../../_shared/tasks/check_inventory.yml
+
 - name: Read the state of every host
-  ansible.builtin.import_role:
-    name: kubeadm.ha.cluster_plan
-    tasks_from: look
-    rolespec_validate: false # it would run on each host before the variables are checked
+  ansible.builtin.import_tasks: ../../_shared/tasks/read_hosts.yml
 
 # After reading the hosts, because a repair without a quorum does not wait. With a quorum, another run is a reason to refuse.
 - name: Check that no other run changes the cluster
@@ -50,22 +50,33 @@
     - inventory_hostname in cluster_plan_control_plane + cluster_plan_etcd and seen.kubeadm_files is defined
     - (seen.security.keyring.configuration is truthy or not key) if named else is_down
 
-- name: Find the problems of the cluster, and plan the repair
-  ansible.builtin.import_role:
-    name: kubeadm.ha.recover
-    rolespec_validate: false # each host would check the list of all hosts; the check of the inventory has these variables
-  vars:
-    recover_control_plane: "{{ cluster_plan_control_plane }}"
-    recover_workers: "{{ cluster_plan_workers }}"
-    recover_load_balancers: "{{ cluster_plan_load_balancers }}"
-    recover_etcd: "{{ cluster_plan_etcd }}"
-    recover_observation: __cluster_plan_observation
-    recover_looked_since: "{{ cluster_plan_check.checked_at }}"
-    recover_network_objects: "{{ cluster_plan_check.network_objects }}"
-    __recover_waivers: "{{ health_waivers | default({}, true) }}"
-    __recover_sources:
+# plugins/plugin_utils/_operations/recover/plan.py decides.
+- name: Find the problems, and plan the repair or the restore
+  kubeadm.ha.internal.recover_plan:
+    control_plane: "{{ cluster_plan_control_plane }}"
+    workers: "{{ cluster_plan_workers }}"
+    load_balancers: "{{ cluster_plan_load_balancers }}"
+    etcd: "{{ cluster_plan_etcd }}"
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: __cluster_plan_observation
+    looked_since: "{{ cluster_plan_check.checked_at }}"
+    network_objects: "{{ cluster_plan_check.network_objects }}"
+    waivers: "{{ health_waivers | default({}, true) }}"
+    apply: "{{ recover_apply | default(false) }}"
+    confirm: "{{ recover_confirm | default('', true) }}"
+    snapshot: "{{ recover_snapshot | default('') is truthy }}"
+    survivor: "{{ recover_survivor | default('', true) }}"
+    forget: "{{ recover_forget | default([], true) }}"
+    sources:
       observation: __recover_data_observation
       snapshot: "{{ __snapshot_latest | default(recover_snapshot | default('', true)) }}"
       origin: "{{ __snapshot_chosen.src if __snapshot_key | default('') else '' }}"
       is_latest: "{{ recover_snapshot | default('') == 'latest' }}"
       private_key: "{{ __snapshot_key | default(recover_private_key | default('', true), true) }}"
+  run_once: true
+  register: recover_made
+
+- name: Put the hosts into the groups of their steps
+  ansible.builtin.import_tasks: ../../_shared/tasks/groups.yml
+  vars:
+    __operation_groups: "{{ recover_made.groups }}"

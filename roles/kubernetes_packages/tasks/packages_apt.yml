@@ -6,4 +6,4 @@
     key: "{{ kubernetes_packages_key }}"
     packages: >-
       {{ {'kubeadm': __kubernetes_packages_apt.kubeadm} if kubernetes_packages_only_kubeadm | bool else __kubernetes_packages_apt }}
-    downgrade: "{{ __kubernetes_packages_restores | default(kubernetes_packages_downgrade | bool) }}" # a restore can be a rollback
+    downgrade: "{{ __kubernetes_packages_restores | default(false) or kubernetes_packages_downgrade | bool }}" # a restore can be a rollback

@@ -13,7 +13,7 @@
   ansible.builtin.dnf:
     name: "{{ __kubernetes_packages_dnf[:1] if kubernetes_packages_only_kubeadm | bool else __kubernetes_packages_dnf }}"
     disable_excludes: kubernetes
-    allow_downgrade: "{{ __kubernetes_packages_restores | default(kubernetes_packages_downgrade | bool) }}" # a restore can be a rollback
+    allow_downgrade: "{{ __kubernetes_packages_restores | default(false) or kubernetes_packages_downgrade | bool }}" # a restore can be a rollback
     install_weak_deps: false
   when: not (ansible_check_mode and __kubernetes_packages_added is changed) # dnf does not know the repository yet
   register: __kubernetes_packages_installation

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The diagnosis of a cluster, and the plan of its repair.
+"""The problems of a cluster, and the actions of a repair or of a restore in place. ``triage`` chooses between them.
 
 Pure functions. The repair removes dead members and nodes. Then site.yml joins the hosts that answer. A host is dead
 only if neither it nor its etcd member answers, and its node is not Ready.
@@ -19,21 +19,21 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
     POD_MANIFESTS,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import agreement, membership
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member, hexadecimal, quorum
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from ..._frame.plan import Step
 from ..._health import capacity, formats, liveness, restarts
 from ..._health import checks as health
 from ..._health.finding import State, as_record
 from ..._input.wanted import Wanted
 from ..._state import conflicts, etcd_views, split_brain
-from ..._state.findings import FAIL, PASS, UNKNOWN, Finding
+from ..._state.findings import FAIL, UNKNOWN, Finding
 from ..._state.observation import EtcdLook, Observation
 from ..._state.unfinished import CA_ROTATION
-from ..._subjects.control_plane import etcd_hosts, settings
-from ..._subjects.hosts import host_changes
+from ..._subjects.control_plane import etcd_hosts
 from ..site import build, site
 from . import repairs
 
@@ -76,6 +76,24 @@ RESTART_PODS = "restart pods"
 UPLOAD = "create ConfigMap"
 BUILD = "run site.yml"
 
+# For each kind, its description, and the group by which its play in playbooks/_recover selects the host.
+_WORK = {
+    SNAPSHOT: ("take a snapshot of etcd on {on}", "recover_members"),
+    REMOVE_MEMBER: ("remove the etcd member {title}", "recover_members"),
+    DELETE_NODE: ("delete the node {title}", "recover_nodes"),
+    WIPE: ("stop etcd on {on}, and rename its data", "recover_wipe"),
+    RESTORE: ("restore etcd on {on} from {title}", "recover_restore"),
+    REJOIN: ("rename the data of etcd on {on}, so that it joins again", "recover_rejoin"),
+    CLEAR: ("move kubeadm's files and etcd's data aside on {on}, so that it joins again", "recover_returned"),
+    STOP: ("stop the API server on {on}, because {title}", "recover_stop_api_server"),
+    RENEW: ("give the kubelet of {on} a new certificate", "recover_kubelet_certificate"),
+    RENUMBER: ("restart the pods of {on} with addresses from its present range", "recover_pod_range"),
+    RESTART_PODS: ("restart {title} on {on} with reserved addresses", "recover_pod_addresses"),
+    UPLOAD: ("create the ConfigMap {title} from the inventory", "recover_config_maps"),
+    START: ("start the API server on {on}", "recover_start_api_server"),
+    BUILD: ("run site.yml", ""),
+}
+
 _SNAPSHOT_OPTIONS = (
     "-e recover_snapshot=FILE -e recover_private_key=FILE. For a local backup, -e recover_snapshot=latest is enough."
 )
@@ -91,13 +109,13 @@ class Ask:
 
     Attributes:
         forget: dead members and nodes to remove, although the inventory does not have them.
-        confirm: ID of the cluster, to restore it without a quorum. With a quorum, see ``_go_back``.
+        confirm: ID of the cluster, to restore it without a quorum. With a quorum, see ``go_back``.
         snapshot: restore from a snapshot, and not from the data of a member.
         private_key: the snapshot is encrypted. Otherwise it is on the host that restores etcd.
         survivor: the host on which to restore etcd; empty for the one with the latest data.
         names: node names from the inventory, by host.
         silence: why a host did not answer, by host.
-        rebuilds: ``_restore`` plans the restore. Otherwise, etcd is restored in place, under the present manifests.
+        rebuilds: the package ``restore`` plans the restore. Otherwise, etcd is restored in place.
     """
 
     forget: frozenset[str] = frozenset()
@@ -149,22 +167,23 @@ class Action:
     on: str
 
     def __str__(self) -> str:
-        return {
-            SNAPSHOT: f"take a snapshot of etcd on {self.on}",
-            REMOVE_MEMBER: f"remove the etcd member {self.title}",
-            DELETE_NODE: f"delete the node {self.title}",
-            WIPE: f"stop etcd on {self.on}, and rename its data",
-            RESTORE: f"restore etcd on {self.on} from {self.title}",
-            REJOIN: f"rename the data of etcd on {self.on}, so that it joins again",
-            CLEAR: f"move kubeadm's files and etcd's data aside on {self.on}, so that it joins again",
-            STOP: f"stop the API server on {self.on}, because {self.title}",
-            RENEW: f"give the kubelet of {self.on} a new certificate",
-            RENUMBER: f"restart the pods of {self.on} with addresses from its present range",
-            RESTART_PODS: f"restart {self.title} on {self.on} with reserved addresses",
-            UPLOAD: f"create the ConfigMap {self.title} from the inventory",
-            START: f"start the API server on {self.on}",
-            BUILD: "run site.yml",
-        }[self.kind]
+        return _WORK[self.kind][0].format(on=self.on, title=self.title)
+
+    @property
+    def step(self) -> Step:
+        """The action in the plan. Nobody approves the snapshot, and site.yml has its own steps."""
+        description = "" if self.kind in (SNAPSHOT, BUILD) else str(self)
+        hosts = [self.on] if self.on else []
+        return Step(description, hosts, _WORK[self.kind][1], subject=self._approved_subject, rebuilds=True)
+
+    @property
+    def _approved_subject(self) -> str:
+        if self.kind == RESTORE:
+            return CLUSTER
+        first_word = self.title.partition(" ")[0]
+        if self.subject == self.on and first_word != CLUSTER:
+            return self.on
+        return first_word
 
 
 @dataclass(frozen=True)
@@ -236,7 +255,7 @@ class Recovery:
 
 
 @dataclass
-class _Diagnosis:
+class Examination:
     """The input of a diagnosis, and its intermediate results.
 
     Attributes:
@@ -264,7 +283,7 @@ class _Diagnosis:
 
     @property
     def confirmed(self) -> bool:
-        """Whether the user has given the cluster's ID. The confirmation of ``_go_back`` begins with it."""
+        """Whether the user has given the cluster's ID. The confirmation of ``go_back`` begins with it."""
         return bool(self.ask.confirm) and self.ask.confirm.partition("-")[0] == self.made.cluster_id
 
     def name(self, host: str) -> str:
@@ -298,89 +317,13 @@ def member_hosts(wanted: Wanted) -> frozenset[str]:
     return wanted.etcd if wanted.external_etcd else wanted.control_plane
 
 
-def diagnose(
-    wanted: Wanted,
-    seen: Mapping[str, Observation | None],
-    ask: Ask,
-    looked_for_seconds: float = 0.0,
-    *,
-    expired: Sequence[Problem] = (),
-    expiring: Sequence[Problem] = (),
-) -> Recovery:
-    """Find the problems of a cluster, and plan the repair.
-
-    Args:
-        wanted: the state that the user wants, with all hosts of the inventory in its scope.
-        seen: observations of all hosts by inventory name; None is a host that did not answer.
-        ask: the user's options.
-        looked_for_seconds: see ``site.make``.
-        expired: certificates, see ``certificates.check``. site.yml refuses to run with them.
-        expiring: the warnings of that check.
-    """
-    made = Recovery()
-    if any(look and look.health for look in seen.values()):
-        made.findings = [one for one in health.run(State(wanted, seen, looked_for_seconds)) if one.status != PASS]
-    # A restore has no preview of site.yml. With these flags, it would fail before the hosts join.
-    made.refusals += settings.rejected_flags(wanted.version, filter(None, seen.values()))
-    nodes = build.nodes_of(wanted, seen)
-    authorities = conflicts.authorities(nodes, seen)
-    made.ca = next(iter(authorities), None) if len(authorities) == 1 else None
-    looks = {host: look for host in member_hosts(wanted) if (look := seen.get(host))}
-    lone_members, outvoted = conflicts.lone_members(looks), etcd_views.outvoted_hosts(looks)
-    apart = lone_members | outvoted
-    made.api_host = build.choose_api_host(nodes, wanted.control_plane - apart)
-    made.etcd_host = next((host for host in etcd_hosts.with_quorum(looks) if host not in apart), None)
-    diagnosis = _Diagnosis(wanted, seen, ask, made, lone_members, outvoted)
-    lost_quorum = not made.etcd_host and any(map(etcd_hosts.was_formed, looks.values()))
-    _check_ca_rotation(diagnosis)
-    if lost_quorum and len(authorities) == 2 and conflicts.unfinished_ca(nodes):
-        # certificates.yml was interrupted, and needs an API server to continue. All hosts trust both CAs.
-        made.ca = next((nodes[host].ca for host in sorted(wanted.control_plane & nodes.keys())), None)
-    elif several := conflicts.several_clusters(authorities, nodes):
-        made.refusals += several
-        return made
-    if not ask.rebuilds and (split := split_brain.problems({**nodes, **looks})):
-        action = "Switch off the hosts whose data you do not want, and run again. Reset them before they return."
-        made.refusals += [replace(one, action=action) if one.code == "EtcdClusterMismatch" else one for one in split]
-        return made
-    if agreement.is_undecided(etcd_views.members(looks)):
-        made.refusals += etcd_views.differing_data(looks)
-        return made
-    if wanted.external_etcd and outvoted and made.etcd_host:
-        _replace_external_members(diagnosis, looks[made.etcd_host].members)
-        return made
-    is_down = lost_quorum or not made.api_host
-    if made.api_host and not is_down:
-        made.small = repairs.decide(wanted, seen, made.api_host)
-    expired = [one for one in expired if not made.small.covers(one)]
-    problems = [one for one in (*expired, *host_changes.check(wanted, seen)) if not made.small.covers(one)]
-    since_last_run = host_changes.since_last_run(wanted, seen) if is_down else []
-    _check_machines(diagnosis, looked_for_seconds, problems + since_last_run)
-    causes = [one for one in problems if one.host in wanted.control_plane | wanted.etcd]
-    if causes and is_down and not ask.confirm:
-        # Without these problems, etcd and the API servers may start again. Then nothing has to be restored.
-        made.refusals += causes
-        return made
-    if lost_quorum:
-        _restore(diagnosis)
-        return made
-    emptied = sorted(host for host, look in nodes.items() if look.api_emptied and host not in apart)
-    if emptied:
-        _restore_empty_etcd(diagnosis, emptied)
-        return made
-    if ask.snapshot and made.etcd_host and ask.confirm == _way_back(made, looks[made.etcd_host]):
-        _go_back(diagnosis, looks[made.etcd_host].members, expired)
-        return made
-    if not made.api_host:
-        if any(look.api_forbids for look in nodes.values()):
-            made.refusals.append(build.without_permissions(wanted, nodes))
-        elif not _resume_restore(diagnosis):
-            made.refusals.append(_no_api_server(diagnosis))
-        return made
-    diagnosis.nodes = nodes[made.api_host].nodes
-    diagnosis.members = looks[made.etcd_host].members if made.etcd_host else ()
+def repair(
+    diagnosis: Examination, looked_for_seconds: float, expired: Sequence[Problem], expiring: Sequence[Problem]
+) -> None:
+    """The API answers: find the problems of each host, and plan their repair."""
+    wanted = diagnosis.wanted
     for host in sorted(wanted.control_plane | wanted.workers | wanted.etcd):
-        look = seen.get(host)
+        look = diagnosis.seen.get(host)
         if look is None:
             _check_silent(diagnosis, host)
         elif _is_empty(wanted, host, look):
@@ -389,21 +332,24 @@ def diagnose(
             _check_member(diagnosis, host, look)
     _check_load_balancers(diagnosis)
     _check_unlisted(diagnosis)
-    if ask.snapshot:
-        evidence, remedy = "etcd has a quorum and its data", "The run does not restore the snapshot."
-        if made.etcd_host:
-            remedy += (
-                " To go back to it, and to lose all later changes, add -e recover_apply=true "
-                f"-e recover_confirm={_way_back(made, looks[made.etcd_host])}."
-            )
-        diagnosis.report(UNUSED_SNAPSHOT, "etcd", evidence, remedy, repaired=False)
+    if diagnosis.ask.snapshot:
+        _report_unused_snapshot(diagnosis)
     _report_small_repairs(diagnosis)
     _plan_actions(diagnosis)
     _plan_build(diagnosis, looked_for_seconds, expired, expiring)
-    return made
 
 
-def _check_ca_rotation(diagnosis: _Diagnosis) -> None:
+def _report_unused_snapshot(diagnosis: Examination) -> None:
+    made, remedy = diagnosis.made, "The run does not restore the snapshot."
+    if live_member := diagnosis.seen.get(made.etcd_host or ""):
+        remedy += (
+            " To go back to it, and to lose all later changes, add -e recover_apply=true "
+            f"-e recover_confirm={split_brain.confirmation(made.cluster_id, live_member)}."
+        )
+    diagnosis.report(UNUSED_SNAPSHOT, "etcd", "etcd has a quorum and its data", remedy, repaired=False)
+
+
+def check_ca_rotation(diagnosis: Examination) -> None:
     """certificates.yml needs all nodes, and no control plane can join until it has finished."""
     state = State(diagnosis.wanted, diagnosis.seen)
     for name, node in state.api.nodes.items() if state.control_planes and CA_ROTATION in state.unfinished else ():
@@ -413,7 +359,7 @@ def _check_ca_rotation(diagnosis: _Diagnosis) -> None:
             diagnosis.report(STOPS_ROTATION, name, "node not Ready", remedy, repaired=False)
 
 
-def _resume_restore(diagnosis: _Diagnosis) -> bool:
+def resume_restore(diagnosis: Examination) -> bool:
     """Continue after an interrupted restore: etcd runs, but the manifests of API servers are still moved away."""
     made, wanted = diagnosis.made, diagnosis.wanted
     source = diagnosis.seen[made.etcd_host] if made.etcd_host else None
@@ -436,7 +382,7 @@ def _resume_restore(diagnosis: _Diagnosis) -> bool:
     return True
 
 
-def _no_api_server(diagnosis: _Diagnosis) -> Problem:
+def no_api_server(diagnosis: Examination) -> Problem:
     """Without an API server, the state of the nodes is unknown."""
     looks = diagnosis.seen.items()
     with_cluster = [host for host, look in looks if look and (look.ca or look.has_run or look.etcd.data)]
@@ -468,7 +414,7 @@ def _no_api_server(diagnosis: _Diagnosis) -> Problem:
 # Hosts.
 
 
-def _check_silent(diagnosis: _Diagnosis, host: str) -> None:
+def _check_silent(diagnosis: Examination, host: str) -> None:
     """A host that does not answer over SSH. It is dead only if its member and its node do not answer either."""
     wanted, made = diagnosis.wanted, diagnosis.made
     made.skipped_hosts.add(host)
@@ -501,7 +447,7 @@ def _check_silent(diagnosis: _Diagnosis, host: str) -> None:
     diagnosis.report(DEAD, host, evidence, remedy, repaired=bool(removed))
 
 
-def _silence(diagnosis: _Diagnosis, host: str) -> str:
+def _silence(diagnosis: Examination, host: str) -> str:
     why = diagnosis.ask.silence.get(host)
     return "no answer over SSH" + (f" ({why})" if why else "")
 
@@ -527,7 +473,7 @@ def _is_empty(wanted: Wanted, host: str, look: Observation) -> bool:
     return look.files <= shared
 
 
-def _check_empty(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
+def _check_empty(diagnosis: Examination, host: str, look: Observation) -> None:
     """An empty host is new, or it was reinstalled with the name of an existing member or node."""
     member, node = diagnosis.member(host), diagnosis.node(host)
     # A restore keeps the node for its host, with its subnet and its labels.
@@ -549,7 +495,7 @@ def _check_empty(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
     diagnosis.report(REINSTALLED, host, evidence, "The run removes the old member and node, and the host joins.")
 
 
-def _check_member(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
+def _check_member(diagnosis: Examination, host: str, look: Observation) -> None:
     """A host that answers, and has to have an etcd member."""
     member, own = diagnosis.member(host), look.etcd
     renames = "The run renames its data, and it joins again."
@@ -584,7 +530,7 @@ def _check_member(diagnosis: _Diagnosis, host: str, look: Observation) -> None:
         diagnosis.report(UNHEALTHY, host, evidence, remedy, repaired=False)
 
 
-def _replace_outvoted(diagnosis: _Diagnosis, host: str) -> None:
+def _replace_outvoted(diagnosis: Examination, host: str) -> None:
     diagnosis.remove(diagnosis.member(host))
     diagnosis.wiped.add(host)
     looks = {name: look for name, look in diagnosis.seen.items() if look}
@@ -595,7 +541,7 @@ def _replace_outvoted(diagnosis: _Diagnosis, host: str) -> None:
     )
 
 
-def _replace_external_members(diagnosis: _Diagnosis, members: Sequence[Member]) -> None:
+def replace_external_members(diagnosis: Examination, members: Sequence[Member]) -> None:
     """Replace outvoted members on etcd hosts. Each API server has used them, so that none can show the cluster."""
     made, wanted, seen = diagnosis.made, diagnosis.wanted, diagnosis.seen
     diagnosis.members = tuple(members)
@@ -617,7 +563,7 @@ def _data_of(own: EtcdLook) -> str:
     return f"data of the etcd member {hexadecimal(own.member_id) or 'with an unknown ID'}"
 
 
-def _has_lost_data(diagnosis: _Diagnosis, host: str, look: Observation) -> bool:
+def _has_lost_data(diagnosis: Examination, host: str, look: Observation) -> bool:
     own = look.etcd
     if own.answers:
         return host in diagnosis.lone_members
@@ -634,7 +580,7 @@ def _remaining_data(own: EtcdLook) -> str:
     return "its data is not from this cluster" if own.data else "its data is missing"
 
 
-def _check_load_balancers(diagnosis: _Diagnosis) -> None:
+def _check_load_balancers(diagnosis: Examination) -> None:
     """Load balancers that do not answer, or that have servers which do not exist."""
     wanted, seen, made = diagnosis.wanted, diagnosis.seen, diagnosis.made
     for host in sorted(wanted.load_balancers - wanted.control_plane - wanted.workers - wanted.etcd):
@@ -660,7 +606,7 @@ def _check_load_balancers(diagnosis: _Diagnosis) -> None:
 # Members and nodes outside of the inventory.
 
 
-def _check_unlisted(diagnosis: _Diagnosis) -> None:
+def _check_unlisted(diagnosis: Examination) -> None:
     wanted, forget = diagnosis.wanted, diagnosis.ask.forget
     own = {member.id for host in member_hosts(wanted) if (member := diagnosis.member(host))}
     for member in sorted(diagnosis.members, key=lambda one: one.id):
@@ -709,7 +655,7 @@ def _alive(title: str) -> Problem:
     )
 
 
-def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Sequence[Problem] = ()) -> None:
+def check_machines(diagnosis: Examination, looked_for_seconds: float, others: Sequence[Problem] = ()) -> None:
     """Faulty clocks, disks and certificates, and other problems of hosts."""
     state = State(diagnosis.wanted, diagnosis.seen, looked_for_seconds)
     found = health.run(state, [liveness.settings, restarts.keys, capacity.disks_clocks_and_reboots])
@@ -718,7 +664,7 @@ def _check_machines(diagnosis: _Diagnosis, looked_for_seconds: float, others: Se
         diagnosis.report(UNHEALTHY, problem.host, evidence, problem.action, repaired=False)
 
 
-def _report_small_repairs(diagnosis: _Diagnosis) -> None:
+def _report_small_repairs(diagnosis: Examination) -> None:
     small = diagnosis.made.small
     for host in small.kubelets:
         evidence = f"{KUBELET_CERTIFICATE} is missing or has expired"
@@ -746,7 +692,7 @@ def _report_small_repairs(diagnosis: _Diagnosis) -> None:
 # The repair.
 
 
-def _plan_actions(diagnosis: _Diagnosis) -> None:
+def _plan_actions(diagnosis: Examination) -> None:
     """Remove members one at a time, and before new ones join.
 
     First, stop API servers whose etcd member is a cluster of its own: clients would use its data.
@@ -781,7 +727,7 @@ def _plan_actions(diagnosis: _Diagnosis) -> None:
 
 
 def _plan_build(
-    diagnosis: _Diagnosis, looked_for_seconds: float, expired: Sequence[Problem], expiring: Sequence[Problem]
+    diagnosis: Examination, looked_for_seconds: float, expired: Sequence[Problem], expiring: Sequence[Problem]
 ) -> None:
     """Plan site.yml for the state after the repair, to report its errors before anything changes."""
     made, dead = diagnosis.made, frozenset(diagnosis.made.skipped_hosts)
@@ -807,7 +753,7 @@ def _plan_build(
         made.kept = prepared - joining - made.small.hosts.keys()
 
 
-def _has_old_address(diagnosis: _Diagnosis, host: str) -> bool:
+def _has_old_address(diagnosis: Examination, host: str) -> bool:
     """Whether a host has the address of its old node or member, which the other hosts already use."""
     look, node, member = diagnosis.seen.get(host), diagnosis.node(host), diagnosis.member(host)
     if look is None:
@@ -818,7 +764,7 @@ def _has_old_address(diagnosis: _Diagnosis, host: str) -> bool:
     return node is not None and node["address"] == look.address
 
 
-def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Observation | None:
+def _repaired(diagnosis: Examination, host: str, look: Observation | None) -> Observation | None:
     """The state of a host after the repair."""
     if look is None:
         return None
@@ -841,12 +787,7 @@ def _repaired(diagnosis: _Diagnosis, host: str, look: Observation | None) -> Obs
 # Back to a snapshot, with a quorum.
 
 
-def _way_back(made: Recovery, look: Observation) -> str:
-    """The confirmation. A restore gives etcd another ID, so the same command does not restore a second time."""
-    return split_brain.confirmation(made.cluster_id, look)
-
-
-def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence[Problem]) -> None:
+def go_back(diagnosis: Examination, members: Sequence[Member], expired: Sequence[Problem]) -> None:
     """Save the present state, shrink etcd to one member with a quorum at each step, and restore the snapshot there."""
     made, wanted, seen = diagnosis.made, diagnosis.wanted, diagnosis.seen
     diagnosis.members, first = tuple(members), diagnosis.ask.survivor or made.etcd_host or ""
@@ -882,7 +823,7 @@ def _go_back(diagnosis: _Diagnosis, members: Sequence[Member], expired: Sequence
 # Without a quorum.
 
 
-def _restore(diagnosis: _Diagnosis) -> None:
+def restore_quorum(diagnosis: Examination) -> None:
     """etcd has lost its quorum: report the remaining data, and plan the restore if the user has confirmed it."""
     made, wanted = diagnosis.made, diagnosis.wanted
     looks = {host: look for host in member_hosts(wanted) if (look := diagnosis.seen.get(host))}
@@ -927,7 +868,7 @@ def _restore(diagnosis: _Diagnosis) -> None:
     made.actions.append(Action(BUILD, "", "", ""))
 
 
-def _restore_empty_etcd(diagnosis: _Diagnosis, control_planes: Sequence[str]) -> None:
+def restore_empty_etcd(diagnosis: Examination, control_planes: Sequence[str]) -> None:
     """A member runs without the cluster's data. If it is the only one, plan the restore of a snapshot."""
     made, ask, hosts = diagnosis.made, diagnosis.ask, member_hosts(diagnosis.wanted)
     evidence = f"it runs, but has no objects of kubeadm (seen from {', '.join(control_planes)})"
@@ -971,7 +912,7 @@ def _ways_to_restore(cluster_id: str) -> str:
     )
 
 
-def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
+def _host_to_restore(diagnosis: Examination, voters: int) -> str | None:
     """The host on which to restore etcd; None without the user's confirmation, or if a restore is not possible."""
     made, ask = diagnosis.made, diagnosis.ask
     hosts = [one.host for one in made.survivors]
@@ -1002,7 +943,7 @@ def _host_to_restore(diagnosis: _Diagnosis, voters: int) -> str | None:
     return ask.survivor or hosts[0]
 
 
-def _moved_data(diagnosis: _Diagnosis, host: str) -> Problem | None:
+def _moved_data(diagnosis: Examination, host: str) -> Problem | None:
     """A restore writes to the path of ``--data-dir``. The member would start with its old data from another folder."""
     look = diagnosis.seen[host]
     path = look and data_dir(diagnosis.wanted, host, look)
@@ -1012,7 +953,7 @@ def _moved_data(diagnosis: _Diagnosis, host: str) -> Problem | None:
     return Problem(host, "etcd's data folder", look.etcd.folder, f"{path}, for a restore", action, "ChangedByHand")
 
 
-def _joins_with_unfinished_ca(diagnosis: _Diagnosis, survivor: str) -> Problem | None:
+def _joins_with_unfinished_ca(diagnosis: Examination, survivor: str) -> Problem | None:
     """Control planes that cannot join again after the restore, because the cluster's CA is being replaced.
 
     With external etcd, they do not have to join. But all of them must have the confirmed ID.

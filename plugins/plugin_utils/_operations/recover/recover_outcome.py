@@ -16,7 +16,9 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
 from ..._state.findings import FAIL, UNKNOWN
+from .diagnosis import plan_repair
 from .recover import UNUSED_SNAPSHOT, Case, Recovery
+from .request import Request
 
 
 @dataclass(frozen=True)
@@ -53,6 +55,12 @@ def found_by(diagnosis: Recovery, waived_codes: Collection[str]) -> Faults:
         error for error in errors if error.host not in diagnosis.skipped_hosts and error.code not in waived_codes
     ]
     return Faults(tuple(cases), tuple(findings))
+
+
+def found_in(request: Request) -> Faults:
+    """Diagnose the cluster of this request, and return its faults."""
+    seconds = request.available.looked_for_seconds
+    return found_by(plan_repair(request.wanted, request.all_hosts, request.options, seconds), request.waived_codes)
 
 
 def beyond_repair(faults: Faults, skipped_hosts: Collection[str]) -> Faults:

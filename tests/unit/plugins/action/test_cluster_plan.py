@@ -85,6 +85,7 @@ def test_site_and_recover_refuse_another_dns_domain(plugin: Any, monkeypatch: py
     options = {name: option.get("default") for name, option in plugin.ActionModule.OPTIONS.items()}
     options |= {"control_plane": ["cp1"], "workers": [], "load_balancers": [], "scope": ["cp1"]}
     options |= {"observation": "look", "apply": True}
+    options["sources"] = {"observation": "data", "snapshot": "", "private_key": "", "is_latest": False}
     running = SimpleNamespace(_templar=Templar(None), _loader=None, _task=SimpleNamespace(check_mode=False))
     with pytest.raises(AnsibleActionFail, match=r"cluster_dns_domain: found example.org.*\[FixedSetting]"):
         plugin.ActionModule.plan(running, options, task_vars({"cp1": variables}, groups={"control_plane": ["cp1"]}))

@@ -27,7 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.modules import kubeadm_init, kubeadm_join
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.observations import observation
@@ -609,7 +609,7 @@ class Damaged(SimulatedCluster):
 
     def diagnose(self, **asked: Any) -> recover.Recovery:
         self.given_up = frozenset()
-        return recover.diagnose(self.wanted(), self.looks(), recover.Ask(**asked))
+        return triage.diagnose(self.wanted(), self.looks(), recover.Ask(**asked))
 
     def recover(self, **asked: Any) -> recover.Recovery:
         made = self.diagnose(**asked)

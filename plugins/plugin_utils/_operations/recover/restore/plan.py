@@ -33,15 +33,6 @@ from . import identity
 from .configuration import Configuration
 from .source import Source
 
-# The groups of the plays that prepare hosts. The others follow from a second plan, when the API answers.
-EARLY = frozenset(
-    f"plan_{name}"
-    for name in (
-        *("interrupted_packages", "expired_keys", "firewall", "prepare", "virtual_ip", "local_proxy", "images"),
-        *("etcd_client", "dns"),
-    )
-)
-
 
 @dataclass(frozen=True)
 class Request:

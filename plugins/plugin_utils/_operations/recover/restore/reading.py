@@ -18,8 +18,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ...._frame.action import registered
+from ..diagnosis import ON_CONTROLLER, AvailableSources
+from ..triage import AllHosts
 from . import encrypted
-from .diagnosis import ON_CONTROLLER, AllHosts, AvailableSources
 from .source import Source
 
 
@@ -52,6 +53,7 @@ def read(
         problems=[Problem(host, *fields) for host, result in results.items() for fields in result.get("problems", ())],
         key_names={host: result.get("key_names", ()) for host, result in results.items()},
         absent={host: str(hostvars[host].get("cluster_node_name") or host).lower() for host in absent},
+        is_latest=source_options["is_latest"],
     )
 
 

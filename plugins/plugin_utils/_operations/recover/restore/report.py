@@ -10,15 +10,14 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import by_value, listed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import listed
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
-from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ...._input.wanted import Wanted
 from ...._state.observation import Observation
-from . import plan
+from . import plan, steps
 from .plan import Restore
 
 DECRYPTED = f"{constants.SNAPSHOTS}/recover.db"
@@ -41,7 +40,7 @@ def lines(restore: Restore, now: float) -> list[str]:
         printed += [f"    {line}" for line in differences]
     if not restore.refusals:
         printed.append("  Steps")
-        printed += [f"    {number}. {step}" for number, step in enumerate(steps(restore), start=1)]
+        printed += [f"    {number}. {step}" for number, step in enumerate(_descriptions(restore), start=1)]
     return printed
 
 
@@ -69,47 +68,8 @@ def _differences(restore: Restore) -> Iterator[str]:
             yield f"address of {node.node_name}: {saved_addresses[0]} → {node.address}"
 
 
-def steps(restore: Restore) -> list[str]:
-    """Describe the steps of the restore, in their order."""
-    wanted = restore.wanted
-    prepared = sorted(host for host, groups in restore.built.groups.items() if "plan_prepare" in groups)
-    with_files = [host for host in restore.cleared if restore.observations[host].files]
-    joining = sorted(restore.nodes.keys() - restore.staying - {restore.first})
-    texts = []
-    if prepared:
-        texts.append(f"prepare {listed(prepared)} for Kubernetes {wanted.version}")
-    if "etcd" not in restore.record:  # otherwise, the interrupted run has done it
-        texts.append(f"restore the data on {restore.data_host}, and check that etcd starts with it")
-    if restore.backup_host:
-        texts.append(f"stop the API servers, and save the present state on {restore.backup_host}")
-    if with_files:
-        texts.append(f"move kubeadm's files and etcd's data aside on {listed(with_files)}")
-    for reason, hosts in by_value(restore.losing_pods).items():
-        texts.append(f"remove the containers on {listed(hosts)}, because {reason}")
-    if wanted.etcd:
-        texts.append(f"start etcd on {listed(sorted(wanted.etcd))}")
-    texts.append(f"build the first control plane on {restore.first}")
-    if restore.staying:
-        texts.append(f"restart the kubelet on {listed(sorted(restore.staying))}; the applications keep running")
-    if joining:
-        texts.append(f"join {listed(joining)}")
-    texts.append("apply the rest of the inventory, such as labels and charts, and verify the cluster")
-    if _keeping_calico_pods(restore):
-        texts.append("restart each pod that has got another address from Calico since the snapshot")
-    return texts
-
-
-def hosts_with_calico(all_hosts: Mapping[str, Observation | None]) -> frozenset[str]:
-    networks = {
-        host: observation.health.pod_network.name
-        for host, observation in all_hosts.items()
-        if observation and observation.health
-    }
-    return frozenset(host for host, name in networks.items() if name == descriptions.CALICO.name)
-
-
-def _keeping_calico_pods(restore: Restore) -> set[str]:
-    return (restore.nodes.keys() - restore.losing_pods.keys()) & hosts_with_calico(restore.observations)
+def _descriptions(restore: Restore) -> list[str]:
+    return [step.description for step in steps.of(restore) if step.changes]
 
 
 def of_host(wanted: Wanted, host: str, observation: Observation) -> dict[str, Any]:
@@ -155,7 +115,7 @@ def result(restore: Restore, now: float, variables: Mapping[str, Any]) -> dict[s
         "file": source.path,
         "age_seconds": round(now - source.taken_at),
         "differences": [*_differences(restore)],
-        "steps": steps(restore),
+        "steps": _descriptions(restore),
         "hosts": hosts,
         "lacks_enforcer": wanted.network in IGNORED_BY and not source.has_enforcer,
         "init": restore.configuration.for_init(),
@@ -172,32 +132,4 @@ def result(restore: Restore, now: float, variables: Mapping[str, Any]) -> dict[s
             "cloud_nodes": sorted(hosts[host]["name"] for host in hosts.keys() & wanted.details.cloud_hosts),
             "returning_nodes": sorted(source.nodes.keys() - staying - {*restore.deleted}),
         },
-    }
-
-
-def groups(restore: Restore) -> dict[str, list[str]]:
-    """Return by host the groups of its plays."""
-    wanted = restore.wanted
-    hosts_by_group = {
-        "restore_hosts": {*restore.observations},
-        "restore_other_version": {
-            worker
-            for worker in wanted.workers - restore.staying
-            if plan.has_other_version(wanted, restore.observations[worker])
-        },
-        "restore_receives": {host for host, paths in restore.keys.receives.items() if paths},
-        "restore_data": {restore.data_host},
-        "restore_first": {restore.first},
-        "restore_stops": {*wanted.control_plane} if restore.backup_host else set(),
-        "restore_saves": {restore.backup_host},
-        "restore_cleared": {*restore.cleared},
-        "restore_staying": restore.staying,
-        "recover_pod_addresses": _keeping_calico_pods(restore),
-    }
-    return {
-        host: [
-            *(name for name, hosts in hosts_by_group.items() if host in hosts),
-            *plan.EARLY.intersection(restore.built.groups[host]),
-        ]
-        for host in restore.observations
     }

@@ -11,7 +11,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, etcd_members
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import etcd_protection, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook
@@ -55,7 +55,7 @@ def test_outvoted_member_fails_health_stops_all_plans_and_is_replaced(cluster):
     for plan in (*plans, upgrade.decide(wanted, seen, upgrade.Ask())):
         assert codes(plan.refusals) == {"EtcdDataDiffers"}
 
-    made = recover.diagnose(wanted, seen, recover.Ask())
+    made = triage.diagnose(wanted, seen, recover.Ask())
     assert ([(case.subject, case.kind) for case in made.cases], made.refusals) == ([(first, recover.OTHER_DATA)], [])
     kinds = [recover.STOP, recover.SNAPSHOT, recover.REMOVE_MEMBER, recover.WIPE, recover.BUILD]
     assert [action.kind for action in made.actions] == kinds
@@ -64,7 +64,7 @@ def test_outvoted_member_fails_health_stops_all_plans_and_is_replaced(cluster):
 
 def test_two_emptied_members_are_named_and_nothing_is_removed(cluster):
     *emptied, good = names(cluster)
-    made = recover.diagnose(cluster.wanted(), with_members(cluster.looks(), dict.fromkeys(emptied, ODD)), recover.Ask())
+    made = triage.diagnose(cluster.wanted(), with_members(cluster.looks(), dict.fromkeys(emptied, ODD)), recover.Ask())
     (refusal,) = made.refusals
     assert made.actions == []
     assert f"the cluster's data on {good} " in refusal.found
@@ -81,7 +81,7 @@ def test_api_servers_restart_after_they_have_used_an_outvoted_etcd_host():
     for _round in range(3):
         cluster.run()
     seen = with_members({name: cluster.look(name) for name in (CONTROL_PLANE, *cluster.hosts)}, {"etcd1": ODD})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert made.refusals == []
     assert [(action.kind, action.on) for action in made.actions] == [
         (recover.STOP, CONTROL_PLANE),
@@ -123,7 +123,7 @@ def test_host_without_ssh_is_not_called_missing_from_the_inventory(cluster):
     wanted, seen = cluster.wanted(), {**cluster.looks(), names(cluster)[2]: None}
     balancer = replace(seen[min(cluster.workers)], node_name="lb", address="192.0.2.200", files=frozenset())
     wanted = replace(wanted, load_balancers=frozenset({"lb"}), scope=wanted.scope | {"lb"})
-    made = recover.diagnose(wanted, {**seen, "lb": balancer}, recover.Ask())
+    made = triage.diagnose(wanted, {**seen, "lb": balancer}, recover.Ask())
     assert made.after.unlisted
     assert "NotInInventory" not in codes(made.warnings)
 
@@ -134,6 +134,6 @@ def test_members_that_have_refused_to_start_without_data_leave_the_restore_to_th
     seen[good] = replace(seen[good], etcd=replace(seen[good].etcd, answers=False, leader=False))
     for host in emptied:
         seen[host] = replace(seen[host], etcd=EtcdLook(data=True, formed=True, without_log=True))
-    confirm = recover.diagnose(cluster.wanted(), seen, recover.Ask()).cluster_id
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=confirm))
+    confirm = triage.diagnose(cluster.wanted(), seen, recover.Ask()).cluster_id
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=confirm))
     assert (made.refusals, made.restores) == ([], good)

@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     Damaged,
@@ -137,7 +137,7 @@ def test_order_of_input_does_not_matter(cluster: Damaged, seed: int) -> None:
         )
         for name, look in luck.sample(sorted(seen.items()), len(seen))
     }
-    told = [recover.text(wanted, recover.diagnose(wanted, looks, recover.Ask())) for looks in (seen, other)]
+    told = [recover.text(wanted, triage.diagnose(wanted, looks, recover.Ask())) for looks in (seen, other)]
     assert told[0] == told[1]
 
 
@@ -166,7 +166,7 @@ def test_diagnosis_has_the_errors_of_site_yml_after_the_repair(cluster: Damaged,
 
     cluster.pass_time()
     assume(cluster.has_quorum and cluster.works)
-    made = recover.diagnose(*state(), recover.Ask())
+    made = triage.diagnose(*state(), recover.Ask())
     for action in made.actions:
         cluster._act(action)
     cluster.given_up = frozenset(made.skipped_hosts)
@@ -221,7 +221,7 @@ def test_unreachable_host_with_a_ready_node_is_not_dead() -> None:
     cluster = built()
     seen = {**cluster.looks(), "cp1": None, "w1": None}
     ask = recover.Ask(silence={"cp1": "Connection timed out"})
-    made = recover.diagnose(cluster.wanted(), seen, ask)
+    made = triage.diagnose(cluster.wanted(), seen, ask)
     assert kinds(made) == {"cp1": recover.UNREACHABLE, "w1": recover.UNREACHABLE}
     assert "no answer over SSH (Connection timed out), etcd member cp1" in made.cases[0].evidence
     assert made.skipped_hosts == {"cp1", "w1"}
@@ -280,7 +280,7 @@ def test_empty_host_with_the_name_of_a_ready_node_is_an_error() -> None:
     look = cluster.look("cp1")
     assert look
     bare = build.Observation("cp1", "10.0.0.99")
-    made = recover.diagnose(cluster.wanted(), {**cluster.looks(), "cp1": bare}, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), {**cluster.looks(), "cp1": bare}, recover.Ask())
     assert "NodeNameInUse" in codes(made)
 
 
@@ -318,7 +318,7 @@ def test_signs_of_lost_data() -> None:
             name: found and dataclasses.replace(found, members=tuple(listed)) for name, found in cluster.looks().items()
         }
         seen["cp1"] = dataclasses.replace(look, members=(), api_answers=False, nodes={}, etcd=own)
-        made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+        made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
         assert kinds(made) == {"cp1": kind}
 
 
@@ -330,7 +330,7 @@ def test_member_with_a_cluster_of_its_own_is_replaced() -> None:
     own = tuple(member for member in look.members if member.name == "cp1")
     nodes = {"cp1": look.nodes["cp1"]}
     seen = {**cluster.looks(), "cp1": dataclasses.replace(look, members=own, nodes=nodes)}
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert kinds(made) == {"cp1": recover.DATA_LOST}
     assert (made.api_host, made.etcd_host, made.refusals) == ("cp2", "cp2", [])
     assert steps(made)[:3] == [recover.STOP, recover.SNAPSHOT, recover.REMOVE_MEMBER]
@@ -363,7 +363,7 @@ def test_only_learners_that_do_not_run_are_removed(has_data: bool, healthy: bool
             seen[name] = dataclasses.replace(found, members=tuple(members))
     own = dataclasses.replace(look.etcd, answers=False, leader=False, data=has_data)
     seen["cp3"] = dataclasses.replace(look, members=(), api_answers=False, nodes={}, etcd=own)
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert kinds(made) == {"cp3": recover.INTERRUPTED_JOIN}
     assert bool(made.subjects(recover.WIPE)) is (has_data and not healthy)
     assert made.after is not None
@@ -404,7 +404,7 @@ def test_restore_is_not_offered_while_most_voters_run() -> None:
     seen = cluster.looks()
     seen["cp3"] = dataclasses.replace(seen["cp3"], etcd=dataclasses.replace(seen["cp3"].etcd, answers=True))
     seen["cp2"] = dataclasses.replace(seen["cp3"], node_name="cp2", identity="cp2", address="192.0.2.99")
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert (codes(made), made.actions) == ({"EtcdQuorum"}, [])
     assert "recover_confirm" not in recover.text(cluster.wanted(), made)
 
@@ -416,7 +416,7 @@ def test_members_that_run_and_do_not_answer_in_time_need_no_restore(damaged, cod
     for name in cluster.control_plane:
         etcd = dataclasses.replace(seen[name].etcd, answers=False, leader=False, process=True, damaged=damaged)
         seen[name] = dataclasses.replace(seen[name], api_answers=False, members=(), etcd=etcd)
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert codes(made) == {code}
     assert ("recover_confirm" in recover.text(cluster.wanted(), made)) == damaged
 
@@ -447,16 +447,16 @@ def test_single_member_without_data_needs_a_snapshot() -> None:
     wanted, seen = cluster.wanted(), with_empty_etcd(cluster)
     assert {problem.code for problem in site.make(wanted, seen).refusals} == {"EtcdDataLost"}
     for ask in (recover.Ask(), recover.Ask(confirm=ID), recover.Ask(snapshot=True, confirm="0" * 11)):
-        made = recover.diagnose(wanted, seen, ask)
+        made = triage.diagnose(wanted, seen, ask)
         assert (kinds(made), codes(made), made.actions) == ({"etcd": recover.DATA_LOST}, {"EtcdDataLost"}, [])
-    made = recover.diagnose(wanted, seen, recover.Ask(snapshot=True, confirm=ID))
+    made = triage.diagnose(wanted, seen, recover.Ask(snapshot=True, confirm=ID))
     assert (made.refusals, made.restores, steps(made)) == ([], "cp1", [recover.RESTORE, recover.BUILD])
 
 
 def test_empty_etcd_with_other_members_is_not_restored() -> None:
     """The others may have the data."""
     cluster = built()
-    made = recover.diagnose(cluster.wanted(), with_empty_etcd(cluster), recover.Ask(snapshot=True, confirm=ID))
+    made = triage.diagnose(cluster.wanted(), with_empty_etcd(cluster), recover.Ask(snapshot=True, confirm=ID))
     assert (codes(made), made.actions) == ({"EtcdDataLost"}, [])
 
 
@@ -477,13 +477,13 @@ def test_quorum_can_be_restored_while_the_ca_is_replaced() -> None:
     """certificates.yml cannot continue, because it needs an API server."""
     cluster = built()
     seen = replacing_the_ca(cluster, "cp1")
-    assert codes(recover.diagnose(cluster.wanted(), seen, recover.Ask())) == {"UnfinishedCA"}
+    assert codes(triage.diagnose(cluster.wanted(), seen, recover.Ask())) == {"UnfinishedCA"}
     cluster.die("cp2")
     cluster.die("cp3")
     seen = replacing_the_ca(cluster, "cp1")
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert (codes(made), made.cluster_id) == ({"Confirmation"}, "1" * 12)
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm="1" * 12))
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm="1" * 12))
     assert (made.refusals, made.restores) == ([], "cp1")
 
 
@@ -494,7 +494,7 @@ def test_restore_leaves_no_control_plane_that_cannot_join_again() -> None:
     for signed_by_new in ((), ("cp1",)):
         seen = replacing_the_ca(cluster, *signed_by_new)
         confirm = ("1" if signed_by_new else "0") * 12
-        made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=confirm))
+        made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=confirm))
         assert [(one.code, one.found) for one in made.refusals] == [("UnfinishedCA", "cp2 running")]
         assert made.actions == []
 
@@ -512,11 +512,11 @@ def test_restores_the_latest_data() -> None:
         )
         etcd = dataclasses.replace(look.etcd, answers=True, leader=False, member_id=name[-1])
         seen[name] = dataclasses.replace(look, members=listed, etcd=etcd)
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))
     assert (made.restores, made.subjects(recover.REJOIN)) == ("cp5", ["cp4"])
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID, survivor="cp4"))
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID, survivor="cp4"))
     assert (made.restores, made.subjects(recover.REJOIN)) == ("cp4", ["cp5"])
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID, survivor="cp1"))
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID, survivor="cp1"))
     assert [(one.found, one.expected) for one in made.refusals] == [("cp1", "one of cp5, cp4")]
 
 
@@ -529,9 +529,9 @@ def test_no_restore_while_enough_members_have_data() -> None:
         )
         for name, look in cluster.looks().items()
     }
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))
     assert codes(made) == {"EtcdQuorum"}
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID, snapshot=True))
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID, snapshot=True))
     assert not made.refusals
     assert made.restores == "cp1"
     assert made.subjects(recover.REJOIN) == ["cp2", "cp3"]
@@ -545,7 +545,7 @@ def test_load_balancer_with_a_dead_server_is_reported() -> None:
     wanted = dataclasses.replace(cluster.wanted(), load_balancers=frozenset({"lb1", "lb2"}))
     wanted = dataclasses.replace(wanted, scope=wanted.scope | {"lb1", "lb2"})
     seen = {**cluster.looks(), "lb1": build.Observation("lb1", "10.0.1.1", back_ends=addresses), "lb2": None}
-    made = recover.diagnose(wanted, seen, recover.Ask())
+    made = triage.diagnose(wanted, seen, recover.Ask())
     assert kinds(made) == {"cp1": recover.DEAD, "lb1": recover.LOAD_BALANCER, "lb2": recover.UNREACHABLE}
     assert "10.0.0.11" in next(case.evidence for case in made.cases if case.subject == "lb1")
     assert made.skipped_hosts == {"cp1", "lb2"}
@@ -564,7 +564,7 @@ def test_faulty_clocks_disks_and_certificates_are_reported() -> None:
     assert look
     seen["w1"] = dataclasses.replace(look, unusable=ended)
     made = recover.Recovery()
-    recover._check_machines(recover._Diagnosis(cluster.wanted(), seen, recover.Ask(), made), 0.0)
+    recover.check_machines(recover.Examination(cluster.wanted(), seen, recover.Ask(), made), 0.0)
     told = {case.subject: case.evidence for case in made.cases}
     assert "disk: found 3 MB free" in told["cp2"]
     assert "clock: found 600 s ahead" in told["cp3"]
@@ -582,7 +582,7 @@ def test_cause_of_a_silent_cluster_is_reported_instead_of_a_restore(cause: str) 
         assert look
         etcd = dataclasses.replace(look.etcd, answers=False, leader=False)
         seen[name] = dataclasses.replace(look, api_answers=False, members=(), etcd=etcd)
-    silent = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    silent = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert codes(silent) == {"Confirmation"}
     expired = [Problem("cp1", "certificates", "apiserver", "valid ones", "Renew them.", cause)]
     if cause == "Swap":
@@ -591,23 +591,23 @@ def test_cause_of_a_silent_cluster_is_reported_instead_of_a_restore(cause: str) 
         assert look
         machine = {"time": 0.0, "swap": ["/dev/sda2"]}
         seen["cp1"] = dataclasses.replace(look, machine=machine, preparation={"differences": ["swap"]})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask(), expired=expired)
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask(), expired=expired)
     assert (codes(made), kinds(made), made.actions) == ({cause}, {"cp1": recover.UNHEALTHY}, [])
     # A cluster that has really lost its quorum can still be restored.
     asked = recover.Ask(confirm=silent.cluster_id)
-    assert codes(recover.diagnose(cluster.wanted(), seen, asked, expired=expired)) == {"EtcdQuorum"}
+    assert codes(triage.diagnose(cluster.wanted(), seen, asked, expired=expired)) == {"EtcdQuorum"}
 
 
 def test_expired_certificate_stops_a_repair_before_it_begins() -> None:
     cluster = built()
     expired = Problem("w1", "certificates", "kubelet", "valid ones", "Renew them.", "CertificateExpired")
-    made = recover.diagnose(cluster.wanted(), cluster.looks(), recover.Ask(), expired=[expired])
+    made = triage.diagnose(cluster.wanted(), cluster.looks(), recover.Ask(), expired=[expired])
     assert codes(made) == {"CertificateExpired"}
 
 
 def test_no_cluster_is_an_error() -> None:
     bare = SimulatedCluster()
-    made = recover.diagnose(bare.wanted(), bare.looks(), recover.Ask())
+    made = triage.diagnose(bare.wanted(), bare.looks(), recover.Ask())
     assert codes(made) == {"NoCluster"}
 
 
@@ -621,7 +621,7 @@ def test_errors_of_site_yml_are_reported_first() -> None:
     seen["w1"] = dataclasses.replace(
         look, unusable=(("ca.crt", "one that ended", "one that is valid", "Renew it.", "Expired"),)
     )
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert "w1: ca.crt: found one that ended" in describe(made.refusals)
 
 
@@ -644,7 +644,7 @@ def external() -> SimulatedEtcdHosts:
 
 def judge(cluster: SimulatedEtcdHosts, **asked: Any) -> recover.Recovery:
     seen = {name: cluster.look(name) for name in (CONTROL_PLANE, *cluster.hosts)}
-    return recover.diagnose(cluster.wanted(), seen, recover.Ask(**asked))
+    return triage.diagnose(cluster.wanted(), seen, recover.Ask(**asked))
 
 
 def mend(cluster: SimulatedEtcdHosts, made: recover.Recovery) -> None:
@@ -691,7 +691,7 @@ def test_ports_of_the_own_kubelet_are_no_error() -> None:
     look = seen["etcd1"]
     assert look
     seen["etcd1"] = dataclasses.replace(look, machine={"time": 0.0, "listening": [10248, 10250]})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert steps(made) == [recover.SNAPSHOT, recover.REMOVE_MEMBER, recover.WIPE, recover.BUILD]
     assert not made.refusals, describe(made.refusals)
 
@@ -712,7 +712,7 @@ def test_next_run_starts_api_servers_after_an_interrupted_restore() -> None:
     look = seen[CONTROL_PLANE]
     assert look
     seen[CONTROL_PLANE] = dataclasses.replace(look, files=look.files - {API_SERVER}, api_answers=False, nodes={})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert kinds(made) == {CONTROL_PLANE: recover.INTERRUPTED_RESTORE}
     assert steps(made) == [recover.START, recover.BUILD]
 
@@ -723,7 +723,7 @@ def test_missing_admin_permissions_are_an_error() -> None:
     look = seen[CONTROL_PLANE]
     assert look
     seen[CONTROL_PLANE] = dataclasses.replace(look, api_answers=False, api_forbids=True, nodes={})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert made.actions == []
     assert codes(made) == {"AdminPermissions"}
 
@@ -734,7 +734,7 @@ def test_no_api_server_is_an_error() -> None:
     look = seen[CONTROL_PLANE]
     assert look
     seen[CONTROL_PLANE] = dataclasses.replace(look, api_answers=False, nodes={})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert made.actions == []
     (problem,) = made.refusals
     assert problem.code == "NoAPIServer"
@@ -750,7 +750,7 @@ def test_repair_is_refused_if_a_reinstalled_host_cannot_download() -> None:
     look = seen["cp1"]
     assert look
     seen["cp1"] = dataclasses.replace(look, unavailable={"kubeadm": "https://mirror.example.com"})
-    made = recover.diagnose(cluster.wanted(), seen, recover.Ask())
+    made = triage.diagnose(cluster.wanted(), seen, recover.Ask())
     assert codes(made) == {"PackageRepository"}
     assert recover.text(cluster.wanted(), made, apply=False).count("[PackageRepository]") == 1
 
@@ -762,6 +762,6 @@ def test_rejected_flags_stop_a_restore() -> None:
     seen = cluster.looks()
     look = seen["cp3"]
     assert look
-    assert codes(recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == set()
+    assert codes(triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == set()
     seen["cp3"] = dataclasses.replace(look, control_plane={"rejected": {"kube-apiserver": "unknown flag: --x"}})
-    assert codes(recover.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == {"UnsupportedSetting"}
+    assert codes(triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == {"UnsupportedSetting"}

@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import subnets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import certificates
 from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._operations.test_recover import Damaged
 
@@ -22,7 +22,7 @@ def diagnose(changes, ask=None, cluster=None):
     seen = {host: replace(look, etcd=replace(look.etcd, cluster_id="255")) for host, look in cluster.looks().items()}
     seen |= {host: one and replace(seen[host], **one) for host, one in changes.items()}
     wanted = replace(cluster.wanted(), pods=subnets.parse("10.244.0.0/16"))
-    return recover.diagnose(wanted, seen, ask or recover.Ask(), expired=certificates.check_looks(seen)[0])
+    return triage.diagnose(wanted, seen, ask or recover.Ask(), expired=certificates.check_looks(seen)[0])
 
 
 def actions(made):

@@ -12,9 +12,10 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import Plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import subnets
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import diagnosis, report
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import diagnosis, recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import report, steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.source import Source
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import rollback, upgrade
@@ -93,9 +94,7 @@ class World:
         absent = {host: host for host, look in self.seen.items() if not look}
         found = diagnosis.AvailableSources(sources, absent=absent, is_latest=latest)
         ask = recover.Ask(confirm=confirm, snapshot=snapshot, private_key=snapshot, **asked)
-        return diagnosis.diagnose(
-            self.wanted, self.seen, ask, found, lambda *given: recover.diagnose(self.wanted, *given)
-        )
+        return diagnosis.diagnose(self.wanted, self.seen, ask, found)
 
     def restore(self, confirm=ID, **asked):
         found = self.diagnose(confirm, **asked)
@@ -124,7 +123,7 @@ def test_snapshot_restores_after_any_loss_that_leaves_a_machine_for_a_control_pl
     assert "Confirmation" in world.codes("") & world.codes(LATER_ID)
     made = world.restore()
     assert made.staying == having("down") - {*PLANES}
-    assert {*made.cleared} | made.staying == having("down", "empty") == report.groups(made).keys()
+    assert {*made.cleared} | made.staying == having("down", "empty") == Plan(steps.of(made)).groups.keys()
     assert {*made.deleted} == having("dead") & {*PLANES}
     assert {*made.keys.keeps.get(made.first, ()), *made.keys.receives[made.first]} == pki.SHARED
 

@@ -18,6 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice, r
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.advice import Command
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import capacity, checks, drift, liveness
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import FAIL, WARN, State
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import next_command
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.unfinished import unfinished
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_life import Life
 
@@ -93,7 +94,7 @@ class User:
             }
             cluster.given_up |= gone
         if name == "recover" and (cluster.diagnosis.recovery.refusals or "recover_apply" not in variables):
-            return advice.of_diagnosis(cluster.diagnosis.recovery, work)
+            return next_command.of_diagnosis(cluster.diagnosis.recovery, work)
         return advice.after(name, self.refusals, work) if self.refusals else None
 
     def health(self):

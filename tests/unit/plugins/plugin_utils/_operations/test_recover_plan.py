@@ -6,12 +6,16 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible.template import Templar
 
-from ansible_collections.kubeadm.ha.plugins.action.internal import recover_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import diagnosis, recover, request
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.plan import plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.recover import Action, Recovery
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 WANTED = build.Wanted(
     versions.parse("1.20.2"),
@@ -23,16 +27,32 @@ WANTED = build.Wanted(
 EVERYONE = ("cp1", "cp2", "cp3", "lb1", "w1")
 
 
+@pytest.fixture
+def groups_of(monkeypatch):
+    """Returns the groups of the plan for a given diagnosis."""
+    groups = {"control_plane": ["cp1", "cp2", "cp3"], "workers": ["w1"], "load_balancers": ["lb1"], "etcd": []}
+    variables = {"cluster_kubernetes_version": "1.20.2", "cluster_control_plane_endpoint": WANTED.endpoint}
+    inventory = Inventory({**groups, "scope": EVERYONE}, task_vars(dict.fromkeys(EVERYONE, variables)), Templar(None))
+
+    def groups_of(recovery, **given):
+        monkeypatch.setattr(diagnosis, "diagnose", lambda *_given: diagnosis.Diagnosis(recovery))
+        planned = plan(request.Request(inventory, WANTED, dict.fromkeys(EVERYONE), **given))
+        return {host: sorted(names) for host, names in planned.groups.items()}
+
+    return groups_of
+
+
 def made(*actions: Action, skipped_hosts: set[str] | None = None, restores: str | None = None) -> Recovery:
     return Recovery(actions=list(actions), skipped_hosts=skipped_hosts or set(), restores=restores)
 
 
-def test_without_apply_no_host_is_contacted() -> None:
-    groups = recover_plan.groups(WANTED, made(Action(recover.WIPE, "cp2", "cp2", "cp2")), recover.Ask(), apply=False)
+@pytest.mark.parametrize("given", [{}, {"apply": True, "check_mode": True}])
+def test_without_apply_no_host_is_contacted(groups_of, given):
+    groups = groups_of(made(Action(recover.WIPE, "cp2", "cp2", "cp2")), **given)
     assert groups == dict.fromkeys(EVERYONE, ["cluster_dead"])
 
 
-def test_groups_of_actions() -> None:
+def test_groups_of_actions(groups_of):
     actions = (
         Action(recover.SNAPSHOT, "cp2", "cp2", "cp2"),
         Action(recover.REMOVE_MEMBER, "1", "cp1", "cp2"),
@@ -40,48 +60,42 @@ def test_groups_of_actions() -> None:
         Action(recover.WIPE, "cp3", "cp3", "cp3"),
         Action(recover.BUILD, "", "", ""),
     )
-    groups = recover_plan.groups(WANTED, made(*actions, skipped_hosts={"cp1"}), recover.Ask(), apply=True)
+    groups = groups_of(made(*actions, skipped_hosts={"cp1"}), apply=True)
     assert groups == {
         "cp1": ["cluster_dead"],
         "cp2": ["recover_members"],
         "cp3": ["recover_nodes", "recover_wipe"],
-        "lb1": [],
-        "w1": [],
     }
 
 
 @pytest.mark.parametrize("apply", [True, False])
-def test_groups_of_kept_hosts(apply: bool) -> None:
-    groups = recover_plan.groups(WANTED, Recovery(kept={"cp1", "w1"}), recover.Ask(), apply=apply)
+def test_groups_of_kept_hosts(groups_of, apply):
+    groups = groups_of(Recovery(kept={"cp1", "w1"}), apply=apply)
     assert {host for host, names in groups.items() if "cluster_kept" in names} == ({"cp1", "w1"} if apply else set())
 
 
-def test_groups_of_a_restore() -> None:
+def test_groups_of_a_restore(groups_of):
     actions = (Action(recover.RESTORE, "cp3", "", "cp3"), Action(recover.REJOIN, "cp2", "", "cp2"))
-    groups = recover_plan.groups(
-        WANTED, made(*actions, skipped_hosts={"cp1"}, restores="cp3"), recover.Ask(), apply=True
-    )
+    groups = groups_of(made(*actions, skipped_hosts={"cp1"}, restores="cp3"), apply=True)
     assert groups == {
         "cp1": ["cluster_dead"],
         "cp2": ["recover_kubelets", "recover_rejoin", "recover_stop_api_server"],
         "cp3": ["recover_kubelets", "recover_restore", "recover_stop_api_server"],
-        "lb1": [],
         "w1": ["recover_kubelets"],
     }
 
 
-def test_restore_in_place_checks_the_addresses_of_pods_with_calico():
+def test_restore_in_place_checks_the_addresses_of_pods_with_calico(groups_of, monkeypatch):
+    monkeypatch.setattr(steps, "hosts_with_calico", lambda _hosts: frozenset({"cp1", "w1"}))
     planned = made(Action(recover.RESTORE, "cp3", "", "cp3"), skipped_hosts={"cp1"}, restores="cp3")
-    groups = recover_plan.groups(WANTED, planned, recover.Ask(), apply=True, with_calico=frozenset({"cp1", "w1"}))
+    groups = groups_of(planned, apply=True)
     assert [host for host, names in groups.items() if "recover_pod_addresses" in names] == ["w1"]
 
 
 @pytest.mark.parametrize("private_key", [True, False])
-def test_encrypted_snapshot_is_opened_on_the_host_of_the_restore(private_key: bool) -> None:
+def test_encrypted_snapshot_is_opened_on_the_host_of_the_restore(groups_of, private_key):
     ask = recover.Ask(snapshot=True, private_key=private_key)
-    groups = recover_plan.groups(
-        WANTED, made(Action(recover.RESTORE, "cp3", "", "cp3"), restores="cp3"), ask, apply=True
-    )
+    groups = groups_of(made(Action(recover.RESTORE, "cp3", "", "cp3"), restores="cp3"), options=ask, apply=True)
     assert ("recover_open_snapshot" in groups["cp3"]) is private_key
     assert not any("recover_open_snapshot" in names for host, names in groups.items() if host != "cp3")
 
@@ -102,12 +116,12 @@ def test_encrypted_snapshot_is_opened_on_the_host_of_the_restore(private_key: bo
     ],
 )
 def test_reason_of_an_unreachable_host_is_the_message_of_ssh(message: str, why: str) -> None:
-    assert recover_plan._why({"unreachable": True, "msg": message}).endswith(why)
-    assert "Make sure" not in recover_plan._why({"msg": message})
+    assert request.message_of_ssh({"unreachable": True, "msg": message}).endswith(why)
+    assert "Make sure" not in request.message_of_ssh({"msg": message})
 
 
 def test_limit_is_an_error() -> None:
     groups: dict[str, Any] = {"control_plane": ["cp1", "cp2"], "workers": [], "load_balancers": ["lb1"], "etcd": []}
-    assert recover_plan._left_out({**groups, "scope": ["cp1", "cp2", "lb1"]}) == []
-    (problem,) = recover_plan._left_out({**groups, "scope": ["cp1"]})
+    assert request.hosts_left_out({**groups, "scope": ["cp1", "cp2", "lb1"]}) == []
+    (problem,) = request.hosts_left_out({**groups, "scope": ["cp1"]})
     assert (problem.found, problem.code) == ("cp2, lb1 left out", "HostLeftOut")

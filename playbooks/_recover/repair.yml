@@ -75,10 +75,18 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Take a snapshot, and remove the members
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: members
+    - name: Save the present state
+      ansible.builtin.import_tasks: tasks/save_etcd.yml
+      vars:
+        __recover_needs_snapshot: true
+
+    - name: Remove lost members, one after the other
+      kubeadm.ha.etcd_member:
+        id: "{{ item }}"
+        state: absent
+        least_voters: 1
+        endpoints: ["{{ recover_made.places[inventory_hostname].client_url }}"]
+      loop: "{{ recover_made.members }}"
 
 - name: Restart the kubelets, which have cached objects of the API
   hosts: recover_kubelets
@@ -140,10 +148,11 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Stop the member, and rename its data
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: wipe
+    - name: Stop the etcd member, and rename its data
+      kubeadm.ha.etcd_wipe:
+        data_dir: "{{ recover_made.places[inventory_hostname].data_dir }}"
+        cluster_id: "{{ recover_made.cluster_id }}"
+        endpoints: "{{ recover_made.endpoints }}"
 
 - name: Delete lost nodes
   hosts: recover_nodes
@@ -151,10 +160,11 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   tasks:
-    - name: Delete the Node objects of the lost nodes
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: nodes
+    - name: Delete lost nodes
+      kubeadm.ha.cluster_node:
+        name: "{{ item }}"
+        state: absent
+      loop: "{{ recover_made.nodes }}"
 
 - name: Give kubelets new certificates
   hosts: recover_kubelet_certificate
@@ -192,3 +202,16 @@
       vars:
         __control_plane_init_phases: "{{ recover_made.config_maps.phases }}"
         __control_plane_init_additions: "{{ recover_made.config_maps.additions }}"
+
+- name: Plan the rest of the repair
+  hosts: control_plane:workers:load_balancers:etcd:!cluster_dead:!restore_hosts
+  gather_facts: false
+  vars_files: [living_hosts.yml]
+  tasks:
+    - name: Decide what each host needs
+      ansible.builtin.import_role:
+        name: kubeadm.ha.cluster_plan
+        rolespec_validate: false
+      vars:
+        __cluster_plan_returns: true
+        __site_mode: "{{ recover_made.site_mode }}"

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether recover.yml repairs a cluster or restores it, and which confirmation that needs. Pure.
 
-A repair keeps etcd's data, and ``recover.diagnose`` plans it. A restore replaces that data and builds the control plane
-again, and ``plan.make`` plans it. Its source is a snapshot, or the data of one surviving member.
+A repair keeps etcd's data, and ``triage.diagnose`` plans it. A restore replaces that data and builds the control plane
+again, and ``restore.plan.make`` plans it. Its source is a snapshot, or the data of one surviving member.
 
 There are four reasons for a restore. None of them is enough without ``recover_confirm``:
 
@@ -22,7 +22,7 @@ Each restore gives etcd a new ID. So the command of a finished restore does not 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -30,14 +30,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import hexadecimal
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from ...._input.wanted import Wanted
-from ...._state import conflicts, split_brain
-from ...._state.observation import Observation
-from .. import recover
-from ..recover import Action, Case, Recovery
-from . import identity, plan, returned
-from .plan import Request, Restore
-from .source import Source
+from ..._input.wanted import Wanted
+from ..._state import conflicts, split_brain
+from ..._state.observation import Observation
+from ..._subjects.control_plane import certificates
+from . import recover, triage
+from .recover import Action, Case, Recovery
+from .restore import identity, plan, returned
+from .restore.plan import Request, Restore
+from .restore.source import Source
+from .triage import AllHosts
 
 # Kinds of a ``Case``, besides those in ``recover``.
 TOTAL_LOSS = "total loss"
@@ -45,9 +47,6 @@ RETURNED = "missed a restore"
 
 ON_CONTROLLER = ""
 """The key in ``AvailableSources.sources`` of a snapshot on the controller."""
-AllHosts = Mapping[str, "Observation | None"]
-"""The observations by host. None is a host that did not answer."""
-Repair = Callable[[AllHosts, recover.Ask], Recovery]
 
 
 @dataclass(frozen=True)
@@ -109,14 +108,12 @@ class _Situation:
     repair: Recovery
 
 
-def diagnose(
-    wanted: Wanted, all_hosts: AllHosts, options: recover.Ask, available: AvailableSources, plan_repair: Repair
-) -> Diagnosis:
-    """Choose between a repair, a restore and a refusal. ``plan_repair`` is ``recover.diagnose`` for this inventory."""
+def diagnose(wanted: Wanted, all_hosts: AllHosts, options: recover.Ask, available: AvailableSources) -> Diagnosis:
+    """Choose between a repair, a restore and a refusal."""
     observations = {host: observation for host, observation in all_hosts.items() if observation}
     if _cannot_be_rebuilt(wanted, observations, available):
-        # The older way to restore is left: ``recover.diagnose`` replaces etcd's data under the present manifests.
-        recovery = plan_repair(all_hosts, options)
+        # Only a restore in place is left, which replaces etcd's data under the present manifests.
+        recovery = plan_repair(wanted, all_hosts, options, available.looked_for_seconds)
         if options.snapshot:
             recovery.refusals += available.problems
         restores = recovery.restores or any(case.kind == recover.INTERRUPTED_RESTORE for case in recovery.cases)
@@ -126,7 +123,8 @@ def diagnose(
     interrupted = split_brain.unfinished(observations)
     returned_hosts = returned.Returned() if interrupted else returned.decide(wanted, observations, options)
     # This plan only serves as the repair. If it finds that etcd needs a restore, this module plans that.
-    repair = plan_repair(returned_hosts.applied(all_hosts), replace(options, snapshot=False, rebuilds=True))
+    repair_options = replace(options, snapshot=False, rebuilds=True)
+    repair = plan_repair(wanted, returned_hosts.applied(all_hosts), repair_options, available.looked_for_seconds)
     situation = _Situation(wanted, observations, options, available, interrupted, returned_hosts, repair)
     if returned_hosts.refusals:
         return _refuse(situation, returned_hosts.refusals)
@@ -135,6 +133,12 @@ def diagnose(
     if options.snapshot:
         return _decide_with_snapshot(situation)
     return _decide_without_snapshot(situation)
+
+
+def plan_repair(wanted: Wanted, all_hosts: AllHosts, options: recover.Ask, looked_for_seconds: float) -> Recovery:
+    """Plan what can be done with the present files of the hosts."""
+    expired, expiring = certificates.check_looks(all_hosts)
+    return triage.diagnose(wanted, all_hosts, options, looked_for_seconds, expired=expired, expiring=expiring)
 
 
 def _cannot_be_rebuilt(wanted: Wanted, observations: split_brain.Observations, available: AvailableSources) -> bool:

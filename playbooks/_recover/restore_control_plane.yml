@@ -8,22 +8,22 @@
   any_errors_fatal: true
   max_fail_percentage: 0
   vars:
-    __recover_host_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
+    __recover_host_plan: "{{ recover_made.restore.build.hosts[inventory_hostname] }}"
   tasks:
     - name: Add the kube-vip pod
       ansible.builtin.include_role:
         name: kubeadm.ha.virtual_ip
         tasks_from: kube_vip
       vars:
-        virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
-        virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
-        virtual_ip_kubeconfig: "{{ cluster_plan_made.virtual_ip.first_kubeconfig }}"
+        virtual_ip_address: "{{ recover_made.restore.build.virtual_ip.address }}/{{ recover_made.restore.build.virtual_ip.prefix_length }}"
+        virtual_ip_hosts: "{{ recover_made.restore.build.virtual_ip_hosts }}"
+        virtual_ip_kubeconfig: "{{ recover_made.restore.build.virtual_ip.first_kubeconfig }}"
       when: "'plan_kube_vip' in __recover_host_plan.groups"
 
     - name: Encrypt the secret files of the inventory for this host
       kubeadm.ha.control_plane_files:
         state: sealed
-        kept: "{{ cluster_plan_made.security.kept }}"
+        kept: "{{ recover_made.restore.build.security.kept }}"
       register: __site_files
       when: "'plan_files' in __recover_host_plan.groups"
 
@@ -40,7 +40,7 @@
         control_plane_init_node_name: "{{ __recover_host_plan.node_name }}"
         control_plane_init_address: "{{ __recover_host_plan.address }}"
         control_plane_init_node_ip: "{{ __recover_host_plan.node_ip }}"
-        control_plane_init_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+        control_plane_init_external_etcd: "{{ recover_made.restore.build.etcd.external }}"
         control_plane_init_skip_phases: "{{ recover_made.restore.init.skip_phases }}"
         control_plane_init_kube_proxy: "{{ recover_made.restore.init.kube_proxy }}"
         __control_plane_init_additions: "{{ recover_made.restore.init.additions }}"
@@ -72,16 +72,15 @@
         host: "{{ recover_made.restore.hosts[inventory_hostname] }}"
         etcd_id: "{{ hostvars[groups.restore_data[0]].__recover_prepared.etcd_id }}"
 
+# The API answers again, so the rest is planned like any other run of site.yml.
 - name: Plan the rest of the restore
   hosts: restore_hosts
   gather_facts: false
+  vars_files: [living_hosts.yml]
   tasks:
     - name: Decide what each host needs
       ansible.builtin.import_role:
         name: kubeadm.ha.cluster_plan
-        rolespec_validate: false # the variables are checked already
+        rolespec_validate: false
       vars:
-        cluster_plan_control_plane: "{{ groups.control_plane | default([]) | intersect(groups.restore_hosts) }}"
-        cluster_plan_workers: "{{ groups.workers | default([]) | intersect(groups.restore_hosts) }}"
-        cluster_plan_load_balancers: "{{ groups.load_balancers | default([]) | intersect(groups.restore_hosts) }}"
-        cluster_plan_etcd: "{{ groups.etcd | default([]) | intersect(groups.restore_hosts) }}"
+        __site_mode: restore_begun

@@ -10,8 +10,8 @@
     - name: Install the encryption library
       kubeadm.ha.host_packages:
         name: python3-cryptography
-        use: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
-      when: __recover_key is truthy or 'plan_cryptography' in cluster_plan_made.hosts[inventory_hostname].groups
+        use: "{{ recover_made.restore.build.hosts[inventory_hostname].package_manager }}"
+      when: __recover_key is truthy or 'plan_cryptography' in recover_made.restore.build.hosts[inventory_hostname].groups
 
     - name: Restore the etcd data beside the present data, and leave no decrypted snapshot
       vars:
@@ -21,7 +21,7 @@
           kubeadm.ha.open_snapshot:
             src: "{{ recover_made.restore.file }}"
             private_key: "{{ __recover_key }}"
-            passphrase: "{{ open_snapshot_passphrase_secret | default(snapshot_open_passphrase_secret | default(''), true) }}"
+            passphrase: "{{ open_snapshot_passphrase_secret | default('', true) }}"
             dest: "{{ recover_made.restore.plan.snapshot }}"
           when: decrypts
 
@@ -61,9 +61,7 @@
   max_fail_percentage: 0
   tasks:
     - name: Take a snapshot of etcd
-      ansible.builtin.import_role:
-        name: kubeadm.ha.recover
-        tasks_from: _save
+      ansible.builtin.import_tasks: tasks/save_etcd.yml
       vars:
         __recover_needs_snapshot: false # the API is down now, and the data directories are kept in any case
 
@@ -89,7 +87,7 @@
   max_fail_percentage: 0
   roles:
     - role: kubeadm.ha.etcd
-      etcd_authority: "{{ cluster_plan_made.etcd.authority }}"
-      etcd_hosts: "{{ cluster_plan_made.hosts }}"
+      etcd_authority: "{{ recover_made.restore.build.etcd.authority }}"
+      etcd_hosts: "{{ recover_made.restore.build.hosts }}"
       etcd_packages: [] # preflight has installed them
-      etcd_initial_cluster: "{{ cluster_plan_made.etcd.initial_cluster }}"
+      etcd_initial_cluster: "{{ recover_made.restore.build.etcd.initial_cluster }}"
