@@ -93,6 +93,7 @@ action_groups:
     - reboot_info
     - internal.reboot_plan
     - internal.recover_plan
+    - internal.recover_verify
     - rehearse_restore
     - internal.remove_node_hosts
     - internal.remove_node_plan

@@ -11,7 +11,6 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 
-from .._operations.recover import recover
 from .._operations.site import build, etcd_protection
 from .._subjects.manifest_steps import COMPARE
 from .approval import Change as Step
@@ -84,23 +83,6 @@ def _charts_and_manifests(plan: build.Plan) -> Iterator[Step]:
         yield Step(CLUSTER, "record which charts are installed only once")
     for manifest in plan.manifests.get("steps", ()):
         yield Step(CLUSTER, "{action} the manifest {name}".format(**manifest), is_routine=manifest["action"] == COMPARE)
-
-
-def of_repair(recovery: recover.Recovery) -> Iterator[Step]:
-    """Yield the steps of recover.yml, and then those of the run of site.yml with which it ends."""
-    for action in recovery.actions:
-        if action.kind not in (recover.BUILD, recover.SNAPSHOT):
-            yield Step(_subject_of_repair(action), str(action), rebuilds=True)
-    yield from of_site(recovery.after or build.Plan(), recovery.kept)
-
-
-def _subject_of_repair(action: recover.Action) -> str:
-    if action.kind == recover.RESTORE:
-        return CLUSTER
-    first_word = action.title.partition(" ")[0]
-    if action.subject == action.on and first_word != CLUSTER:
-        return action.on
-    return first_word
 
 
 def _uncordons(plan: PlanResult) -> list[Step]:

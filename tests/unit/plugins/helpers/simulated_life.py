@@ -25,8 +25,7 @@ from ansible_collections.kubeadm.ha.plugins.modules.internal.encryption_keys imp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.certificates import ca_rotation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import diagnosis
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import diagnosis, recover
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.source import Source
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node import remove_node
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import site
@@ -445,9 +444,7 @@ class Life(Damaged):
         )
         absent = {host: host for host in self.control_plane | self.workers if not seen.get(host)}
         read = diagnosis.AvailableSources({host: one[0] for host, one in saved.items()}, absent=absent)
-        found = self.diagnosis = diagnosis.diagnose(
-            wanted, seen, ask, read, lambda *given: recover.diagnose(wanted, *given)
-        )
+        found = self.diagnosis = diagnosis.diagnose(wanted, seen, ask, read)
         yield found.recovery.refusals
         if not self.options.get("recover_apply"):
             return
