@@ -234,12 +234,9 @@
         snapshot_etcd_hosts: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) | sort }}"
         snapshot_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
         __snapshot_addresses: "{{ cluster_plan_made.control_plane_addresses.values() | list }}"
-        # In check mode, an earlier play has only reported this package.
-        __snapshot_lacks: >-
-          {{ __cluster_plan_observation.backup.lacks | difference(['python3-cryptography']
-          if ansible_check_mode and group_names | intersect(['plan_cryptography', 'plan_encryption_keys']) else []) }}
-        __snapshot_repair: "{{ recover_made is defined }}"
-      ignore_errors: "{{ recover_made is defined }}" # noqa: ignore-errors - a repair does not depend on backups
+        __snapshot_lacks: "{{ cluster_plan_made.hosts[inventory_hostname].backup_lacks }}"
+        __snapshot_repair: "{{ cluster_plan_made.mode != 'build' }}"
+      ignore_errors: "{{ cluster_plan_made.mode != 'build' }}" # noqa: ignore-errors - a repair does not depend on backups
 
 - name: Report a chart that has failed
   hosts: plan_charts
@@ -271,4 +268,4 @@
       ansible.builtin.fail:
         msg: "{{ __site_coredns.msg }}"
       run_once: true
-      when: __site_coredns is failed and recover_made is not defined
+      when: __site_coredns is failed and cluster_plan_made.mode == 'build'

@@ -101,7 +101,7 @@
         - not ansible_check_mode
         - >-
           cluster_verify_kubeconfig | expanduser is not exists
-          or (groups.plan_initialise | default([]) is truthy and recover_made is not defined)
+          or (groups.plan_initialise | default([]) is truthy and cluster_plan_made.mode == 'build')
 
 - name: Apply the objects of the pod network
   hosts: plan_network

@@ -35,9 +35,7 @@
         name: kubeadm.ha.control_plane_join
         tasks_from: files
       vars:
-        __control_plane_join_planned_files: >-
-          {{ [{'path': '/etc/kubernetes/kubeadm.ha/encryption/config.yaml', 'digest': '', 'mode': 0o600}]
-          if ansible_check_mode and groups.plan_encryption_keys is defined else [] }}
+        __control_plane_join_planned_files: "{{ cluster_plan_made.planned_files }}"
         control_plane_join_exporter: "{{ cluster_plan_made.api_host }}"
         control_plane_join_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
 

@@ -102,7 +102,7 @@
           api_host: "{{ cluster_plan_made.api_host }}"
           nodes: ["{{ __probe_node }}"]
           traffic: false # this run may still have to change cluster DNS or kube-proxy
-      when: not ansible_check_mode and recover_made is not defined
+      when: not ansible_check_mode and cluster_plan_made.mode == 'build'
 
 - name: Check the certificates of all kubelets
   hosts: plan_kubelets_first

@@ -2,11 +2,9 @@
 - name: Read the state of every host
   ansible.builtin.import_tasks: ../../_shared/tasks/observe.yml
   vars:
-    __cluster_plan_rolling: false
+    __cluster_plan_rolling: false # only other playbooks take one node down after the other
 
 - name: Decide what each host needs
-  ansible.builtin.import_role:
-    name: kubeadm.ha.cluster_plan
-    tasks_from: _decide
+  ansible.builtin.import_tasks: decide.yml
   vars:
-    __cluster_plan_returns: true
+    __site_mode: build

@@ -10,12 +10,7 @@
     looked_since: "{{ cluster_plan_check.checked_at }}"
     network_objects: "{{ cluster_plan_check.network_objects }}"
     outside_scope: "{{ __cluster_plan_outside.results }}"
-    variables: "{{ cluster_plan_variables or omit }}"
-    labels: "{{ cluster_plan_labels or omit }}"
-    taints: "{{ cluster_plan_taints or omit }}"
-    schedulable: "{{ cluster_plan_schedulable or omit }}"
-    external_etcd: "{{ cluster_plan_external_etcd | bool or omit }}"
-    skip_phases: "{{ cluster_plan_skip_phases or omit }}"
+    mode: "{{ 'restore_begun' if groups.get('restore_hosts') else 'restore' if recover_confirm | default('') else 'repair' }}"
   run_once: true
   register: cluster_plan_made
 

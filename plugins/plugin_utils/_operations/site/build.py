@@ -33,6 +33,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.users import ADMINS
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from ..._frame import plan as frame
 from ..._input import pod_network
 from ..._input.installation import EXISTING, Installation
 from ..._input.wanted import Wanted
@@ -47,6 +48,9 @@ from ..._subjects.hosts import open_firewalls
 from ..._subjects.network import endpoint as endpoint_checks
 from ..._subjects.network import node_proxies, proxy_move, virtual_ip_placement
 from ..._subjects.network.endpoint_move import Move
+from .profile_work import ProfileWork
+
+Observations = Mapping[str, Observation | None]
 
 BALANCE = "balance"
 
@@ -152,7 +156,9 @@ class Plan:
         network: the pod network that the cluster has; see ``cluster_facts.cluster_network``.
         supply_lines: what the run does with the bundle and with charts.
         proxies: the decision on the nodes' own proxies.
-        groups: by host, the groups by which the plays of site.yml select it.
+        profile: the work for the security profile and the files of the control plane.
+        supply: by host, ``images`` if it gets some of the bundle, and ``old_images`` if it keeps others.
+        work: the steps that follow from all this; see ``steps.py``.
     """
 
     steps: dict[str, Step] = field(default_factory=dict)
@@ -196,7 +202,14 @@ class Plan:
     network: Mapping[str, Any] = field(default_factory=dict)
     supply_lines: list[str] = field(default_factory=list)
     proxies: node_proxies.Decision = field(default_factory=node_proxies.Decision)
-    groups: dict[str, list[str]] = field(default_factory=dict)
+    profile: ProfileWork = field(default_factory=ProfileWork)
+    supply: dict[str, list[str]] = field(default_factory=dict)
+    work: list[frame.Step] = field(default_factory=list)
+
+    @property
+    def groups(self) -> dict[str, list[str]]:
+        """By host, the groups by which the plays of site.yml select it. Each call goes through all steps."""
+        return {host: [] for host in self.steps if not self.refusals} | frame.Plan(self.work).groups
 
 
 def decide(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:

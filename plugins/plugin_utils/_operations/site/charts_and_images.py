@@ -28,7 +28,7 @@ from ..._subjects.charts import chart_steps, preset_conflicts
 from ..._subjects.network import calico_releases, proxy_move, rollout
 from ..upgrade import upgrade
 from ..upgrade.network_upgrade import NetworkStep
-from . import build, chart_plan, image_plan, manifest_plan
+from . import build, chart_plan, image_plan, manifest_plan, site, steps
 from .content_plan import ContentPlan
 
 Observations = Mapping[str, Observation | None]
@@ -40,40 +40,11 @@ def cluster_state(observations: Observations, api_host: str | None) -> Observati
 
 
 def add_to_site(
-    plan: build.Plan,
-    inventory: Inventory,
-    wanted: Wanted,
-    observations: Observations,
-    *,
-    repairs: bool,
-    restores: bool = False,
+    plan: build.Plan, inventory: Inventory, wanted: Wanted, observations: Observations, *, repairs: bool
 ) -> None:
-    """Complete a plan of site.yml. A run that ``restores`` changes charts, unless one of them would stop it."""
-    content = of_site(inventory, wanted, observations, plan, repairs=repairs and not restores)
-    if restores and content.errors:
-        for error in content.errors:
-            plan.warnings.append(replace(error, action=f"{error.action} Charts and manifests wait for site.yml."))
-        content = of_site(inventory, wanted, observations, plan, repairs=True)
-    plan.refusals += content.errors
-    plan.warnings += content.warnings
-    plan.charts = content.charts
-    plan.manifests = content.manifests
-    plan.images = content.images
-    plan.supply_lines = content.lines
-    for host, groups in plan.groups.items():
-        groups += _site_groups(content, host, plan.steps[host].role)
-
-
-def _site_groups(content: ContentPlan, host: str, role: str) -> list[str]:
-    """Return the groups through which the plays for images, charts and manifests get this host."""
-    groups = [f"plan_{name}" for name in content.groups.get(host, ())]
-    if content.charts and role in (build.CONTROL_PLANE, build.WORKER):
-        groups.append("plan_charts")
-    if content.manifests and role == build.CONTROL_PLANE:
-        groups.append("plan_manifests")
-        if any(step["early"] for step in content.manifests["steps"]):
-            groups.append("plan_early_manifests")
-    return groups
+    """Complete the result of ``site.make`` with which a restore prepares the hosts."""
+    site.add_content(plan, of_site(inventory, wanted, observations, plan, repairs=repairs))
+    plan.work += [step for host in plan.groups if (step := steps.import_of_images(plan, host)).hosts]
 
 
 def of_site(

@@ -5,33 +5,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 
+from ..._frame.plan import Step
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
-from .build import Step
+from . import build
 
 RESTART, WATCH = "plan_etcd_restart", "plan_etcd_watch"
-ACTIONS = {
-    RESTART: "restart etcd once, so that it begins no new cluster after a loss of its data",
-    WATCH: "watch the data of etcd, so that it begins no new cluster after a loss",
-}
-"""By group, what the run does on its hosts."""
 
 
-def groups(wanted: Wanted, step: Step, observation: Observation | None) -> dict[str, bool]:
-    """Return whether a host is in each group. Only a member that this run has created may restart."""
-    initialises = step.action in (phases.INITIALISE, phases.RESUME) and not wanted.external_etcd
-    # A restore writes protected manifests itself, and a repair changes only what is broken.
-    in_site = not wanted.details.recovers
-    is_unprotected = step.action == phases.NOTHING and observation is not None and observation.etcd.unprotected
-    return {RESTART: in_site and (initialises or step.action == phases.START), WATCH: in_site and is_unprotected}
+def steps(wanted: Wanted, host: str, kubeadm: build.Step, observation: Observation | None) -> list[Step]:
+    """Return the step of a host, if it has one. Only a member that this run has created may restart."""
+    if wanted.details.recovers:
+        return []  # a restore writes protected manifests itself, and a repair changes only what is broken
+    initialises = kubeadm.action in (phases.INITIALISE, phases.RESUME) and not wanted.external_etcd
+    if initialises or kubeadm.action == phases.START:
+        return [Step("restart etcd once, so that it begins no new cluster after a loss of its data", [host], RESTART)]
+    if kubeadm.action == phases.NOTHING and observation and observation.etcd.unprotected:
+        return [Step("watch the data of etcd, so that it begins no new cluster after a loss", [host], WATCH)]
+    return []
 
 
-def lines(groups_by_host: Mapping[str, Sequence[str]]) -> list[str]:
+def lines(work: Sequence[Step]) -> list[str]:
     """Return the lines of the printed plan."""
-    hosts = {group: sorted(host for host, names in groups_by_host.items() if group in names) for group in ACTIONS}
-    return [f"etcd: {action} ({some(hosts[group])})" for group, action in ACTIONS.items() if hosts[group]]
+    lines = []
+    for group in (RESTART, WATCH):
+        if due := [step for step in work if step.group == group]:
+            lines.append(f"etcd: {due[0].description} ({some([host for step in due for host in step.hosts])})")
+    return lines

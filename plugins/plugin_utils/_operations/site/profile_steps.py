@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
@@ -36,25 +36,9 @@ from ..._subjects.control_plane import audit_policy, key_rotation, settings
 from ..._subjects.hosts import machine_checks
 from . import build
 from .effective import Effective
+from .profile_work import ProfileWork
 
 _KUBECONFIGS = (constants.ADMIN_CONF, constants.CONTROLLER_MANAGER_CONF, constants.SCHEDULER_CONF)
-
-
-@dataclass
-class Steps:
-    """What site.yml does for the profile.
-
-    Attributes:
-        groups: by group of site.yml, its hosts.
-        parts: by host, the parts that it has during the run and at its end.
-        objects: the ConfigMap with the names of the kubelets, if it changes.
-        lines: for the printed plan.
-    """
-
-    groups: dict[str, set[str]] = field(default_factory=dict)
-    parts: dict[str, dict[str, list[str]]] = field(default_factory=dict)
-    objects: list[dict[str, Any]] = field(default_factory=list)
-    lines: list[str] = field(default_factory=list)
 
 
 def question(profile: Profile, cluster: Mapping[str, Any]) -> dict[str, Any]:
@@ -88,9 +72,9 @@ def _on_host(cluster: Mapping[str, Any], section: str, path: str) -> str:
     return path if mount is None else posixpath.normpath(host_paths[mount] + path[len(mount) :])
 
 
-def decide(effective: Effective, plan: build.Plan) -> Steps:
+def decide(effective: Effective, plan: build.Plan) -> ProfileWork:
     """Decide the steps for the profile. The plan must already have its steps and its changed settings."""
-    wanted, steps = effective.wanted, Steps()
+    wanted, steps = effective.wanted, ProfileWork()
     control_planes = {host: step.action for host, step in plan.steps.items() if step.role == build.CONTROL_PLANE}
     first = {host for host, action in control_planes.items() if action in (phases.INITIALISE, phases.RESUME)}
     joining = control_planes.keys() & build.joining(plan)
@@ -98,29 +82,26 @@ def decide(effective: Effective, plan: build.Plan) -> Steps:
     has_volumes = any(find(cluster, f"{section}.extraVolumes") for section in SECTIONS.values())
     has_files = has_volumes or bool(list(_named_files(cluster)))
     changing = {*plan.settings.control_planes}
-    steps.groups["plan_files"] = first | changing if profile_files else set()
-    steps.groups["plan_copy_files"] = joining if has_files or effective.source.security.files else set()
+    steps.files = first | changing if profile_files else set()
+    steps.copies = joining if has_files or effective.source.security.files else set()
     _plan_hosts(steps, effective, plan)
     _plan_encryption(steps, effective, control_planes.keys() - joining, is_new=bool(first))
     steps.lines += _missing_encryption(effective)
     if any(KUBELET_CERTIFICATES in parts["during"] for parts in steps.parts.values()):
         _plan_kubelet_names(steps, effective, plan)
-        steps.groups["plan_kubelet_names"] = {*steps.parts} - wanted.etcd if steps.objects else set()
+        steps.kubelet_names = {*steps.parts} - wanted.etcd if steps.objects else set()
     flag = dict(arguments(find(effective.additions, "apiServer.extraArgs"))).get(KUBELET_CA)
     if flag and any(KUBELET_CA not in effective.nodes[host].flags_of() for host in changing):
-        steps.groups["plan_kubelets_first"] = {*build.joined(plan, effective.nodes)}
-    approvers = {
-        host
-        for host in control_planes.keys() & steps.groups["plan_security"]
-        if KUBELET_CERTIFICATES in wanted.profile.on
-    }
-    sealed = steps.groups["plan_files"] if any(file.secret for file in profile_files) else set()
+        steps.kubelets_first = {*build.joined(plan, effective.nodes)}
+    approvers = {host for host in control_planes.keys() & steps.early if KUBELET_CERTIFICATES in wanted.profile.on}
+    sealed = steps.files if any(file.secret for file in profile_files) else set()
     receive_keys = joining if effective.encrypts else set()
-    steps.groups["plan_cryptography"] = approvers | sealed | receive_keys
+    steps.cryptography = approvers | sealed | receive_keys
+    steps.with_cryptography |= steps.cryptography
     return steps
 
 
-def _plan_hosts(steps: Steps, effective: Effective, plan: build.Plan) -> None:
+def _plan_hosts(steps: ProfileWork, effective: Effective, plan: build.Plan) -> None:
     """Decide the parts of each host, and whether it gets them early in the run, at its end, or both."""
     wanted, on = effective.wanted, effective.wanted.profile.on.keys() - {ENCRYPTION}
     early, late, turned_on = set[str](), set[str](), set[str]()
@@ -146,26 +127,28 @@ def _plan_hosts(steps: Steps, effective: Effective, plan: build.Plan) -> None:
         turned_on |= wanted_parts - present_parts
         for subject, (old_value, new_value) in observation.security.faults.items():
             steps.lines.append(f"  {host}: {subject}: {old_value} → {new_value}")
-    steps.groups |= {"plan_security": early, "plan_security_end": late}
+    steps.early, steps.late = early, late
     if is_complete and effective.former:
         steps.lines.insert(0, f"  turn off: {', '.join(sorted(effective.former))}")
     if turned_on:
         steps.lines.insert(0, f"  turn on: {', '.join(sorted(turned_on))}")
 
 
-def _plan_encryption(steps: Steps, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
+def _plan_encryption(steps: ProfileWork, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
     keyrings = {host: effective.nodes[host].security.keyring for host in hosts}
     wanted_provider = provider(effective.wanted.profile)
     if not effective.encrypts or not keyrings or key_rotation.is_finished(wanted_provider, keyrings):
         return
-    steps.groups["plan_encryption_keys"] = hosts
+    steps.encryption_keys = hosts
+    if key_rotation.SHARE in key_rotation.decide(key_rotation.SHARE, wanted_provider, keyrings, (), (), "0" * 8).stages:
+        steps.with_cryptography |= hosts
     has_no_keys_yet = is_new and all(
         keyring.configuration is None and not keyring.labels for keyring in keyrings.values()
     )
     if has_no_keys_yet:
         steps.lines.append(f"  encrypt Secrets with {wanted_provider}")
     elif not effective.absent(only_control_planes=True):
-        steps.groups["plan_encryption"] = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
+        steps.rewriters = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
         steps.lines.append(f"  {ENCRYPTION}: give all API servers one key, and write the Secrets again with it")
     else:
         steps.lines.append(f"  {ENCRYPTION}: copy missing keys. A run with all control planes does the rest.")
@@ -182,7 +165,7 @@ def _missing_encryption(effective: Effective) -> list[str]:
     return ["  Secrets are not encrypted in etcd. upgrade.yml encrypts them, because that restarts the API servers."]
 
 
-def _plan_kubelet_names(steps: Steps, effective: Effective, plan: build.Plan) -> None:
+def _plan_kubelet_names(steps: ProfileWork, effective: Effective, plan: build.Plan) -> None:
     """Record the names that the certificate of each kubelet may have.
 
     They come from the inventory and from SSH. A Node object cannot be trusted, because its kubelet writes it.

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Make the complete plan of site.yml, its text and its return values. recover.yml also previews this plan. Pure."""
+"""The decisions of a build, their text and their return values. recover.yml also previews them. Pure."""
 
 from __future__ import annotations
 
@@ -32,15 +32,38 @@ from ..._state.observation import Observation
 from ..._subjects.bundle import downloads
 from ..._subjects.charts import preset_conflicts
 from ..._subjects.control_plane import additions, certificates, settings
-from ..._subjects.hosts import host_changes, host_software, labels, open_firewalls, selinux
+from ..._subjects.hosts import host_software, labels, open_firewalls, selinux
 from ..._subjects.network import coredns, endpoint_move, proxy_move
-from . import backups, build, checks, etcd_protection, kubelet_steps, kubespray, own_settings, profile_steps
+from . import (
+    backups,
+    build,
+    checks,
+    etcd_protection,
+    kubelet_steps,
+    kubespray,
+    mode,
+    own_settings,
+    profile_steps,
+    renewals,
+    steps,
+)
+from .content_plan import ContentPlan
 from .effective import Effective, entry
 
 _NODES = (build.CONTROL_PLANE, build.WORKER)
+_CRYPTOGRAPHY = "python3-cryptography"
 
 
 def make(
+    wanted: Wanted, observations: Mapping[str, Observation | None], looked_for_seconds: float = 0.0, **findings: Any
+) -> build.Plan:
+    """Return the decisions with their steps, for a preview without charts and images. See ``decide``."""
+    plan = decide(wanted, observations, looked_for_seconds, **findings)
+    plan.work = steps.of(wanted, observations, plan)
+    return plan
+
+
+def decide(
     wanted: Wanted,
     observations: Mapping[str, Observation | None],
     looked_for_seconds: float = 0.0,
@@ -92,8 +115,19 @@ def make(
     if plan.refusals:
         plan.api_host = None
     else:
-        _plan_profile_and_groups(run)
+        _plan_profile_and_timers(run)
     return plan
+
+
+def add_content(plan: build.Plan, content: ContentPlan) -> None:
+    """Complete the decisions by those on charts, manifests and images."""
+    plan.refusals += content.errors
+    plan.warnings += content.warnings
+    plan.charts = content.charts
+    plan.manifests = content.manifests
+    plan.images = content.images
+    plan.supply = content.groups
+    plan.supply_lines = content.lines
 
 
 def _plan_steps(run: checks.Run) -> None:
@@ -121,10 +155,10 @@ def _plan_labels(run: checks.Run) -> None:
     plan.labels = {host: plan.labels[host] for host in needed}
 
 
-def _plan_profile_and_groups(run: checks.Run) -> None:
-    """Complete a plan without errors by the security profile, the groups of each host, and its timers."""
+def _plan_profile_and_timers(run: checks.Run) -> None:
+    """Complete a plan without errors by the security profile, and the timers of each host."""
     wanted, plan = run.wanted, run.plan
-    profile = profile_steps.decide(run.effective, plan)
+    profile = plan.profile = profile_steps.decide(run.effective, plan)
     plan.security = {
         "additions": run.effective.additions,
         "objects": profile.objects,
@@ -133,24 +167,13 @@ def _plan_profile_and_groups(run: checks.Run) -> None:
         "provider": profile_steps.provider(wanted.profile),
     }
     plan.security_lines = profile.lines
-    for host in plan.steps:
+    for host, step in plan.steps.items():
         observation = run.seen[host]
-        profile_groups = (name for name, hosts in profile.groups.items() if host in hosts)
-        plan.groups[host] = [*groups(wanted, plan, host, observation), *profile_groups]
-        if "plan_backup" in plan.groups[host] and (change := backups.change(wanted, observation)):
+        if backups.is_visited(wanted, step, observation) and (change := backups.change(wanted, observation)):
             plan.backup_changes[host] = change
-        if "plan_renewal" in plan.groups[host] and (change := _renewal_change(wanted, observation)):
+        if renewals.is_visited(wanted, step, observation) and (change := renewals.change(wanted, observation)):
             plan.renewal_changes[host] = change
     plan.backup_lines = backups.lines(wanted, plan, run.seen)
-
-
-def _renewal_change(wanted: Wanted, observation: Observation | None) -> str:
-    if not wanted.certificate_renewal:
-        return "remove the timer for certificates"
-    timer = observation.certificate_timer if observation else {}
-    if (timer.get("schedule"), bool(timer.get("etcd_hosts"))) != (wanted.certificate_renewal, bool(wanted.etcd)):
-        return f"set the timer for certificates to {wanted.certificate_renewal}"
-    return ""
 
 
 def _keeps_settings(wanted: Wanted, observations: Mapping[str, Observation | None]) -> bool:
@@ -167,14 +190,16 @@ def _keeps_settings(wanted: Wanted, observations: Mapping[str, Observation | Non
 
 def _keep_load_balancers(run: checks.Run) -> None:
     """Give working load balancers no new settings in a repair. Another port would close the API to its clients."""
-    steps, balancers = run.plan.steps, {host: run.seen.get(host) for host in run.wanted.load_balancers}
+    planned, balancers = run.plan.steps, {host: run.seen.get(host) for host in run.wanted.load_balancers}
     if not run.wanted.details.only_repairs or not run.source.endpoint_answers:
         return
-    are_installed = all(host in steps and steps[host].action in (phases.NOTHING, build.BALANCE) for host in balancers)
+    are_installed = all(
+        host in planned and planned[host].action in (phases.NOTHING, build.BALANCE) for host in balancers
+    )
     if are_installed and preparation.only_settings_differ(
         observation.preparation if observation else None for observation in balancers.values()
     ):
-        steps |= {host: replace(steps[host], prepared=True, reason="it works") for host in balancers}
+        planned |= {host: replace(planned[host], prepared=True, reason="it works") for host in balancers}
         run.plan.warnings.append(_unapplied_change("load balancers"))
 
 
@@ -232,62 +257,6 @@ def _node_labels(wanted: Wanted, plan: build.Plan) -> dict[str, dict[str, Any]]:
     }
 
 
-def groups(wanted: Wanted, plan: build.Plan, host: str, observation: Observation | None) -> list[str]:
-    """Return the groups of a host that has a step. CONTRIBUTING.md describes them."""
-    step = plan.steps[host]
-    is_node, joins = step.role in _NODES, step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)
-    in_pods = wanted.virtual_ip and wanted.virtual_ip.in_pods
-    nodes = (name for name, other_step in plan.steps.items() if other_step.role in _NODES)
-    has_renewal = wanted.certificate_renewal or (observation and observation.certificate_timer)
-    # A new release of the collection prepares the host again, and brings the timer its new program.
-    sets_renewal = has_renewal and (not step.prepared or _renewal_change(wanted, observation))
-    membership = {
-        "plan_etcd_client": host in plan.etcd.clients,
-        "plan_firewall": host in plan.firewalls,
-        "plan_local_proxy": host in plan.proxies.hosts,
-        # Ansible goes through the whole inventory for each host that gets a group.
-        "plan_local_proxy_permissions": plan.proxies.permits and host == next(nodes, None),
-        "plan_kubespray": host in plan.of_kubespray,
-        "plan_kubespray_folder": joins and plan.has_kubespray_folder,
-        "plan_kubespray_proxy": host in plan.unused_proxies,
-        "plan_backup": backups.is_visited(wanted, step, observation),
-        "plan_renewal": step.role in (build.CONTROL_PLANE, build.ETCD_MEMBER) and sets_renewal,
-        "plan_settings_record": plan.records,
-        "plan_labels": host in plan.labels,
-        "plan_network": is_node and plan.applies_network,
-        "plan_uncordon": is_node and step.node_name in plan.cordoned,
-        "plan_coredns": step.role == build.CONTROL_PLANE and plan.coredns,
-        "plan_dns": is_node and (plan.spreads_dns or plan.coredns),
-        "plan_kube_vip" if in_pods else "plan_virtual_ip": wanted.virtual_ip and host in plan.virtual_ip_hosts,
-        **dict.fromkeys(plan.settings.groups(host), True),
-        **plan.move.groups(host),
-        **etcd_protection.groups(wanted, step, observation),
-        "plan_cluster_proxy_mode": step.role == build.CONTROL_PLANE and plan.proxy_mode.configuration,
-        "plan_proxy_mode": host in plan.proxy_mode.hosts,
-        "plan_join": joins,
-        f"plan_join_{step.role.replace(' ', '_')}": joins,
-        "plan_receive": joins and step.role == build.CONTROL_PLANE and wanted.details.sealed,
-        "plan_initialise": step.action in (phases.INITIALISE, phases.RESUME),
-        "plan_prepare": not step.prepared,
-        "plan_kubelet_start": is_node and observation and _starts_kubelet(step, observation, plan.voters),
-        "plan_etcd_endpoints": step.follows,
-        "plan_node_address": step.changes_address,
-        "plan_interrupted_packages": observation and observation.packages_interrupted,
-        "plan_expired_keys": observation and observation.expired_keys,
-    }
-    return [name for name, belongs in membership.items() if belongs]
-
-
-def _starts_kubelet(step: build.Step, observation: Observation, voters: int) -> bool:
-    """Return whether the run starts a kubelet whose service has changed since the host was prepared.
-
-    kubeadm starts the kubelet of a node that joins. No kubelet may start a member of etcd without its data.
-    """
-    lacks_data = observation.etcd.flags and observation.etcd.lacks_data(voters)
-    has_changed = "kubelet.service" in host_changes.since_preparation(observation)
-    return step.action == phases.NOTHING and has_changed and not lacks_data
-
-
 def text(wanted: Wanted, plan: build.Plan) -> str:
     """Return the printed plan: a line for each host, warnings, and changes. With errors, it has only the warnings."""
     kind = "external" if wanted.external_etcd else "stacked"
@@ -317,7 +286,7 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     host_width = max((len(hosts) for hosts, _row in rows), default=0)
     step_width = max((len(str(step)) for step in plan.steps.values()), default=0)
     lines += [f"  {hosts:<{host_width}}  {step:<{step_width}}  {reason}" for hosts, (step, reason) in rows]
-    lines += open_firewalls.lines(plan.firewalls) + etcd_protection.lines(plan.groups)
+    lines += open_firewalls.lines(plan.firewalls) + etcd_protection.lines(plan.work)
     if plan.security_lines:
         lines += ["Security:", *plan.security_lines]
     lines += plan.backup_lines
@@ -329,11 +298,15 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     return "\n".join([*lines, *report(plan.warnings), *changes])
 
 
-def result(wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan) -> dict[str, Any]:
-    """Build the return values of the module ``cluster_plan``, for a plan without errors."""
+def result(
+    wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan, purpose: str = mode.RESTORE
+) -> dict[str, Any]:
+    """Return what the plays in playbooks/_site read, for a plan without errors. The purpose is one of ``mode.ALL``."""
+    groups = plan.groups
     nodes = _node_labels(wanted, plan)
     role = build.ETCD_MEMBER if wanted.external_etcd else build.CONTROL_PLANE
     return {
+        "mode": purpose,
         "api_host": plan.api_host,
         "ca": plan.ca,
         "cluster_id": pki.cluster_id(plan.ca),
@@ -367,7 +340,9 @@ def result(wanted: Wanted, observations: Mapping[str, Observation | None], plan:
         "manifests": plan.manifests,
         "changed_settings": plan.settings.lines(),
         "warnings_found": [str(problem) for problem in plan.warnings],
-        "hosts": {host: _host_result(wanted, observations, plan, host) for host in plan.steps},
+        "hosts": {
+            host: {**_host_result(wanted, observations, plan, host), "groups": groups[host]} for host in plan.steps
+        },
     }
 
 
@@ -384,7 +359,6 @@ def _host_result(
         "address": step.address,
         "package_manager": observation.package_manager if observation else "auto",
         "join_role": f"{step.role.replace(' ', '_')}_join",
-        "groups": plan.groups[host],
         "packages": _packages(wanted, plan, host),
         "kernel_packages": list(observation.machine.get("kernel_packages", ())) if observation else [],
         "upstream_runtime": host_software.needs_upstream(observation, wanted.details.packaged_runtimes.get(host)),
@@ -401,7 +375,16 @@ def _host_result(
         "former_endpoint": plan.move.kept(host),
         "images": plan.images.get(host, []),
         "etcd_folder": _etcd_folder(wanted, observations, plan, host),
+        **_backup_result(plan, host, observation),
     }
+
+
+def _backup_result(plan: build.Plan, host: str, observation: Observation | None) -> dict[str, list[str]]:
+    """Return the packages for backups that a host still lacks after the earlier plays, if it has named them."""
+    if observation is None or "lacks" not in observation.backup:
+        return {}
+    installed = [_CRYPTOGRAPHY] if host in plan.profile.with_cryptography else []
+    return {"backup_lacks": [package for package in observation.backup["lacks"] if package not in installed]}
 
 
 def _etcd_folder(wanted: Wanted, observations: Mapping[str, Observation | None], plan: build.Plan, host: str) -> str:
@@ -444,7 +427,7 @@ def _kubelet_result(
 
 def _packages(wanted: Wanted, plan: build.Plan, host: str) -> list[str]:
     """Return the packages for later steps. They are installed together with those for the first step."""
-    packages = ["python3-cryptography"] if host in {*plan.etcd.clients, *wanted.etcd} else []
+    packages = [_CRYPTOGRAPHY] if host in {*plan.etcd.clients, *wanted.etcd} else []
     if wanted.virtual_ip and not wanted.virtual_ip.in_pods and host in plan.virtual_ip_hosts:
         packages.append("keepalived")
     if host in plan.proxies.hosts:

@@ -55,15 +55,6 @@ class Move:
         """Return the ports and addresses that a load balancer still serves until the move ends."""
         return self.former.get(host, {}) if self.runs else {}
 
-    def groups(self, host: str) -> dict[str, bool]:
-        memberships = {
-            "plan_node_endpoint": host in self.nodes,
-            "plan_cluster_endpoint": bool(self.config_maps),
-            "plan_former_endpoint": host in self.former,
-            "plan_former_proxy": host in self.proxies,
-        }
-        return memberships if self.runs else {}
-
     def lines(self, endpoint: str) -> list[str]:
         if not self.runs:
             return []

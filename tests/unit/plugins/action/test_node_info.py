@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the role cluster_plan asks each host."""
+"""What the plans ask each host."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.action import node_info
-from ansible_collections.kubeadm.ha.plugins.action.internal import cluster_plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import questions
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
@@ -29,7 +29,7 @@ def check(workers):
     groups = {"control_plane": ["cp1"], "workers": workers, "load_balancers": ["lb1"], "etcd": ["etcd1"]}
     scope = [host for hosts in groups.values() for host in hosts]
     inventory = Inventory({**groups, "scope": scope}, task_vars(dict.fromkeys(scope, VARIABLES)), Templar(None))
-    return cluster_plan._questions(inventory, None)
+    return questions.of(inventory, [])
 
 
 @pytest.fixture

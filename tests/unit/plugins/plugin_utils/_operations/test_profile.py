@@ -94,7 +94,7 @@ class Planned:
         plan.settings = settings.decide(effective.applied, asked.version, seen["cp1"].settings, nodes, {}, [], **more)
         self.settings, self.steps = plan.settings, steps.decide(effective, plan)
         self.errors, self.warnings = ([one.code for one in some] for some in steps.check(effective, plan))
-        self.groups = {name for name, hosts in self.steps.groups.items() if hosts}
+        self.groups = {name for name, hosts in vars(self.steps).items() if isinstance(hosts, set) and hosts}
         assert not any(plan.settings.undone.values())
 
     def applied(self):
@@ -118,7 +118,7 @@ def test_default_profile_changes_nothing_also_where_a_person_has_set_the_same_fl
 
 def test_profile_is_applied_once_and_turned_off_again_except_for_the_encryption():
     first = Planned(wanted(**HARDENED), cluster(PLAIN | flags(event_ttl="2h")))
-    assert first.groups >= {"plan_kubelets_first", "plan_encryption_keys", "plan_encryption", "plan_files"}
+    assert first.groups >= {"kubelets_first", "encryption_keys", "rewriters", "files"}
     assert first.steps.objects[0]["data"]["w1"] == "w1 192.0.2.3"
     second = Planned(wanted(**HARDENED), first.applied())
     assert (second.settings.lines(), second.groups, second.warnings) == ([], set(), [])
@@ -132,7 +132,7 @@ def test_profile_is_applied_once_and_turned_off_again_except_for_the_encryption(
     left = [one.partition("=")[0] for some in settings.flags(off.settings.cluster).values() for one in some]
     assert left == ["event-ttl", "encryption-provider-config", "encryption-provider-config-automatic-reload"]
     assert settings.load(off.settings.kubelets["w1"]) == {"kind": "KubeletConfiguration"}
-    assert (off.warnings, "plan_encryption" in off.groups) == (["EncryptionIncomplete"], False)
+    assert (off.warnings, "rewriters" in off.groups) == (["EncryptionIncomplete"], False)
 
 
 def test_run_without_all_nodes_verifies_no_kubelet_starts_no_encryption_and_turns_nothing_off():
@@ -169,7 +169,7 @@ def test_released_audit_policy_stays_until_the_control_plane_changes():
         assert health(asked, seen) == set()
     with_flag = wanted(configuration=flags(event_ttl="2h"), cluster_audit_log=True)
     for made in (Planned(with_flag, old), Planned(asked, edited)):
-        assert (made.steps.groups["plan_files"], made.warnings) == ({*PLANES}, [])
+        assert (made.steps.files, made.warnings) == ({*PLANES}, [])
 
 
 def test_flags_of_the_user_have_precedence_and_their_own_encryption_stays():
@@ -177,7 +177,7 @@ def test_flags_of_the_user_have_precedence_and_their_own_encryption_stays():
     made = Planned(wanted(configuration=flags(audit_log_maxage="7"), **HARDENED), cluster(PLAIN | own))
     found = settings.flags(made.settings.cluster)["kube-apiserver"]
     assert {"audit-log-maxage=7", "encryption-provider-config=/etc/kubernetes/pki/kms.yaml"} <= {*found}
-    assert (made.errors, "plan_encryption_keys" in made.groups) == ([], False)
+    assert (made.errors, "encryption_keys" in made.groups) == ([], False)
     assert Planned(wanted(cluster_encryption="aescbc"), cluster(PLAIN | own)).errors == ["OwnEncryption"]
 
 

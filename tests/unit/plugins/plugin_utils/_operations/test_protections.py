@@ -69,7 +69,7 @@ def test_site_names_the_gap_of_a_running_cluster_and_restarts_nothing(minor, gap
 
 def test_site_finishes_an_encryption_that_has_begun():
     seen = having(cluster(), "cp1", keyring=Keyring(["identity", KEY], configuration=""))
-    assert "plan_encryption" in Planned(in_force.settled(wanted(), seen), seen).groups
+    assert "rewriters" in Planned(in_force.settled(wanted(), seen), seen).groups
 
 
 def test_missing_variables_change_nothing():

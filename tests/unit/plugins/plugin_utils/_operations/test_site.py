@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import module_errors
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, VirtualIp, Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, checks, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import steps as site_steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import conflicts
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
@@ -77,7 +78,7 @@ def returned(
     """The return value for a host with this step."""
     step = replace(build.Step(action, role, "why", "n", "a", prepared=True), **more)  # type: ignore[arg-type]
     made = build.Plan({"h": step}, applies_network=False, voters=len(wanted.control_plane))
-    made.groups["h"] = site.groups(wanted, made, "h", look)
+    made.work = site_steps.of(wanted, {"h": look}, made)
     return dict(site.result(wanted, {"h": look}, made)["hosts"]["h"])
 
 
@@ -137,7 +138,9 @@ def test_kubelet_starts_no_new_cluster_of_etcd_beside_members_that_the_inventory
     build.decide(made, wanted, {"cp1": stopped})
     assert (made.voters, [one.code for one in made.refusals]) == (2, ["NoAPIServer"])
     made.steps["cp1"] = build.Step(phases.NOTHING, build.CONTROL_PLANE, "why", "cp1", "a")  # also without the refusal
-    assert "plan_kubelet_start" not in site.groups(wanted, made, "cp1", stopped)
+    made.refusals = []
+    made.work = site_steps.of(wanted, {"cp1": stopped}, made)
+    assert "plan_kubelet_start" not in made.groups["cp1"]
 
 
 def test_group_for_interrupted_packages() -> None:
@@ -198,14 +201,14 @@ def steps(**roles: str) -> dict[str, build.Step]:
 
 
 def groups(made: build.Plan, wanted: Wanted = WANTED) -> dict[str, list[str]]:
-    return {host: site.groups(wanted, made, host, None) for host in made.steps}
+    return replace(made, work=site_steps.of(wanted, {}, made)).groups
 
 
 def test_groups_for_changes_of_the_cluster_have_only_nodes() -> None:
     hosts = steps(w1=build.WORKER, w2=build.WORKER, etcd1=build.ETCD_MEMBER)
     assert groups(build.Plan(hosts, spreads_dns=True, cordoned=["w2.example.com"])) == {
-        "w1": ["plan_network", "plan_dns"],
-        "w2": ["plan_network", "plan_uncordon", "plan_dns"],
+        "w1": ["plan_dns", "plan_network"],
+        "w2": ["plan_dns", "plan_uncordon", "plan_network"],
         "etcd1": [],
     }
     assert groups(build.Plan(hosts, applies_network=False))["w1"] == []
