@@ -18,9 +18,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ..._frame.advice import Command
 from ..._frame.plan import Plan, Step
 from ..._frame.records import DEAD
-from ..._frame.steps import of_site
 from ..._state.unfinished import unfinished
 from ..site import build, charts_and_images
+from ..site.steps import without_preparation
 from . import diagnosis, next_command, recover, recover_outcome, values
 from .diagnosis import Diagnosis
 from .recover import Recovery
@@ -99,7 +99,8 @@ def _repair_steps(request: Request, decision: Diagnosis) -> list[Step]:
     recovery = decision.recovery
     site_steps = [
         Step(change.action, [change.subject], rebuilds=change.rebuilds, is_routine=change.is_routine)
-        for change in of_site(recovery.after or build.Plan(), recovery.kept)
+        for step in without_preparation(recovery.after.work if recovery.after else (), recovery.kept)
+        for change in step.changes
     ]
     return [
         Step("", sorted(values.hosts_to_record(request, decision)), "recover_record"),

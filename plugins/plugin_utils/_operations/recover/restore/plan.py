@@ -29,6 +29,7 @@ from ...._state.observation import Observation
 from ...._state.split_brain import Observations
 from ...._subjects.control_plane import settings
 from ...site import build, site
+from ...site.steps import without_preparation
 from . import identity
 from .configuration import Configuration
 from .source import Source
@@ -332,7 +333,7 @@ def _plan_build(restore: Restore, request: Request) -> None:
     for host, observation in restore.nodes.items():
         plans = None if host in without_addresses else current
         if observation.has_run and preparation.changes(observation.preparation, plans) == []:
-            plan.groups[host].remove("plan_prepare")
+            plan.work = without_preparation(plan.work, [host])
 
 
 def _predict_cleared_hosts(restore: Restore) -> dict[str, Observation]:

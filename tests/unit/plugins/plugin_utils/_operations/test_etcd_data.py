@@ -7,7 +7,6 @@ from dataclasses import replace
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import checks, etcd_members
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
@@ -109,8 +108,8 @@ def test_plan_of_a_reboot_names_the_link_that_the_others_need(cluster):
 
 def test_only_a_member_that_the_run_creates_restarts_for_its_protection(cluster):
     def protected(plan):
-        actions = {action: group for group, action in etcd_protection.ACTIONS.items()}
-        return {step.subject: actions[step.action] for step in steps.of_site(plan) if step.action in actions}
+        groups = (etcd_protection.RESTART, etcd_protection.WATCH)
+        return {change.subject: step.group for step in plan.work if step.group in groups for change in step.changes}
 
     new, seen, first = Damaged(3, 1), cluster.looks(), names(cluster)[0]
     assert protected(site.make(new.wanted(), new.looks())) == {first: etcd_protection.RESTART}
