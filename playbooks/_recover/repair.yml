@@ -166,6 +166,15 @@
         state: absent
       loop: "{{ recover_made.nodes }}"
 
+- name: End API servers that would keep a starting kubelet from starting etcd
+  hosts: recover_hung_api_server
+  gather_facts: false
+  any_errors_fatal: true
+  max_fail_percentage: 0
+  tasks:
+    - name: End the API server, if neither etcd nor the kubelet runs
+      kubeadm.ha.internal.hung_api_server:
+
 - name: Give kubelets new certificates
   hosts: recover_kubelet_certificate
   gather_facts: false

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""On a half-broken cluster, a playbook succeeds only if it has done what was asked, or has found nothing wrong."""
+"""On a half-broken cluster, a playbook succeeds only if it has done what was asked, or has found nothing wrong.
+
+The repair of a stopped kubelet and member uses the module hung_api_server.
+"""
 
 import pytest
 from restores import DEFAULT, Cluster
@@ -32,7 +35,7 @@ def test_diagnosis_fails_without_the_virtual_ip_and_succeeds_after_the_repair(cl
 
 
 def test_repair_that_also_brings_back_a_member_succeeds(cluster):
-    host("cp3").check_output("systemctl stop kubelet && pkill -KILL -x kube-apiserver && pkill -x etcd")
+    host("cp3").check_output("systemctl stop kubelet && pkill -x etcd")
     eventually(lambda: host("cp3").run("pgrep -x etcd").rc, "etcd has ended")
     assert "Not repaired" not in succeed(cluster.run("recover", recover_apply=True)).output
 

@@ -70,6 +70,7 @@ REJOIN = "rename data and join again"
 CLEAR = "move aside and join again"
 START = "start API server"
 STOP = "stop API server"
+END_HUNG = "end hung API server"
 RENEW = "renew kubelet certificate"
 RENUMBER = "renumber pods"
 RESTART_PODS = "restart pods"
@@ -86,6 +87,7 @@ _WORK = {
     REJOIN: ("rename the data of etcd on {on}, so that it joins again", "recover_rejoin"),
     CLEAR: ("move kubeadm's files and etcd's data aside on {on}, so that it joins again", "recover_returned"),
     STOP: ("stop the API server on {on}, because {title}", "recover_stop_api_server"),
+    END_HUNG: ("end the API server on {on} if it hangs without etcd and the kubelet", "recover_hung_api_server"),
     RENEW: ("give the kubelet of {on} a new certificate", "recover_kubelet_certificate"),
     RENUMBER: ("restart the pods of {on} with addresses from its present range", "recover_pod_range"),
     RESTART_PODS: ("restart {title} on {on} with reserved addresses", "recover_pod_addresses"),
@@ -718,6 +720,7 @@ def _plan_actions(diagnosis: Examination) -> None:
         made.actions.append(Action(REMOVE_MEMBER, member.id, title, etcd_host))
     made.actions += [Action(WIPE, host, host, host) for host in sorted(diagnosis.wiped)]
     made.actions += [Action(DELETE_NODE, name, name, api_host) for name in sorted(diagnosis.nodes_out)]
+    made.actions += [Action(END_HUNG, host, host, host) for host in made.small.hung if host not in diagnosis.wiped]
     made.actions += [Action(RENEW, host, host, host) for host in made.small.kubelets]
     made.actions += [Action(RENUMBER, host, host, host) for host in made.small.pod_ranges]
     made.actions += [Action(RESTART_PODS, host, some(names), host) for host, names in made.small.stale_pods.items()]

@@ -39,6 +39,7 @@ class Repairs:
         kubelets: hosts whose kubelet gets a new client certificate.
         config_maps: by phase of kubeadm init, the ConfigMap that it creates again.
         hosts: by host, the kernel settings and services that site.yml sets again.
+        hung: control planes whose kubelet and etcd member have stopped, so that their API server can hang.
         labels: control planes that site.yml marks again.
         pod_ranges: by host with a stale bridge, the range of its Node object.
         stale_pods: by host, the pods that restart to get a reserved address.
@@ -48,6 +49,7 @@ class Repairs:
     kubelets: list[str] = field(default_factory=list)
     config_maps: dict[str, str] = field(default_factory=dict)
     hosts: dict[str, list[str]] = field(default_factory=dict)
+    hung: list[str] = field(default_factory=list)
     labels: list[str] = field(default_factory=list)
     pod_ranges: dict[str, str] = field(default_factory=dict)
     stale_pods: dict[str, list[str]] = field(default_factory=dict)
@@ -93,6 +95,7 @@ def decide(wanted: Wanted, observations: Mapping[str, Observation | None], api_h
         kubelets=[host for host, observation in state.answered.items() if _only_the_kubelet_has_expired(observation)],
         config_maps={} if obstacles else missing,
         hosts={host: names for host, names in host_drift.items() if names},
+        hung=[host for host, observation in state.answered.items() if _can_hang(wanted, host, observation)],
         labels=[finding.problem.host for finding in drift.role_labels.function(state)],
         pod_ranges=_new_pod_ranges(state),
         stale_pods={
@@ -100,6 +103,12 @@ def decide(wanted: Wanted, observations: Mapping[str, Observation | None], api_h
         },
         obstacles=obstacles,
     )
+
+
+def _can_hang(wanted: Wanted, host: str, observation: Observation) -> bool:
+    if wanted.external_etcd or host not in wanted.control_plane:
+        return False
+    return "kubelet.service" in host_changes.since_preparation(observation) and not observation.etcd.answers
 
 
 def _new_pod_ranges(state: State) -> dict[str, str]:

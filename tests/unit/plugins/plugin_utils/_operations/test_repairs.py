@@ -38,6 +38,21 @@ def test_lost_certificate_of_a_kubelet_is_renewed_unless_others_have_expired_too
 
 
 @pytest.mark.parametrize(
+    ("host", "differences", "has_etcd", "is_ended"),
+    [
+        ("cp3", ["kubelet.service"], False, True),
+        ("cp3", ["kubelet.service"], True, False),
+        ("cp3", [], False, False),
+        ("w1", ["kubelet.service"], False, False),
+    ],
+)
+def test_api_server_is_ended_if_kubelet_and_member_have_stopped(host, differences, has_etcd, is_ended):
+    etcd = replace(Damaged().converge().looks()[host].etcd, cluster_id="255", answers=has_etcd)
+    made = diagnose({host: {"etcd": etcd, "preparation": {"differences": differences, "plan": []}}})
+    assert actions(made) == ([(recover.END_HUNG, host)] if is_ended else [])
+
+
+@pytest.mark.parametrize(
     ("arguments", "image", "obstacle"),
     [
         (["cluster-cidr=10.244.0.0/16"], "registry.k8s.io", ""),
