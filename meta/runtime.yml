@@ -52,6 +52,7 @@ action_groups:
     - host_firewall
     - host_packages
     - internal.host_prepared
+    - internal.hung_api_server
     - interrupted_packages
     - internal.inventory_check
     - join_credentials
@@ -199,6 +200,7 @@ plugin_routing:
     held_packages: *with_yaml
     host_firewall: *with_yaml
     internal.host_prepared: *with_yaml
+    internal.hung_api_server: *with_yaml
     interrupted_packages: *with_yaml
     join_credentials: *with_yaml
     internal.kube_proxy_mode: *with_yaml

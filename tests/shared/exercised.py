@@ -88,6 +88,7 @@ BY_FILE = {
         "rehearse_restore",
         "snapshot.yml",
     ),
+    "tests/operations/test_success.py": ("hung_api_server",),
     "tests/operations/test_total_loss.py": ("cluster_restore", "recover.yml", "recover_plan"),
     "tests/operations/test_tuned_settings.py": ("kube_proxy_settings", "kubelet_settings"),
     "tests/operations/test_upgrade.py": (
