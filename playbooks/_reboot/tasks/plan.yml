@@ -2,15 +2,53 @@
 - name: Read the state of every host
   ansible.builtin.import_tasks: ../../_shared/tasks/observe.yml
 
-- name: Plan the reboots
-  ansible.builtin.import_role:
-    name: kubeadm.ha.reboot
-    rolespec_validate: false # each host would check the list of all hosts; the checks of the inventory and of safeguards have these variables
+- name: Find out which hosts need a reboot
+  kubeadm.ha.reboot_info:
+    updates: "{{ reboot_update | default(false) }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  register: __reboot_info
+  ignore_unreachable: true # the plan names every host that does not answer
+  # The plan also reports failed checks.
+  ignore_errors: true # noqa: ignore-errors
+
+- name: Plan the reboots
+  kubeadm.ha.internal.reboot_plan:
+    control_plane: "{{ cluster_plan_control_plane }}"
+    workers: "{{ cluster_plan_workers }}"
+    load_balancers: "{{ cluster_plan_load_balancers }}"
+    etcd: "{{ cluster_plan_etcd }}"
+    scope: "{{ ansible_play_hosts_all }}"
+    observation: __cluster_plan_observation
+    outside_scope: "{{ __cluster_plan_outside.results }}"
+    info: __reboot_info
+    force: "{{ reboot_force | default(omit) }}"
+    batch: "{{ reboot_batch | default(omit) }}"
+    max_nodes: "{{ reboot_max_nodes | default(omit) }}"
+    include_load_balancers: "{{ reboot_include_load_balancers | default(omit) }}"
+  run_once: true
+  register: reboot_made
+
+- name: Check that the cluster can move the pods of a drained node
+  kubeadm.ha.cluster_health:
+    endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
+    ready: false
+    leaders: true
+  delegate_to: "{{ reboot_made.api_host }}"
+  run_once: true
+  check_mode: false # it changes nothing
+  when: reboot_made.hosts | length > 0
+
+- name: Find out what the drains would do to applications
+  kubeadm.ha.drain_plan:
+    operation: reboot
+    batches: "{{ reboot_made.turns.drains }}"
+    timeout_seconds: "{{ reboot_drain_timeout_seconds | default(omit) }}"
+    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+  delegate_to: "{{ reboot_made.api_host }}"
+  run_once: true
+  when: reboot_made.turns.drains | length > 0
+
+- name: Put each host into the groups of its steps
+  ansible.builtin.import_tasks: ../../_shared/tasks/groups.yml
   vars:
-    reboot_control_plane: "{{ cluster_plan_control_plane }}"
-    reboot_workers: "{{ cluster_plan_workers }}"
-    reboot_load_balancers: "{{ cluster_plan_load_balancers }}"
-    reboot_etcd: "{{ cluster_plan_etcd }}"
-    reboot_observation: __cluster_plan_observation
-    reboot_outside: "{{ __cluster_plan_outside.results }}"
+    __operation_groups: "{{ reboot_made.groups }}"

@@ -4,9 +4,7 @@
   when: inventory_hostname in reboot_made.hands_over
 
 - name: Update and reboot the host
-  ansible.builtin.import_role:
-    name: kubeadm.ha.reboot
-    tasks_from: host
+  ansible.builtin.import_tasks: update_and_reboot.yml
 
 - name: Wait until the node is Ready again
   kubeadm.ha.node_ready:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import posixpath
 import shlex
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import upgrade_snapshots, versions
@@ -51,49 +51,65 @@ def of(
     encrypted: bool = False,
 ) -> Rollback:
     """Plan the snapshot of an upgrade that begins at the time ``stamp``, or that continues."""
+    cluster_id = _cluster_id(observations, plan)
     members = {host: observations[host] for host in recover.member_hosts(wanted) & observations.keys()}
     healthy = etcd_hosts.with_quorum(members)
-    cluster_id = pki.cluster_id(
-        plan.ca or next((observation.ca for observation in observations.values() if observation.ca), None)
-    )
-    configuration = observations[plan.api_host].settings.get("cluster", "") if plan.api_host else ""
-    recorded_version = versions.find(parse_configuration(configuration).get("kubernetesVersion"))
     hosts = [plan.api_host] if plan.api_host else []
     if wanted.etcd and not encrypted:
         hosts += healthy[:1]
 
-    def newest_of_an_earlier_version(paths: Iterable[str]) -> str:
-        version_by_path = {path: upgrade_snapshots.version_of(path, cluster_id) for path in paths}
-        return max(
-            (path for path, version in version_by_path.items() if version and version < wanted.version), default=""
-        )
-
-    # With an etcd outside of the inventory, the user restores it. The snapshot for that has to stay, too.
-    holders = members or {host: observations[host] for host in wanted.control_plane & observations.keys()}
-    kubeadm_versions = {observation.programs.get("kubeadm", {}).get("version") for observation in holders.values()}
-    has_begun = recorded_version == wanted.version or kubeadm_versions != {str(recorded_version)}
-    rollback_snapshot = newest_of_an_earlier_version(_restorable(observations, holders)) if has_begun else ""
-    is_of_former_upgrade = (
-        recorded_version != wanted.version
-        and upgrade_snapshots.version_of(rollback_snapshot, cluster_id) != recorded_version
-    )
-    if (
-        rollback_snapshot
-        and is_of_former_upgrade
-        and _server_versions(observations, plan.api_host) == {recorded_version}
-    ):
-        rollback_snapshot = ""  # only kubeadm is ahead, as after a system update
+    of_earlier_run = _snapshot_of_earlier_run(wanted, observations, plan.api_host, cluster_id)
     # A snapshot from the middle of the upgrade gets no version, so that no later run takes it for the one from before.
-    version = None if rollback_snapshot else recorded_version or plan.current
+    version = None if of_earlier_run else _recorded_version(observations, plan.api_host) or plan.current
     path = upgrade_snapshots.path_of(cluster_id, stamp, version, encrypted=encrypted)
-    obsolete = {}
-    if plan.affects_etcd(wanted) and not plan.refusals:
-        rollback_snapshot = rollback_snapshot or newest_of_an_earlier_version([path])
-        obsolete = {host: _obsolete(observations[host].etcd.snapshots, cluster_id, rollback_snapshot) for host in hosts}
-    if not rollback_snapshot or not members:
+
+    if plan.affects_etcd(wanted) and not plan.refusals:  # the run takes that snapshot
+        for_rollback = of_earlier_run or _newest_before(wanted.version, [path], cluster_id)
+        obsolete = {host: _obsolete(observations[host].etcd.snapshots, cluster_id, for_rollback) for host in hosts}
+    else:
+        for_rollback, obsolete = of_earlier_run, {}
+
+    if not for_rollback or not members:  # without members, the user restores etcd
         return Rollback(path, hosts, obsolete=obsolete)
     confirmation = split_brain.confirmation(cluster_id, members[healthy[0]]) if healthy else cluster_id
-    return Rollback(path, hosts, _advice(rollback_snapshot, cluster_id, confirmation, inventories), obsolete)
+    return Rollback(path, hosts, _advice(for_rollback, cluster_id, confirmation, inventories), obsolete)
+
+
+def _cluster_id(observations: split_brain.Observations, plan: upgrade.Upgrade) -> str:
+    of_hosts = (observation.ca for observation in observations.values() if observation.ca)
+    return pki.cluster_id(plan.ca or next(of_hosts, None))
+
+
+def _snapshot_of_earlier_run(
+    wanted: Wanted, observations: split_brain.Observations, api_host: str, cluster_id: str
+) -> str:
+    """Return the snapshot from before this upgrade, if an earlier run has begun or finished it."""
+    # With an etcd outside of the inventory, the control planes have the snapshots.
+    holders = recover.member_hosts(wanted) & observations.keys() or wanted.control_plane & observations.keys()
+    newest = _newest_before(wanted.version, _restorable(observations, holders), cluster_id)
+    recorded = _recorded_version(observations, api_host)
+    if recorded == wanted.version:
+        return newest
+
+    kubeadm_versions = {observations[host].programs.get("kubeadm", {}).get("version") for host in holders}
+    if kubeadm_versions == {str(recorded)}:
+        return ""  # no run has begun
+    if upgrade_snapshots.version_of(newest, cluster_id) == recorded:
+        return newest
+    if _server_versions(observations, api_host) == {recorded}:
+        return ""  # only kubeadm is ahead, as after a system update, and the snapshot is that of a former upgrade
+    return newest
+
+
+def _newest_before(target: versions.Version, paths: Iterable[str], cluster_id: str) -> str:
+    """Return the newest of these snapshots that has an earlier version of this cluster; empty without one."""
+    version_by_path = {path: upgrade_snapshots.version_of(path, cluster_id) for path in paths}
+    return max((path for path, version in version_by_path.items() if version and version < target), default="")
+
+
+def _recorded_version(observations: split_brain.Observations, api_host: str) -> versions.Version | None:
+    configuration = observations[api_host].settings.get("cluster", "") if api_host else ""
+    return versions.find(parse_configuration(configuration).get("kubernetesVersion"))
 
 
 def _server_versions(observations: split_brain.Observations, api_host: str) -> set[versions.Version | None]:
@@ -101,7 +117,7 @@ def _server_versions(observations: split_brain.Observations, api_host: str) -> s
     return {versions.find(text) for text in by_node.values()}
 
 
-def _restorable(observations: split_brain.Observations, members: split_brain.Observations) -> Iterable[str]:
+def _restorable(observations: split_brain.Observations, members: Collection[str]) -> Iterable[str]:
     """Yield the snapshots that a restore can read: those on the hosts of members, and encrypted ones anywhere."""
     for host, observation in observations.items():
         for path in observation.etcd.snapshots:

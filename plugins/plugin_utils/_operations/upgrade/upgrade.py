@@ -148,6 +148,14 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     return made
 
 
+def unknown_minors(state: State, ask: Ask) -> tuple[list[int], str]:
+    """Return the minor versions on the way whose patch release is not known, and the host that asks for them."""
+    made = Upgrade()
+    if cluster := rolling.begin(made, state):
+        _plan_control_planes(made, state.wanted, cluster, ask)
+    return made.between, made.api_host
+
+
 def _plan_runtimes(made: Upgrade, wanted: Wanted, looks: Mapping[str, Observation]) -> None:
     """Find the hosts whose container runtime is upgraded, and check that they can download it."""
     for host in sorted(wanted.scope & looks.keys()):

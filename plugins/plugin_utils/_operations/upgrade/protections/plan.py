@@ -62,9 +62,6 @@ class Protections:
             for protection in self.brought
         }
 
-    def groups(self, host: str) -> list[str]:
-        return [f"upgrade_{protection.name}" for protection in self.brought if host in protection.hosts]
-
 
 def choice(variable: str, *, found: str, action: str) -> Problem:
     """Return the request to set this variable. ``found`` is what the protection could harm."""

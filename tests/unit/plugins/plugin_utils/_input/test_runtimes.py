@@ -9,17 +9,18 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.action.internal import upgrade_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import runtimes, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.runtimes import VERSION, Runtime
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import plan as upgrade_plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import downloads
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import runtime_support
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.role_variables import evaluator
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.upgrade_requests import request
 from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._operations.test_upgrade import (
     NEWEST,
     Cluster,
@@ -45,7 +46,8 @@ def plan(
         for look in looks.values():
             look.machine["runtime_releases"] = {runtime.name: found}
         made = upgrade.decide(wanted, looks, upgrade.Ask(NEWEST))
-    return made, upgrade_plan.groups(wanted, made, apply=True), upgrade.text(wanted, made)
+        planned = upgrade_plan.plan(request(wanted, looks, upgrade.Ask(NEWEST)), check_mode=False)
+    return made, {host: planned.groups.get(host, []) for host in looks}, upgrade.text(wanted, made)
 
 
 def codes(problems: list[Any]) -> set[str]:

@@ -10,12 +10,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.kubeadm.ha.plugins.action.internal import reboot_plan
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.virtual_ip import VirtualIp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot.plan import plan
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot.request import Request
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 CONTROL_PLANES, WORKERS, ETCD = ("cp1", "cp2", "cp3"), ("w1", "w2"), ("etcd1", "etcd2", "etcd3")
@@ -25,8 +27,7 @@ def member(name: str, *, healthy: bool = True, error: str = "") -> Member:
     return Member(name, name, (), (f"https://{name}:2379",), False, healthy=healthy and not error, error=error)
 
 
-def decide(
-    ask: reboot.Ask,
+def state_of(
     *,
     silent: str = "",
     not_ready: str = "",
@@ -36,8 +37,8 @@ def decide(
     external: bool = False,
     endpoint: bool = True,
     limit: tuple[str, ...] = (),
-) -> tuple[Wanted, reboot.Reboot]:
-    """Decide for a cluster in which these hosts do not answer, are not Ready, or have an unhealthy member."""
+) -> State:
+    """A cluster in which these hosts do not answer, are not Ready, or have an unhealthy member."""
     hosts = {*CONTROL_PLANES, *WORKERS, *(ETCD if external else ())}
     with_etcd = ETCD if external else CONTROL_PLANES
     members = tuple(member(name, healthy=name != unhealthy, error=error) for name in with_etcd)
@@ -59,7 +60,16 @@ def decide(
         more: dict[str, Any] = {"api_answers": True, "nodes": nodes} if name in CONTROL_PLANES else {}
         return Observation(name, "", members=members if name in with_etcd else (), endpoint_answers=endpoint, **more)
 
-    return wanted, reboot.decide(wanted, {name: None if name == silent else look(name) for name in hosts}, ask)
+    return State(wanted, {name: None if name == silent else look(name) for name in hosts})
+
+
+def decide(ask, **changes):
+    state = state_of(**changes)
+    return state.wanted, reboot.decide(state.wanted, state.seen, ask)
+
+
+def planned(ask, *, check_mode=False, **changes):
+    return plan(Request(state_of(**changes), ask), check_mode=check_mode)
 
 
 @given(
@@ -75,10 +85,12 @@ def test_hosts_reboot_once_if_they_need_it_and_control_planes_one_by_one(
     assert made.refusals == []
     assert made.hosts.keys() == (wanted.scope if force else needing | updated)
     assert made.members == [*CONTROL_PLANES]
-    groups = reboot_plan.groups(wanted, made, apply=True)
-    assert {host for host, names in groups.items() if "reboot_one_by_one" in names} == made.hosts.keys() - {*WORKERS}
-    assert {host for host, names in groups.items() if "reboot_workers" in names} == made.hosts.keys() & {*WORKERS}
-    assert not any(reboot_plan.groups(wanted, made, apply=False).values())
+    applied, checked = planned(ask), planned(ask, check_mode=True)
+    assert {*applied.values["turns"]["servers"]} == made.hosts.keys() - {*WORKERS}
+    assert {*applied.values["turns"]["workers"]} == made.hosts.keys() & {*WORKERS}
+    steps = {change.subject: change.action for change in applied.changes}
+    assert steps == {host: "update openssl, and reboot" if host in updated else "reboot" for host in made.hosts}
+    assert (checked.groups, checked.changes) == ({}, applied.changes)
 
 
 @pytest.mark.parametrize(
@@ -96,10 +108,10 @@ def test_no_host_reboots_in_a_cluster_that_cannot_spare_it(state: dict[str, Any]
 
 
 def test_members_on_their_own_hosts_reboot_one_by_one() -> None:
-    wanted, made = decide(reboot.Ask(force=True), external=True)
+    _wanted, made = decide(reboot.Ask(force=True), external=True)
     assert (made.refusals, made.members) == ([], [*ETCD])
-    groups = reboot_plan.groups(wanted, made, apply=True)
-    assert {host for host, names in groups.items() if "reboot_one_by_one" in names} == {*CONTROL_PLANES, *ETCD}
+    turns = planned(reboot.Ask(force=True), external=True).values["turns"]
+    assert {*turns["servers"]} == {*CONTROL_PLANES, *ETCD}
 
 
 def test_workers_reboot_although_a_member_of_etcd_is_not_healthy() -> None:

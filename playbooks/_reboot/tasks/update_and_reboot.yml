@@ -1,18 +1,18 @@
 ---
-- name: host | Update packages
+- name: Update packages
   when: reboot_made.updates[inventory_hostname] | length > 0
   block:
-    - name: host | Let the next run reboot the host, if this one is interrupted
+    - name: Let the next run reboot the host, if this one is interrupted
       ansible.builtin.file:
         path: /run/reboot-required
         state: touch
         mode: "0644"
 
-    - name: host | Complete an interrupted installation
+    - name: Complete an interrupted installation
       kubeadm.ha.interrupted_packages:
       when: reboot_made.package_managers[inventory_hostname] == 'apt'
 
-    - name: host | Install the updates
+    - name: Install the updates
       ansible.builtin.package:
         name: "{{ reboot_made.updates[inventory_hostname] }}"
         state: latest # noqa: package-latest - the user asked for updates
@@ -23,16 +23,16 @@
       register: __reboot_installation
       ignore_errors: true # the next task fails
 
-    - name: host | Explain the error of the package manager
+    - name: Explain the error of the package manager
       kubeadm.ha.host_packages:
         name: "{{ reboot_made.updates[inventory_hostname] }}"
         failure: "{{ __reboot_installation }}"
       when: __reboot_installation is failed
 
-- name: host | Wait until the cluster can spare this host
+- name: Wait until the cluster can spare this host
   kubeadm.ha.before_shutdown:
 
-- name: host | Reboot
+- name: Reboot
   ansible.builtin.reboot:
     reboot_command: systemctl reboot # shutdown needs logind
-    reboot_timeout: "{{ reboot_timeout_seconds }}"
+    reboot_timeout: "{{ reboot_timeout_seconds | default(600) }}"

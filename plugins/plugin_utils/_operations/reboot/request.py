@@ -1,0 +1,73 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads what the plan of reboots needs: the inventory, the observations, the hooks and the clock."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar
+
+from ..._frame.action import CLUSTER_OPTIONS, cluster_state, module_errors, registered
+from ..._health.finding import State
+from ..._input import hooks
+from ..._input.inventory import Inventory
+from .reboot import Ask
+
+OPTIONS: dict[str, Any] = {
+    **CLUSTER_OPTIONS,
+    "observation": {"type": "str", "required": True},
+    "info": {"type": "str", "required": True},  # the variable in which each host has the result of reboot_info
+    "force": {"type": "bool", "default": False},
+    "batch": {"type": "str"},
+    "max_nodes": {"type": "str"},
+    "include_load_balancers": {"type": "bool", "default": True},
+}
+
+
+@dataclass(frozen=True)
+class Request:
+    """The cluster, and what the user asks of this run.
+
+    Attributes:
+        hooks: by host, the paths of its hooks.
+        now: in seconds since the epoch.
+    """
+
+    state: State
+    options: Ask
+    hooks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    now: float = 0
+
+
+def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Templar, loader: DataLoader) -> Request:
+    """Return the request of a task with ``OPTIONS``.
+
+    Raises:
+        AnsibleActionFail: the input is wrong, or a host could not be observed.
+    """
+    inventory = Inventory(options, task_vars, templar)
+    needs = registered({"scope": options["scope"], "observation": options["info"]}, task_vars)
+    hook_files, problems = hooks.read(inventory, options["scope"], loader)
+    problems += module_errors(needs, "reboot_info", "reasons")
+    wanted, seen = cluster_state(inventory, options, task_vars, problems)
+    # Such a host may need a reboot, so it counts as one that has not answered at all.
+    seen |= {host: None for host, result in needs.items() if result.get("unreachable")}
+    return Request(
+        state=State(wanted, seen),
+        options=Ask(
+            reasons={host: result.get("reasons", []) for host, result in needs.items()},
+            updates={host: result.get("updates", []) for host, result in needs.items()},
+            force=options["force"],
+            batch=options["batch"] or "1",
+            max_nodes=options["max_nodes"] or "",
+            balancers=options["include_load_balancers"],
+        ),
+        hooks=hook_files,
+        now=time.time(),
+    )
