@@ -108,6 +108,7 @@ action_groups:
     - static_pod_restart
     - internal.support_bundle
     - internal.take_over_etcd_plan
+    - internal.upgrade_path
     - internal.upgrade_plan
     - internal.upgrade_settings
     - user_access

@@ -99,6 +99,7 @@ BY_FILE = {
         "local_proxy",
         "pod_probe",
         "upgrade.yml",
+        "upgrade_path",
         "upgrade_plan",
         "upgrade_settings",
     ),

@@ -1,5 +1,5 @@
 ---
-# The only drain. drain_and_upgrade.yml, drain_and_reboot.yml and drain_for_removal.yml list the steps around it.
+# The only drain. drain_and_return.yml and drain_for_removal.yml list the steps around it.
 # Each step reads the variable __drain, which describes the operation:
 #   owner      the name of the operation, which the node records with the cordon
 #   api_host   the control plane from which the API is called

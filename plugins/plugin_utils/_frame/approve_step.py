@@ -14,6 +14,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
+from .._input import variables
 from . import advice, approval, lease, rules, run_notes, steps, unmanaged_pods
 from .action import refuse, registered
 from .approval import Change
@@ -68,7 +69,8 @@ def _goal(run: Run) -> list[object]:
     hosts = run.record.planned_on or sorted(run.play_hosts)
     options = []
     for name in run.record.options:
-        value = str(run.value(f"{run.name}_{name}") or "").lower()
+        variable = f"{run.name}_{name}"
+        value = str(run.value(variable) or variables.plan_defaults().get(variable) or "").lower()
         options.append("" if value in OFF_VALUES else value)
     return [run.record.result, run.notes.get("goal"), hosts, options]
 

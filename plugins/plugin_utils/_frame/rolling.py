@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, listed, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -24,6 +24,7 @@ from .._state.observation import Observation
 from .._state.unfinished import cordoned, left_cordoned
 from .._subjects.hosts.machine_checks import sort_out
 from . import drain_order
+from .plan import Step
 
 _DEAD_WORKER = " If it stays down, put it into the group cluster_dead."
 _DEAD_SERVER = "Start the host, or replace it with recover.yml. Until then, only workers can be taken down."
@@ -142,6 +143,33 @@ def uncordon_lines(names: Collection[str]) -> list[str]:
     """The line of a printed plan with the nodes that the run uncordons; none without such nodes."""
     text = "After a probe pod, this run uncordons nodes that an interrupted run left cordoned"
     return [f"{text}: {listed(names)}"] if names else []
+
+
+def repeated_hooks(made: Rolling) -> list[Step]:
+    return [
+        Step(f"repeat the hook {hook} on {host}", [CLUSTER])
+        for host, resumption in made.order.resumed.items()
+        for hook in resumption["hooks"]
+    ]
+
+
+def uncordons(made: Rolling) -> list[Step]:
+    return [Step(f"uncordon the node {name}", [CLUSTER]) for name in made.cordoned]
+
+
+def without_groups(steps: Iterable[Step]) -> list[Step]:
+    """Return the steps for check mode, in which no play gets a host."""
+    return [replace(step, group="") for step in steps]
+
+
+def missing_hook_files(made: Rolling, state: State, hooks: Mapping[str, Collection[str]]) -> list[Problem]:
+    """Find the hooks that this run would have to repeat, and for which it has no task file."""
+    names = {host: made.names[host] for host in state.wanted.scope & made.names.keys()}
+    return drain_order.without_file(state.seen.get(made.api_host), names, hooks)
+
+
+def hooks_of_nodes(made: Rolling, hooks: Mapping[str, Mapping[str, str]]) -> dict[str, Mapping[str, str]]:
+    return {host: files for host, files in hooks.items() if host in made.names}
 
 
 def answer(wanted: Wanted, seen: Mapping[str, Observation | None], made: Rolling) -> dict[str, Any]:

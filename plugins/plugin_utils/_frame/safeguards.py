@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
@@ -18,8 +17,6 @@ from .approval import VARIABLE as APPROVAL
 _HOOKS = ("cluster_hook_before_drain", "cluster_hook_after_node")
 # The operations that drain nodes. Confirmations are not listed, because a run without its confirmation is refused.
 LIMITS = {"upgrade": "upgrade_max_nodes", "reboot": "reboot_max_nodes", "remove_node": "remove_node_least_voters"}
-# A template can read a default of the role, which only the next play has.
-_ROLE_DEFAULT = re.compile(r"\breboot_(force|update|batch|max_nodes|include_load_balancers|timeout_seconds)\b")
 
 
 def errors(operation: str, inventory: Inventory) -> list[Problem]:
@@ -60,8 +57,7 @@ def _wrong_reboot_options(inventory: Inventory) -> Iterator[Problem]:
         if inventory.extra_variables.get(name) is not None:
             continue  # it overrides the default, so that check sees it
         for host in inventory.scope:
-            given = inventory.given(host)
-            if name not in given or _ROLE_DEFAULT.search(str(given[name])):
+            if name not in inventory.given(host):
                 continue
             value = inventory.value(host, name)
             if value is not None:

@@ -119,7 +119,9 @@ def test_wrong_value_that_a_host_reads_after_its_drain_stops_the_reboots(place, 
 
 
 def test_template_can_read_a_default_of_the_role_reboot():
-    assert safeguards.errors("reboot", load({"reboot_update": trust_as_template("{{ reboot_force }}")})) == []
+    assert safeguards.errors("reboot", load({"reboot_update": trust_as_template("{{ reboot_force }}")}))
+    with_default = trust_as_template("{{ reboot_force | default(false) }}")
+    assert safeguards.errors("reboot", load({"reboot_update": with_default})) == []
 
 
 @pytest.mark.parametrize(("operation", "name", "value"), SAFEGUARDS)
