@@ -46,9 +46,10 @@ def _renewal_steps(name: str, work: Work) -> list[Step]:
     def where(is_due: object) -> list[str]:
         return [name] if is_due else []
 
+    renewed = sorted([*work.kubeadm, *work.requests.values(), *work.kubelet])
     restarts = work.changes_files_of_pods or work.pods
     return [
-        Step(f"renew {', '.join(sorted(work.paths))}", where(work.paths)),
+        Step(f"renew {', '.join(renewed)}", where(renewed)),
         Step("", where(work.kubeadm), "certificates_kubeadm"),
         Step("", where(work.requests), "certificates_requests"),
         Step("", where(work.kubelet), "certificates_kubelet"),

@@ -64,6 +64,7 @@ def test_control_plane_signs_with_its_own_keys_and_requests_the_rest() -> None:
     assert planned.groups["cp1"] == ["certificates_kubeadm", "certificates_requests", "certificates_pods"]
     assert planned.values["hosts"]["etcd1"]["kubeadm"] == [peer]
     assert planned.groups["w1"] == ["certificates_kubelet", "certificates_token"]
+    assert planned.changes[0].action == f"renew {API_SERVER}, apiserver-etcd-client"
     assert "kubeadm certs renew apiserver; request apiserver-etcd-client;" in planned.text
     assert "kubeadm certs renew etcd-peer;" in planned.text
 
