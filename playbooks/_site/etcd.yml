@@ -3,6 +3,9 @@
   hosts: etcd:&plan_prepare:!cluster_dead
   gather_facts: false
   any_errors_fatal: true
+  pre_tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
   roles:
     - role: kubeadm.ha.etcd
       etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"

@@ -90,6 +90,9 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Rewrite all Secrets with one encryption key
       ansible.builtin.import_role:
         name: kubeadm.ha.encryption

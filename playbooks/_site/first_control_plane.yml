@@ -33,6 +33,9 @@
   hosts: plan_initialise
   gather_facts: false
   any_errors_fatal: true
+  pre_tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
   roles:
     - role: kubeadm.ha.control_plane_init
       control_plane_init_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"

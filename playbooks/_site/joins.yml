@@ -43,6 +43,9 @@
   hosts: plan_join
   gather_facts: false
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Create the token, discovery hash and certificate key
       kubeadm.ha.join_credentials:
         control_plane: "{{ groups.plan_join_control_plane is defined }}"
@@ -175,6 +178,9 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Protect the etcd member
       kubeadm.ha.internal.etcd_protection:
         restart: "{{ 'plan_etcd_restart' in group_names }}"

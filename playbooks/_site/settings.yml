@@ -20,6 +20,9 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Give the API server the current etcd endpoints
       kubeadm.ha.api_server_etcd:
         endpoints: "{{ cluster_plan_made.etcd.external.endpoints }}"
@@ -31,6 +34,9 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Set the kubelet's --node-ip
       kubeadm.ha.service_config:
         name: kubelet.service
@@ -81,6 +87,9 @@
   serial: 1
   max_fail_percentage: 0
   tasks: &kubelet
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Restart the kubelet with its new configuration
       kubeadm.ha.kubelet_settings:
         configuration: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_configuration }}"
@@ -121,6 +130,9 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Create a missing key, and copy the keys
       ansible.builtin.import_role:
         name: kubeadm.ha.encryption
@@ -135,6 +147,9 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Encrypt the secret files of the inventory for this host
       kubeadm.ha.control_plane_files:
         state: sealed
@@ -173,6 +188,9 @@
   serial: 1
   max_fail_percentage: 0
   tasks:
+    - name: Check that the run may go on
+      ansible.builtin.import_tasks: tasks/gate.yml
+
     - name: Change the kubeconfigs, and restart the kubelet
       kubeadm.ha.node_endpoint:
         endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"

@@ -11,7 +11,7 @@ A playbook calls this action once or more for each step, in this order:
 4. ``approve`` does the same, prints the digest of the plan, and compares it with ``cluster_approved_plan``.
 5. ``report`` publishes ``operation_result``, also after a refusal. Then the playbook makes its changes.
 6. ``gate`` ends a run that has lost a host or its lease. A repair goes on without the lease. Playbooks that take hosts
-   down call it before each one. The others, such as site.yml, notice a lost lease only in ``close``.
+   down call it before each one. site.yml calls it before joins and restarts. The others notice it only in ``close``.
 7. ``close`` releases the lease, and publishes the final result. It returns an error unless the run has done what was
    asked, or has found nothing wrong. Another task fails with it, because a task that fails publishes nothing.
 
