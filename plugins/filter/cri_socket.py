@@ -9,6 +9,7 @@ name: cri_socket
 short_description: The socket of a container runtime
 version_added: 0.1.0
 description:
+  - Internal. It can change in any release.
   - Returns the socket of a container runtime in the form that this Kubernetes version needs. If kubeadm always gets it,
     it works on hosts with several runtimes.
 positional: _input, version

@@ -9,6 +9,7 @@ name: runtime_packages
 short_description: Packages of a container runtime
 version_added: 1.0.0
 description:
+  - Internal. It can change in any release.
   - Returns the packages that install a container runtime.
 positional: _input, format
 options:

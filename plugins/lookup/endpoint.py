@@ -9,6 +9,7 @@ name: endpoint
 short_description: Where the API of the cluster is reached
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Returns C(cluster_control_plane_endpoint), or its default if C(cluster_load_balancer) is V(local).
 author:
   - The kubeadm.ha developers (@kubeadm-ha)

@@ -9,6 +9,7 @@ name: kubeconfig_path
 short_description: The default path of the administrator's kubeconfig
 version_added: 2.0.0
 description:
+  - Internal. It can change in any release.
   - The path is C(kubeconfig) in the inventory's folder.
   - With C(-i FOLDER), it is C(.kube/kubeconfig) there, because Ansible reads each visible file of the folder as
     inventory.

@@ -9,6 +9,7 @@ name: network_objects
 short_description: The objects of a pod network
 version_added: 0.1.0
 description:
+  - Internal. It can change in any release.
   - Reads the manifests of a pod network on the controller, and returns their objects. In those of Calico and Flannel,
     it sets the pod subnet. The first object is a record of the network for later runs.
   - Fails if it cannot read a manifest, or if a manifest has another checksum or another pod subnet.

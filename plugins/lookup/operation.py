@@ -8,7 +8,7 @@ DOCUMENTATION = r"""
 name: operation
 short_description: The hosts on which a playbook of this collection makes its plan
 version_added: 1.1.0
-description: Returns a host pattern. This plugin is internal, and can change in any release.
+description: Internal. It can change in any release. Returns a host pattern.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 options:

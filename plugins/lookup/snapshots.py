@@ -9,6 +9,7 @@ name: snapshots
 short_description: The stored snapshots of a cluster
 version_added: 1.0.0
 description:
+  - Internal. It can change in any release.
   - Returns the paths of a cluster's snapshots in a folder on the controller, the newest first. Their names contain the
     cluster's ID and the time. Other files are left out.
 author:

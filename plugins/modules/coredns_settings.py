@@ -20,7 +20,7 @@ extends_documentation_fragment:
   - kubeadm.ha._attributes.actor
 options:
   settings:
-    description: The value of C(cluster_coredns), which M(kubeadm.ha.internal.cluster_plan) checks.
+    description: The value of C(cluster_coredns), which the playbooks check.
     type: dict
     required: true
   timeout_seconds:

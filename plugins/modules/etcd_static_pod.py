@@ -58,7 +58,7 @@ options:
   initial_cluster:
     description:
       - The value of etcd's C(--initial-cluster), with all first members of a new cluster. Set it only if
-        M(kubeadm.ha.internal.cluster_plan) has found no existing cluster.
+        no host has a member of an existing cluster.
       - The module then does not wait for the other members.
     type: str
   endpoints:

@@ -13,7 +13,6 @@ description:
   - Adds rules to firewalld and ufw if they are active, for now and for the next boot. It never starts or reloads them.
   - Removes the rules that it has added before, and that the options no longer ask for. It never changes other rules.
   - Records its rules in C(/var/lib/kubeadm.ha/firewall.json). M(kubeadm.ha.kubeadm_reset) removes them.
-  - M(kubeadm.ha.internal.cluster_plan) returns the options for each host.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:

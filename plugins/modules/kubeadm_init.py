@@ -18,7 +18,7 @@ description:
     API server has already used these files, the module does not rename them.
   - From kubeadm 1.31 on, the timeout of API calls is that of the control plane's start, by default four minutes. To
     change it, set C(timeouts.kubernetesAPICall) in O(node).
-  - It looks only at this host. Use M(kubeadm.ha.internal.cluster_plan) first to check that no other host has a cluster.
+  - It looks only at this host. So check first that no other host has a cluster, as C(plan.yml) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:

@@ -59,7 +59,7 @@ options:
     type: str
     default: kubeadm-ha-admin
   users:
-    description: Users who are not administrators. M(kubeadm.ha.internal.cluster_plan) checks them as C(cluster_users).
+    description: Users who are not administrators, as in C(cluster_users).
     type: list
     elements: dict
     default: []

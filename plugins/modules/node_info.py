@@ -57,7 +57,7 @@ options:
     default: {}
   security:
     description:
-      - What to find out on a control plane for the security profile. M(kubeadm.ha.internal.cluster_plan) returns it.
+      - What to find out on a control plane for the security profile. The playbooks set it.
     type: dict
     version_added: 1.1.0
     default: {}

@@ -34,8 +34,6 @@ options:
     description: How long to wait for each restarted pod.
     type: int
     default: 300
-seealso:
-  - module: kubeadm.ha.internal.recover_plan
 """
 
 EXAMPLES = r"""

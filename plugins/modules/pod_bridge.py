@@ -29,8 +29,6 @@ options:
   cri_socket:
     description: The socket of the container runtime. By default, that in the configuration of crictl.
     type: str
-seealso:
-  - module: kubeadm.ha.internal.recover_plan
 """
 
 EXAMPLES = r"""

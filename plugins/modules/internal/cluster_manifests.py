@@ -10,6 +10,7 @@ module: cluster_manifests
 short_description: Apply and remove the entries of cluster_manifests
 version_added: 1.2.0
 description:
+  - Internal. It can change in any release.
   - Does what C(site.yml) has planned for C(cluster_manifests), through the API server of this control
     plane. It also records the charts that are installed only once.
   - Uses server-side apply. Namespaces and definitions of custom resources come first.

@@ -10,6 +10,7 @@ module: cluster_restore
 short_description: Do one step of the restore of a cluster on this host
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - C(recover.yml) calls this module with its plan. Only O(step=look) works without it.
   - It deletes no data of etcd and no key. It moves them to folders whose names have the time.
   - Each step can be interrupted and repeated.

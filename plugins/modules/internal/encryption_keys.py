@@ -10,6 +10,7 @@ module: encryption_keys
 short_description: Do one stage of encryption at rest on this control plane
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - The plan chooses the stages, and the role C(encryption) runs each one on all control planes.
   - Keys leave a host only encrypted for another control plane. Arguments, results and diffs have only their names.
   - An API server of 1.34 or later loads changed keys itself, within a minute. An older one restarts, while another one

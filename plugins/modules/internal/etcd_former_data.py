@@ -10,6 +10,7 @@ module: etcd_former_data
 short_description: Encrypt the former data that repairs have kept of an etcd member
 version_added: 2.0.0
 description:
+  - Internal. It can change in any release.
   - The last step of C(recover.yml), if the inventory has a public key for snapshots.
   - Replaces each folder such as C(/var/lib/etcd-before-20260102T030405Z) by a file with the suffix C(.tar.age).
     C(age --decrypt) and C(tar) open it. The folder is deleted when the file is complete.

@@ -10,6 +10,7 @@ module: host_prepared
 short_description: Record that a host is prepared
 version_added: 1.0.0
 description:
+  - Internal. It can change in any release.
   - Records the settings of the run and the state of the host's files, programs and services, in
     C(/var/lib/kubeadm.ha/prepared.json).
   - M(kubeadm.ha.node_info) compares them in the next run. A host without differences is not prepared again.

@@ -10,6 +10,7 @@ module: kube_proxy_mode
 short_description: Change the mode of kube-proxy, one node at a time
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Does one step of a change between the modes C(iptables), C(ipvs) and C(nftables).
   - The ConfigMap C(kubeadm-ha-proxy-mode) lists the nodes that wait, so that another run can continue.
 author:

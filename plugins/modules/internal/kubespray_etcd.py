@@ -10,6 +10,7 @@ module: kubespray_etcd
 short_description: Turn kubespray's etcd service on this control plane into a stacked member
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Runs one step. C(take_over_etcd.yml) runs them in the order of the choices of O(step), each on all control planes.
   - The member keeps its data, its ID, its CA and its release. If the cluster has a stacked etcd, nothing changes.
 author:

@@ -10,6 +10,7 @@ module: kubespray_node
 short_description: Take over a node of kubespray, or prepare a new one for such a cluster
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Runs one step. C(site.yml) runs them in the order of the choices of O(step). Workloads continue to run.
   - The first five move the kubelet from the files of kubespray to those of kubeadm. On a node without
     C(/etc/kubernetes/kubelet-config.yaml), they change nothing.

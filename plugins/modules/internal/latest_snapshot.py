@@ -10,6 +10,7 @@ module: latest_snapshot
 short_description: Bring the newest snapshot of a cluster to the controller
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Reads the bucket or folder of the variable C(cluster_backup), or without it O(directory). No host has to answer.
   - It also considers the local backups of the control planes that answer.
   - It changes no host, and also downloads in check mode.

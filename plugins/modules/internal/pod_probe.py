@@ -10,6 +10,7 @@ module: pod_probe
 short_description: Try whether nodes can run a pod
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Starts a small pod in C(kube-system) on each Ready node, with the image of the node's sandboxes.
   - From the pod's network, it tries cluster DNS, a Service, each API server with the pod's token, and pods on other
     nodes with packets of full size.

@@ -10,6 +10,7 @@ module: support_bundle
 short_description: Collect logs and configurations for a support case
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Writes one archive on the controller, in three steps. It has the health report, and the allowed files, journals and
     objects of the cluster. Each host removes the secrets from its text. Nothing changes on the hosts.
   - The contents are in no result. Between the steps, they are in Ansible's temporary folder on the controller.

@@ -10,6 +10,7 @@ module: upgrade_settings
 short_description: Carry the settings of a cluster through an upgrade
 version_added: 1.1.0
 description:
+  - Internal. It can change in any release.
   - Before the upgrade, it asks the new programs whether they accept the present flags and feature gates. Each runs in a
     pod on this control plane, which ends at once. In check mode, no pod runs.
   - It stores changes by hand of CoreDNS and kube-proxy. M(kubeadm.ha.kubeadm_upgrade) applies them again.

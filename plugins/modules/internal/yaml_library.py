@@ -10,7 +10,8 @@ module: yaml_library
 short_description: Give a host without PyYAML the controller's copy
 version_added: 2.0.0
 description:
-  - Internal. The other modules call it when they find no PyYAML on a host.
+  - Internal. It can change in any release.
+  - The other modules call it when they find no PyYAML on a host.
   - The copy is in C(/run/kubeadm-ha-python) until the next boot. Without root, it is in C(~/.ansible).
   - Like Ansible's temporary files, the copy is also written in check mode, and counts as no change.
 author:
