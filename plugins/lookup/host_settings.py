@@ -9,6 +9,7 @@ name: host_settings
 short_description: All settings for the preparation of a host
 version_added: 1.0.0
 description:
+  - Internal. It can change in any release.
   - Returns the variables of the current host that the roles for its preparation read. All templates are resolved.
   - Pass the result through the filter C(string). Otherwise, ansible-core 2.18 converts it to a mapping.
 author:

@@ -38,8 +38,7 @@ CHECK, RUN, AGAIN = "check", "run", "again"
 PATH_KEYS = {"gid", "group", "mode", "owner", "size", "state", "uid"}
 # Modules that return some documented values only in a complete operation, and the tests of these values.
 PARTIAL = {
-    "cluster_plan": "test_plan_returns_all_documented_values",
-    "encryption_keys": "tests/security/test_rotation.py, of a rotation",
+    "internal.encryption_keys": "tests/security/test_rotation.py, of a rotation",
 }
 SECRET = re.compile(r"PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b|\b[0-9a-f]{64}\b")
 # Ansible itself adds these keys to results.
@@ -144,12 +143,6 @@ RUNTIME = {
 NODE_NAME = {"endpoint": ENDPOINT, "version": RELEASE.version, "node_name": NODE}
 ETCD_HOST = {"version": RELEASE.version, "node_name": NODE, "address": "192.0.2.21"}
 GHOST = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "ghost"}}
-GROUPS = {
-    "control_plane": [CONTROL_PLANE],
-    "workers": [NODE],
-    "load_balancers": ["lb1", "lb2"],
-    "scope": [CONTROL_PLANE, NODE],
-}
 JANE = {"user": "jane", "cluster_role": "view", "namespace": "tried"}
 CREDENTIALS = Call("join_credentials", CONTROL_PLANE, {"control_plane": True}, again=True)
 NO_CRYPTOGRAPHY = ("cryptography: found none for /usr/bin/python3", "Install python3-cryptography")
@@ -282,7 +275,7 @@ CALLS = [
         refused=UNSUPPORTED,
     ),
     Call("kubernetes_objects", BARE, objects("ConfigMap"), name="without a cluster", refused=NO_ADMIN),
-    Call("host_prepared", BARE, {"settings": "{}"}),
+    Call("internal.host_prepared", BARE, {"settings": "{}"}),
     Call("certificate_info", CONTROL_PLANE, {}, changes=False),
     Call("certificate_renew", CONTROL_PLANE, {"days": 0}, changes=False),
     Call("static_pod_restart", CONTROL_PLANE, {}, changes=False),
@@ -295,13 +288,6 @@ CALLS = [
         CONTROL_PLANE,
         {**LOOK, "version": "latest"},
         refused=("'latest' is not a Kubernetes version of the form 1.x.y",),
-    ),
-    Call("cluster_plan", CONTROL_PLANE, GROUPS, changes=False),
-    Call(
-        "cluster_plan",
-        CONTROL_PLANE,
-        {**GROUPS, "workers": [CONTROL_PLANE]},
-        refused=("[ConflictingGroups]",),
     ),
     Call("kubernetes_objects", CONTROL_PLANE, objects("ConfigMap")),
     Call(
@@ -455,7 +441,7 @@ CALLS = [
     Call("certificate_request", NODE, {**ETCD_HOST, "state": "requested"}, refused=NO_CRYPTOGRAPHY),
     Call("certificate_issue", NODE, {"version": RELEASE.version}, refused=NO_CRYPTOGRAPHY),
     Call("control_plane_files", NODE, {"state": "requested"}, refused=NO_CRYPTOGRAPHY),
-    Call("encryption_keys", CONTROL_PLANE, {}, changes=False),
+    Call("internal.encryption_keys", CONTROL_PLANE, {}, changes=False),
     Call("node_security", NODE, {"parts": ["CIS benchmark"]}),
     Call("node_security", NODE, {}, name="undone"),
     Call("interrupted_packages", NODE, {}, changes=False),
@@ -530,7 +516,7 @@ each_refused = pytest.mark.parametrize("call", REFUSED, ids=str)
 
 
 def documented(module: str) -> dict[str, Any]:
-    source = (ROOT / "plugins" / "modules" / f"{module}.py").read_text()
+    source = (ROOT / "plugins" / "modules" / f"{module.replace('.', '/')}.py").read_text()
     return yaml.safe_load(source.split('RETURN = r"""')[1].split('"""')[0]) or {}
 
 
@@ -570,13 +556,6 @@ def test_calls_return_all_documented_values(results: Results, module: str) -> No
     returned = {key for call in ACCEPTED if call.module == module for key in of(results, call, RUN)}
     returned |= {key for call in CHECK_ONLY if call.module == module for key in of(results, call, CHECK)}
     assert documented(module).keys() <= returned
-
-
-def test_plan_returns_all_documented_values(tmp_path: Path) -> None:
-    run = recorded(book="playbooks/plan.yml", log=tmp_path / "plan.log")
-    ours = [line["result"] for line in run.tasks if line["task"].startswith("kubeadm.ha.cluster_plan")]
-    returned = {key for result in ours for key in result}
-    assert documented("cluster_plan").keys() <= returned
 
 
 @each_accepted

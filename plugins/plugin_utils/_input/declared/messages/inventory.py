@@ -55,10 +55,6 @@ CODES = {
         "A node or an etcd member of the cluster is not in the inventory.",
         "Add its host to the inventory, or remove it with `remove_node.yml`.",
     ),
-    "OldName": Code(
-        "A playbook or an inventory uses a name of an earlier release. It still works.",
-        "Use the name in the message. [Compatibility](compatibility.md) lists all of them.",
-    ),
     "TooManyHosts": Code(
         "The inventory has more hosts than the [largest supported one](variables.md#limits).",
         "To go on, add the code to `cluster_kubeadm_ignore_preflight_errors`.",
