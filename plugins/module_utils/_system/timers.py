@@ -12,16 +12,17 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Any
 
 from .._common.changes import Change
-from .._common.files import read_text
+from .._common.files import find_program, read_text
 from .._common.problems import Problem, Refusal
 from . import commands, systemd
 
 UNITS = "/etc/systemd/system"
+_DAY, _DAYS_AHEAD = 24 * 3600, 2 * 365
 
 
 def read_json(path: str) -> dict[str, Any]:
@@ -37,14 +38,47 @@ def periods(schedule: str, after: float, variable: str) -> list[int]:
     Raises:
         Refusal: systemd does not know this schedule, or it ends.
     """
-    text = ""
-    with contextlib.suppress(subprocess.CalledProcessError):
-        options = ("--iterations=2", f"--base-time=@{int(after)}", "--", schedule)
-        text = commands.output("env", "TZ=UTC", "systemd-analyze", "calendar", *options)
-    starts = re.findall(r"(?m)^ *(?:Next|Iter).* (\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+) UTC", text)
+    starts = _starts(schedule, after, 2)
     if len(starts) != 2:
         expected, action = "a calendar event that repeats", "Try it with `systemd-analyze calendar`."
         raise Refusal([Problem("", variable, repr(schedule), expected, action, "InvalidVariable")])
+    return starts
+
+
+def examine(schedules: Mapping[str, str], now: float) -> dict[str, dict[str, Any]]:
+    """Return what systemd says of each schedule, for the plan. Each has to end with its time zone."""
+    if not schedules or not find_program("systemd-analyze"):
+        return {}
+    return {
+        variable: {
+            "schedule": schedule,
+            "repeats": len(_starts(schedule, now, 2)) == 2,
+            "longest_pause_days": _longest_pause(schedule, now) // _DAY,
+        }
+        for variable, schedule in schedules.items()
+    }
+
+
+def _longest_pause(schedule: str, now: float) -> int:
+    """Return the most seconds without a run in the next two years."""
+    # Only the days count. With one run a day, one call covers both years.
+    at_midnight = re.sub(r"\S*:\S*", "00:00", schedule.rpartition(" ")[0])
+    starts = _starts(f"{at_midnight} UTC", now, _DAYS_AHEAD)
+    today = int(now) // _DAY * _DAY
+    end = today + _DAYS_AHEAD * _DAY
+    if len(starts) == _DAYS_AHEAD:  # words such as hourly have that many runs much sooner
+        end = min(end, starts[-1])
+    times = [today, *(start for start in starts if start < end), end]
+    return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+
+def _starts(schedule: str, after: float, count: int) -> list[int]:
+    """Return the next times of a calendar event. There are fewer if it ends, and none if systemd refuses it."""
+    text = ""
+    with contextlib.suppress(subprocess.CalledProcessError):
+        options = (f"--iterations={count}", f"--base-time=@{int(after)}", "--", schedule)
+        text = commands.output("env", "TZ=UTC", "systemd-analyze", "calendar", *options)
+    starts = re.findall(r"(?m)^ *(?:Next|Iter).* (\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+) UTC", text)
     return [calendar.timegm(tuple(map(int, start))) for start in starts]
 
 

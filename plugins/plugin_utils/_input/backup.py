@@ -109,7 +109,7 @@ _FIELDS = {
         lambda value: bool(_parse_public_keys(value)),
         secret=True,  # it may be the private key
     ),
-    "schedule": Type("a calendar event of systemd that repeats", lambda value: not schedules.advice(value)),
+    "schedule": Type(schedules.EXPECTED[schedules.BACKUP], schedules.has_form),
     "keep": Type("a whole number, or 0 to keep all", lambda value: re.fullmatch(r"[0-9]{1,9}", str(value)) is not None),
     "folder": Type("an absolute path that outlasts a reset and a reboot, such as /mnt/backups/kubernetes", _is_folder),
     "local_disk": Type("true or false", lambda value: isinstance(value, bool)),

@@ -6,16 +6,13 @@
 from __future__ import annotations
 
 import contextlib
-import datetime
 import linecache
 import re
-import zoneinfo
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
-from . import backup, schedules
 from .charts.release import ABSENT, Release
 
 _POD_NETWORK_CHART = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
@@ -40,9 +37,6 @@ def check(cluster: Mapping[str, Any], releases: Iterable[Release]) -> Iterator[P
     if cluster["cluster_oidc"].get("username_prefix") == "-":
         action = 'For no prefix, write "". Only the flag --oidc-username-prefix reads - like that.'
         yield _warning("cluster_oidc.username_prefix", "-, which gives names such as -alice", "a prefix", action)
-    yield from _unknown_zone("cluster_backup.schedule", backup.configured(cluster["cluster_backup"]).get("schedule"))
-    yield from _unknown_zone("cluster_certificate_renewal", cluster["cluster_certificate_renewal"])
-    yield from _rare_renewal(cluster["cluster_certificate_renewal"])
     for release in releases:
         if release.state != ABSENT:
             yield from _check_release(release, cluster["cluster_network"])
@@ -57,29 +51,6 @@ def _check_release(release: Release, network: str) -> Iterator[Problem]:
         if re.fullmatch(r"[\w-]+(\.[\w-]+|\[\d+])+", name) and not _is_file_name(name, release.values[name]):
             action = "Write a.b as a: {b: ...}. Helm splits names only after --set."
             yield _warning(release.subject, f"the name {name} in its values", "nested mappings", action)
-
-
-def _unknown_zone(subject: str, schedule: str | None) -> Iterator[Problem]:
-    zone = schedules.zone(schedule or "")
-    if "/" in zone and _is_time_zone("Europe/Berlin") and not _is_time_zone(zone):  # containers can lack all zones
-        found = f"the time zone {zone}, which the controller does not know"
-        yield _warning(subject, found, "a known time zone", "See `timedatectl list-timezones` on a host.")
-
-
-def _rare_renewal(schedule: str | None) -> Iterator[Problem]:
-    """Certificates are valid for a year, and have to outlast one failed run."""
-    today = datetime.datetime.now(datetime.UTC).date()
-    if schedule and not schedules.advice(schedule) and schedules.pauses_longer_than(365 // 2, schedule, today):
-        action = "If one run fails, certificates expire before the next one. Write weekly, for example."
-        yield _warning("cluster_certificate_renewal", "half a year without a run", "a run in each month", action)
-
-
-def _is_time_zone(name: str) -> bool:
-    try:
-        zoneinfo.ZoneInfo(name)
-    except (zoneinfo.ZoneInfoNotFoundError, OSError, ValueError):
-        return False
-    return True
 
 
 def _is_file_name(name: str, value: Any) -> bool:

@@ -75,8 +75,8 @@ def _phase_advice(phase: str) -> str:
 
 
 def _check_schedule(variable: str, schedule: str) -> Problems:
-    if schedule != schedules.NEVER and (advice := schedules.advice(schedule)):
-        yield _invalid(variable, show(schedule), "none, or a calendar event of systemd, such as Mon 03:00", advice)
+    if not schedules.has_form(schedule):
+        yield schedules.invalid(variable, schedule)
 
 
 def _check_ignored_names(variable: str, names: list[str]) -> Problems:

@@ -169,6 +169,7 @@ class Observation:
         backup: see ``installed.observe``.
         releases: those of Helm; see ``releases.observe``. Empty if they were not asked for.
         certificate_timer: see ``observe`` in ``_renewal/installed.py``.
+        schedules: see ``timers.examine``.
         patch_files: see ``patch_files.observe``.
         coredns: see ``observe`` in ``_coredns/installed.py``.
         manifests: see ``observe`` in ``_manifests/record.py``.
@@ -233,6 +234,7 @@ class Observation:
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
     certificate_timer: Mapping[str, Any] = field(default_factory=dict)
+    schedules: Mapping[str, Any] = field(default_factory=dict)
     patch_files: Mapping[str, Any] = field(default_factory=dict)
     coredns: Mapping[str, Any] = field(default_factory=dict)
     manifests: Mapping[str, Any] = field(default_factory=dict)
@@ -287,6 +289,7 @@ class Observation:
             **{name: result.get(name) for name in ("certificate_timer", "coredns", "manifests", "patch_files")},
             "repeated": health and health.get("repeated"),  # release 1.1 does not return it
             **dict.fromkeys((*_OF_API, "api_error", "api_forbids", "init_phases", "etcd_record")),
+            "schedules": result.get("schedules"),
             "api_answers": api and api["answers"],
             "api_emptied": api and api["emptied"],
         }

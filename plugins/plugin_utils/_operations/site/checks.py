@@ -29,7 +29,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ..._health import checks as health
 from ..._health import drift, restarts
 from ..._health.finding import State
-from ..._input import calico, installation, pod_network, runtimes, subnets, variables
+from ..._input import calico, installation, pod_network, runtimes, schedules, subnets, variables
 from ..._input.profile_parts import ENCRYPTION
 from ..._input.wanted import Wanted
 from ..._state import conflicts, etcd_views, node_registration, split_brain
@@ -613,7 +613,8 @@ def _hosts_files(run: Run) -> ErrorsAndWarnings:
 
 
 def _inventory(run: Run) -> ErrorsAndWarnings:
-    return [], [*run.wanted.details.warnings]
+    answers = [observation.schedules for observation in run.seen.values() if observation]
+    return [], [*run.wanted.details.warnings, *schedules.warnings(answers)]
 
 
 def _fixed_settings(run: Run) -> ErrorsAndWarnings:

@@ -36,8 +36,6 @@ def metrics_server(*flags):
         (backup(recipients=[KEY]), "public_keys?"),
         (backup(enabled=False), "cluster_backup: none"),
         (backup(region="a"), "into s3"),
-        (backup(schedule="*/6:00"), "00/6 instead"),
-        (backup(schedule="daily Europe/Berln"), "time zone Europe/Berln"),
         (backup(public_keys=[KEY, "ssh-ed25519 AAAAC3"]), "public_keys[1] is an SSH key"),
         (backup(s3=S3 | {"endpoint": "minio:9000"}), "with https://"),
         (backup(s3=S3 | {"secret_access_key": "a"}), "secret_key?"),
@@ -84,20 +82,3 @@ def test_repeated_key_in_a_file_of_values_is_named(tmp_path, text, is_lost):
     (tmp_path / "values.yml").write_text(text)
     chart = {"name": "web", "chart": "web", "values_files": [f"{tmp_path}/values.yml"]}
     assert ("values_files[0]" in messages({"cluster_charts": [chart]})) == is_lost
-
-
-@pytest.mark.parametrize(
-    ("schedule", "is_too_rare"),
-    [
-        ("yearly", True),
-        ("semiannually UTC", True),
-        ("*-03-01 03:00", True),
-        ("Mon *-01..03-* 03:00", True),
-        ("quarterly", False),
-        ("monthly", False),
-        ("Mon 03:00", False),
-        ("*-*-31", False),
-    ],
-)
-def test_plan_warns_if_certificates_would_not_outlast_a_failed_renewal(schedule, is_too_rare):
-    assert ("half a year without a run" in messages({"cluster_certificate_renewal": schedule})) == is_too_rare

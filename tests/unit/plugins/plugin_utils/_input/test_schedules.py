@@ -1,40 +1,72 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan accepts the same schedules as systemd on the hosts."""
+"""The plan refuses the schedules that systemd refuses on the hosts, and warns of rare renewals."""
 
 import datetime
 import shutil
 
 import pytest
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._backup import job
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import timers
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import schedules
 
-NOW = datetime.datetime(2030, 6, 15, tzinfo=datetime.UTC)
-ITEMS = "* 0 1 12 13 23 24 29 31 32 59 60 */6 0/6 1/1 1/0 20/6 0/24 1..5 5..1 1..24/2 1,5 1,* 1, 1.5"
-FORMS = ("{}:00", "*:{}", "0:0:{}", "*-{}-1", "*-2-{}", "*-*~{}", "{}-*-1")
-OTHERS = (
-    "Fri..Mon",
-    "Mon-Fri",
-    "Tues",
-    "Sat,sunday 3:00",
-    "Mon *-*-1..7",
-    "2090-1-1",
-    "1:2:3:4",
-    "daily europe/berlin",
+NOW = datetime.datetime(2030, 6, 15, 12, tzinfo=datetime.UTC).timestamp()
+
+pytestmark = pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd")
+
+
+def two_hosts(backup=None, renewal=None):
+    cluster = {"cluster_backup": {"schedule": backup}, "cluster_certificate_renewal": renewal}
+    return [timers.examine(schedules.questions(cluster), NOW)] * 2
+
+
+@pytest.mark.parametrize(
+    ("schedule", "words"),
+    [
+        ("*/6:00", "00/6 instead"),
+        ("daily Europe/Berln", "time zone Europe/Berln"),
+        ("daily europe/berlin", "time zone europe/berlin"),
+        ("15 2 * * *", "cron"),
+        ("2090-1-1", "single date"),
+        *((schedule, schedule) for schedule in ("dayly", "6h", "UTC", "24:00", "Fri..Mon", "*-2-30", "--help")),
+    ],
 )
+def test_wrong_schedule_is_refused_once(schedule, words):
+    problems = schedules.refusals(two_hosts(schedule, schedule))
+    assert [(problem.subject, problem.code) for problem in problems] == [
+        ("cluster_backup.schedule", "InvalidVariable"),
+        ("cluster_certificate_renewal", "InvalidVariable"),
+    ]
+    assert all(words in str(problem) for problem in problems)
 
 
-def accepts(function, *arguments):
-    try:
-        function(*arguments)
-    except (Refusal, schedules.InvalidSchedule):
-        return False
-    return True
+@pytest.mark.parametrize("schedule", ["hourly", "*:0/30", "Sat,sunday 3:00", "*-*~1", "00/6:00 Europe/Berlin"])
+def test_right_schedule_has_no_message(schedule):
+    hosts = two_hosts(schedule, schedule)
+    assert schedules.has_form(schedule)
+    assert schedules.refusals(hosts) + schedules.warnings(hosts) == []
 
 
-@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd")
-def test_plan_agrees_with_systemd():
-    events = [*OTHERS, *(form.format(item) for form in FORMS for item in ITEMS.split())]
-    by_systemd = {event for event in events if accepts(job.periods, event, NOW.timestamp())}
-    assert {event for event in events if accepts(schedules.validate, event, NOW.date())} == by_systemd
+@pytest.mark.parametrize(("backup", "renewal"), [(None, None), ({}, "none"), ("local", ""), ({"keep": 1}, None)])
+def test_hosts_are_not_asked_without_a_schedule(backup, renewal):
+    assert schedules.questions({"cluster_backup": backup, "cluster_certificate_renewal": renewal}) == {}
+
+
+@pytest.mark.parametrize(
+    ("schedule", "is_too_rare"),
+    [
+        ("yearly", True),
+        ("semiannually UTC", True),
+        ("*-03-01 03:00", True),
+        ("Mon *-01..03-* 03:00", True),
+        ("*-06..08-* *:* Europe/Berlin", True),
+        ("2030-*-* 03:00", True),
+        ("quarterly", False),
+        ("monthly", False),
+        ("minutely", False),
+        ("Mon 03:00", False),
+        ("*-*-31", False),
+    ],
+)
+def test_plan_warns_if_certificates_would_not_outlast_a_failed_renewal(schedule, is_too_rare):
+    found = [problem.found for problem in schedules.warnings(two_hosts("yearly", schedule))]
+    assert found == ["half a year without a run"] * is_too_rare

@@ -30,7 +30,7 @@ def path(day, *, cluster="a", line="1", since=1, ca="c", name="lab"):
     ("change", "subject"),
     [
         *(({"public_keys": one}, ".public_keys") for one in (None, [], [PRIVATE], [1], "key.txt")),
-        *(({"schedule": one}, ".schedule") for one in ("15 2 * * *", "dayly", "6h", 135, "UTC", "daily\nUnit=x")),
+        *(({"schedule": one}, ".schedule") for one in (135, "daily\nUnit=x")),
         *(({"keep": one}, ".keep") for one in (-1, True, 1.5, "7d")),
         *(({"s3": None, "folder": one}, ".folder") for one in ("backups", "/", "/tmp/x", "//etc/kubernetes/x", ["/a"])),
         *((one, "") for one in ({"folder": "/a"}, {"s3": None}, {"retention": 3})),
