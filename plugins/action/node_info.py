@@ -95,6 +95,8 @@ def _options_from_check(check: Mapping[str, Any], host: str) -> dict[str, Any]:
     options |= {"version": check["look"]["version"], **check["downloads"][host]}
     if host in check["look"]["control_plane"]:
         options |= {name: check[name] for name in ("external_etcd", "flags", "security")}
+    if host in (*check["look"]["control_plane"], *check["look"]["etcd"]):  # only they have timers
+        options["schedules"] = check["schedules"]
     if host in check["look"]["etcd"] and "prefix" in check["external_etcd"]:
         options["etcd_prefix"] = check["external_etcd"]["prefix"]
     if virtual_ip := check["virtual_ip_hosts"].get(host):

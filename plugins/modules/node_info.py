@@ -125,6 +125,11 @@ options:
     type: bool
     version_added: 1.1.0
     default: false
+  schedules:
+    description: Calendar events of systemd to examine, by any name. Each ends with its time zone.
+    type: dict
+    version_added: 2.0.0
+    default: {}
   releases:
     description: Releases of Helm, as C(namespace/name), whose version a control plane reads.
     type: list
@@ -365,6 +370,11 @@ certificate_timer:
   returned: success
   type: dict
   version_added: 1.2.0
+schedules:
+  description: For each of O(schedules), whether it repeats, and its longest pause. Its form may change.
+  returned: success
+  type: dict
+  version_added: 2.0.0
 patch_files:
   description: The patches in C(/etc/kubernetes/patches), without their content. Its form may change.
   returned: success
@@ -434,7 +444,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._packages import downlo
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_paths
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
-from ansible_collections.kubeadm.ha.plugins.module_utils._system import node_address
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import node_address, timers
 
 
 def main() -> None:
@@ -460,6 +470,7 @@ def main() -> None:
             "packages": {"type": "dict", "default": {}},
             "programs": {"type": "dict", "default": {}},
             "bundle": {"type": "bool", "default": False},
+            "schedules": {"type": "dict", "default": {}},
             "releases": {"type": "list", "elements": "str", "default": []},
             "etcd_data_dir": {"type": "path", "default": constants.ETCD_DATA_DIR},
             "etcd_client_port": {"type": "int", "default": constants.ETCD_CLIENT_PORT},
@@ -473,7 +484,7 @@ def main() -> None:
     with reported(module):
         version = versions.parse(options["version"])
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
-    with reported(module), ThreadPoolExecutor(3) as beside:
+    with reported(module), ThreadPoolExecutor(4) as beside:
         inspection = None
         if options["health"]:
             # Python compiles each imported file in every run, and site.yml does not need these.
@@ -481,6 +492,7 @@ def main() -> None:
 
             inspection = Inspection(beside, module.run_command, version, options["timeout_seconds"])
         probing = beside.submit(_probe_virtual_ip, options)
+        examining = beside.submit(timers.examine, options["schedules"], started)
         found = facts.collect(
             endpoint=options["endpoint"],
             version=version,
@@ -513,6 +525,7 @@ def main() -> None:
             from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import enforcer_place
 
             found["releases"]["enforcer_place"] = enforcer_place.observe(api)
+        found["schedules"] = examining.result()
         found["health"] = inspection and inspection.finish(found["api"], json.loads(options["patches"] or "{}"))
     if found["health"]:
         found["health"]["repeated"] = repeated.noted()

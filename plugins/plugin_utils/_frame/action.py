@@ -237,6 +237,17 @@ def cluster_state(
 
 
 def gather(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Observation | None]:
+    """The result of ``observations``, for a plan.
+
+    Raises:
+        AnsibleActionFail: the hosts refuse a schedule of the inventory.
+    """
+    seen = observations(options, task_vars)
+    refuse(schedules.refusals(observation.schedules for observation in seen.values() if observation))
+    return seen
+
+
+def observations(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Observation | None]:
     """The state of each host: in scope from its registered result, and outside from the results of a delegated task."""
     seen = {host: observation(look) for host, look in registered(options, task_vars).items()}
     seen.update((look["item"], observation(look)) for look in options.get("outside_scope", ()))

@@ -130,7 +130,9 @@ class Run:
     def _registered_observations(self, variable: str, outside_limit: Any) -> dict[str, Observation | None]:
         servers = {*self.groups.get("control_plane", ()), *self.groups.get("etcd", ())}
         scope = servers.intersection(self.play_hosts) if variable in self.variables else set()
-        return action.gather({"scope": scope, "observation": variable, "outside_scope": outside_limit}, self.variables)
+        return action.observations(
+            {"scope": scope, "observation": variable, "outside_scope": outside_limit}, self.variables
+        )
 
     @cached_property
     def answering(self) -> dict[str, Observation]:

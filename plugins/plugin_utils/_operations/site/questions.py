@@ -13,7 +13,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 
-from ..._input import pod_network
+from ..._input import pod_network, schedules
 from ..._input.inventory import Inventory
 from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import settings
@@ -35,6 +35,7 @@ def of(inventory: Inventory, network_objects: Iterable[Mapping[str, Any]]) -> di
         "network_objects": sorted(map(pod_network.name, network_objects)),
         "virtual_ip_hosts": inventory.virtual_ip_hosts(),
         "releases": [release.key for release in inventory.charts],
+        "schedules": schedules.questions(inventory.cluster),
         "look": {
             "version": inventory.cluster["cluster_kubernetes_version"],
             **{group: sorted(inventory.groups[group]) for group in ("control_plane", "etcd")},
