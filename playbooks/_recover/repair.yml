@@ -218,9 +218,6 @@
   vars_files: [living_hosts.yml]
   tasks:
     - name: Decide what each host needs
-      ansible.builtin.import_role:
-        name: kubeadm.ha.cluster_plan
-        rolespec_validate: false
+      ansible.builtin.import_tasks: ../_site/tasks/plan_again.yml
       vars:
-        __cluster_plan_returns: true
         __site_mode: "{{ recover_made.site_mode }}"

@@ -26,7 +26,7 @@ FAKED = (
 )
 WITHOUT_TASKS = (
     "playbooks/_shared/tasks/read_hosts.yml",
-    "roles/cluster_plan/tasks/main.yml",
+    "playbooks/_site/tasks/plan_again.yml",
     "roles/open_snapshot/tasks/library.yml",
 )
 

@@ -1,11 +1,13 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan of recover.yml: a diagnosis, a repair or a restore. Pure.
+"""The plan of recover.yml: a diagnosis, a repair or a restore.
 
 * ``diagnosis`` chooses between them.
 * ``triage`` and ``recover`` find the problems, and the actions of a repair.
 * The package ``restore`` plans a restore, and ``restore.steps`` lists its steps.
+
+``request`` has read the input. Only charts and the bundle are read from here, because the plan says which it needs.
 """
 
 from __future__ import annotations
@@ -97,11 +99,7 @@ def _steps(request: Request, decision: Diagnosis) -> list[Step]:
 
 def _repair_steps(request: Request, decision: Diagnosis) -> list[Step]:
     recovery = decision.recovery
-    site_steps = [
-        Step(change.action, [change.subject], rebuilds=change.rebuilds, is_routine=change.is_routine)
-        for step in without_preparation(recovery.after.work if recovery.after else (), recovery.kept)
-        for change in step.changes
-    ]
+    site_steps = without_preparation(recovery.after.work, recovery.kept) if recovery.after else []
     return [
         Step("", sorted(values.hosts_to_record(request, decision)), "recover_record"),
         *(action.step for action in recovery.actions),

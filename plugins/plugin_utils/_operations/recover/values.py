@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ..._health.finding import as_record
 from ..._state import split_brain
 from ..._state.observation import Observation
-from ..site import site
+from ..site import mode, site
 from ..site.effective import Effective
 from . import recover, recover_outcome, repair_copies
 from .diagnosis import Diagnosis
@@ -32,7 +32,7 @@ def of(request: Request, decision: Diagnosis) -> dict[str, Any]:
     values = _of_diagnosis(request, recovery) | _of_actions(request, recovery)
     values["is_restore"] = is_restore
     # The command of a restore is repeated until the cluster has all that the inventory has.
-    values["site_mode"] = "restore" if request.options.confirm else "repair"
+    values["site_mode"] = mode.RESTORE if request.options.confirm else mode.REPAIR
     if restore and not restore.refusals:
         values["restore"] = restore_report.result(restore, request.now, request.inventory.values(restore.data_host))
     if restore and is_restore:
