@@ -133,7 +133,7 @@ def test_removes_a_dead_control_plane_and_joins_it_again_after_a_reinstallation(
         run = repair()
         # The run tries to contact the host only once.
         assert [line["task"] for line in run.tasks if line["on"] == "cp1" and line["outcome"] == "unreachable"] == [
-            "kubeadm.ha.cluster_plan : Read the state of every host"
+            "Read the state of every host"
         ]
         assert voters() == {"cp2", "cp3"}
         assert nodes() == set(NODES) - {"cp1"}
