@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the module node_info. For the role cluster_plan, it also fills in the options.
+"""Runs the module node_info. For read_hosts.yml, it also fills in the options.
 
 Ansible starts a process for each host, and each process compiles every template of the task and loads every plugin
 again. That takes longer than the module's call. It loads this file only once, before it starts these processes.
@@ -24,7 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparati
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 CHECK = "__cluster_plan_check_in"
-"""A variable of the role's task. It names the variable with the result of the check. Other tasks do not have it."""
+"""Only the task in read_hosts.yml has this variable. It names the variable with the result of the check."""
 
 _VARIABLES_BY_OPTION = {
     "node_name": "cluster_node_name",

@@ -37,7 +37,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Apply the manifests after the role cluster_plan
+- name: Apply the manifests that the plan has chosen
   kubeadm.ha.internal.cluster_manifests:
     planned: "{{ cluster_plan_made.manifests }}"
   delegate_to: "{{ cluster_plan_made.api_host }}"

@@ -121,8 +121,8 @@ class Run:
             # It makes its plan on localhost, and asks the control planes in a loop.
             results = self.variables.get("remove_node_control_planes", {}).get("results", ())
             return {result["item"]["host"]: action.observation(result) for result in results}
-        has_run_cluster_plan = "goal" in self.notes  # only the action cluster_plan writes this note
-        if has_run_cluster_plan:
+        has_checked_inventory = "goal" in self.notes  # only the action inventory_check writes this note
+        if has_checked_inventory:
             outside_limit = self.variables.get("__cluster_plan_outside", {}).get("results", ())
             return self._registered_observations("__cluster_plan_observation", outside_limit)
         return self._registered_observations(OBSERVATION, ())

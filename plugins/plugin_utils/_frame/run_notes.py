@@ -58,7 +58,7 @@ class RunNotes(TypedDict, total=False):
         status: ``refused`` until the step ``approve`` passes. Then it is ``started``, or ``planned`` for a run that
             only shows its plan. The step ``close`` sets ``done``, except after ``planned`` and in check mode. If
             problems are left, it sets ``incomplete`` instead.
-        goal: the digest of the inventory. The action ``cluster_plan`` writes it.
+        goal: the digest of the inventory. The action ``inventory_check`` writes it.
         charts: the digests of the charts that the plan installs, from the action that makes the plan.
         steps: the fields of each ``approval.Change``. The plans of site.yml and recover.yml write theirs, and the step
             ``approve`` adds those of other operations.
