@@ -29,6 +29,25 @@ options:
     type: str
     choices: [reboot, upgrade, remove_node]
     default: reboot
+  reservations:
+    description: Memory that nodes no longer offer to pods in the course of the run.
+    type: list
+    elements: dict
+    default: []
+    version_added: 2.0.0
+    suboptions:
+      node:
+        description: The name of the node.
+        type: str
+        required: true
+      memory_bytes:
+        description: How much more it reserves than now.
+        type: int
+        required: true
+      at_drain:
+        description: Whether it reserves this during its own drain. Otherwise, it does so before the first drain.
+        type: bool
+        default: false
   timeout_seconds:
     description: How long a drain waits for its pods. At least 1.
     type: int
@@ -75,6 +94,16 @@ def main() -> None:
         argument_spec={
             "batches": {"type": "list", "elements": "list", "required": True},
             "operation": {"type": "str", "choices": ["reboot", "upgrade", "remove_node"], "default": "reboot"},
+            "reservations": {
+                "type": "list",
+                "elements": "dict",
+                "default": [],
+                "options": {
+                    "node": {"type": "str", "required": True},
+                    "memory_bytes": {"type": "int", "required": True},
+                    "at_drain": {"type": "bool", "default": False},
+                },
+            },
             "timeout_seconds": {"type": "int", "default": 300},
             "ignored": {"type": "list", "elements": "str", "default": []},
         },
@@ -92,7 +121,8 @@ def main() -> None:
         if module.params["operation"] == "remove_node":  # the pods of a node that is not Ready end with its object
             for node in nodes:
                 unmanaged.update(map(pods.title, filter(pods.is_unmanaged, pods.on_node(api, node))))
-        findings = [*forecast.Forecast(workloads, batches, seconds, module.params["operation"]).findings()]
+        operation, reservations = module.params["operation"], module.params["reservations"]
+        findings = [*forecast.Forecast(workloads, batches, seconds, operation, reservations).findings()]
     module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged))
 
 

@@ -14,7 +14,8 @@ from .._kubernetes.client import KubeApi
 from . import placement
 
 # As in its chart. Its priority is so high that the scheduler would evict other pods to make this room.
-_POD = {"containers": [{"resources": {"requests": {"cpu": "50m", "memory": "64Mi"}}}]}
+MEMORY_BYTES = 64 << 20
+_POD = {"containers": [{"resources": {"requests": {"cpu": "50m", "memory": str(MEMORY_BYTES)}}}]}
 _OTHER_ENFORCERS = re.compile(r"kube-router|kube-network-policies|calico[/-]node|cilium|antrea|weave-npc")
 
 

@@ -36,12 +36,14 @@ class Forecast:
         batches: the names of the nodes that are drained together, in the order of the drains.
         seconds: the timeout of each drain.
         operation: the name of the playbook, with which its variables begin.
+        reservations: the option of the module ``drain_plan`` with this name.
     """
 
     census: Census
     batches: Sequence[Collection[str]]
     seconds: int
     operation: str
+    reservations: Sequence[Document] = ()
 
     @property
     def removal(self) -> bool:
@@ -53,11 +55,21 @@ class Forecast:
             yield from (record(WARN, problem) for problem in self._node_warnings(f"node {node}", pods))
         for pods in _grouped(self.census.pods, lambda pod: pod.workload.title if pod.workload else pod.name).values():
             yield from _dry_run_findings(pods)
-        for batch in self.batches:
-            yield from self._rescheduling(
-                batch, [pod for node in batch for pod in by_node.get(node, ()) if not pod.held]
-            )
+        for batch, used in self._usage_by_batch():
+            evicted = [pod for node in batch for pod in by_node.get(node, ()) if not pod.held]
+            yield from self._rescheduling(batch, evicted, used)
         yield from (record(WARN, problem) for problem in self._bound_volumes())
+
+    def _usage_by_batch(self) -> Iterator[tuple[Collection[str], dict[str, Counter[str]]]]:
+        """Yield each batch, and what pods and the reservations until then take of each node."""
+        used = dict(self.census.used)
+        at_drain = _reserved(self.reservations, at_drain=True)
+        for node, memory in _reserved(self.reservations, at_drain=False).items():
+            used[node] = used.get(node, Counter()) + memory
+        for batch in self.batches:
+            yield batch, dict(used)
+            for node in at_drain.keys() & batch:
+                used[node] = used.get(node, Counter()) + at_drain[node]
 
     def _node_warnings(self, node: str, pods: list[Pod]) -> Iterator[Problem]:
         """Yield a warning for each kind of pod or data that the drain of this node loses or interrupts."""
@@ -106,9 +118,8 @@ class Forecast:
     def _scheduler(self) -> Scheduler:
         return Scheduler(self.census)
 
-    def _rescheduling(self, batch: Collection[str], pods: list[Pod]) -> Iterator[Record]:
+    def _rescheduling(self, batch: Collection[str], pods: list[Pod], used: dict[str, Counter[str]]) -> Iterator[Record]:
         """Simulate the scheduler for the Ready pods of one batch, and yield what would interrupt their workloads."""
-        used = dict(self.census.used)
         place = f"node {some(sorted(batch))}"
         all_pinned: list[Pod] = []
         for group in _grouped(pods, lambda pod: pod.workload.title if pod.workload else "").values():
@@ -192,6 +203,15 @@ class Forecast:
 def unmanaged(pods: Iterable[Pod]) -> list[str]:
     """Return the names of the pods that a drain would delete for good, because they have no controller."""
     return [pod.name for pod in pods if not pod.workload and not pod.held]
+
+
+def _reserved(reservations: Iterable[Document], *, at_drain: bool) -> dict[str, Counter[str]]:
+    """Return the reservations that begin at this time by node, in the form of ``placement.needs``."""
+    return {
+        reservation["node"]: Counter(memory=reservation["memory_bytes"] * 1000)
+        for reservation in reservations
+        if reservation["at_drain"] == at_drain
+    }
 
 
 def _grouped(pods: Iterable[Pod], key: Callable[[Pod], str]) -> dict[str, list[Pod]]:

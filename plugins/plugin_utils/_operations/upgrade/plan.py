@@ -94,11 +94,12 @@ def _protections(request: Request, upgrade: Upgrade) -> protections.Protections:
     """Decide which of the protections of a new cluster this run brings."""
     wanted = replace(request.state.wanted, details=request.sources.details())
     state = State(in_force.settled(wanted, request.state.seen), request.state.seen)
+    enforcer = request.sources.enforcer(upgrade, state)
     offers = [
         etcd_protection.offer(state),
         encryption.offer(state, upgrade),
-        request.sources.enforcer(upgrade, state),
-        *kubelets.offers(state, upgrade, upgrade.kubelets),
+        enforcer,
+        *kubelets.offers(state, upgrade, upgrade.kubelets, new_requests=network_policies.memory_request(enforcer)),
     ]
     return protections.decide(offers, continues=bool(unfinished(state.answered)))
 
@@ -217,6 +218,7 @@ def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
         # The nodes
         "kubelets": upgrade.kubelets,
         "runtimes": {host: wanted.runtime_of(host).version for host in upgrade.runtimes},
+        "reservations": kubelets.reservations(request.state, upgrade.protections),
         "lasting_images": decisions.content.lasting,
         "protections": upgrade.protections.result(),
     }

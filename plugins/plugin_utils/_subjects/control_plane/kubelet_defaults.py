@@ -111,16 +111,22 @@ def of_running_node(node: Observation, own: Own, present: Mapping[str, Any]) -> 
 
 def lack_of_room(node: Observation, defaults: Mapping[str, Any], present: Mapping[str, Any]) -> str:
     """Return why the node cannot reserve this memory; empty if it can. Its kubelet would end pods that do not fit."""
-    wanted = find(defaults, f"{RESERVED}.memory")
-    if not wanted or find(recorded(node), f"{RESERVED}.memory"):
-        return ""
-    needed = _bytes([wanted]) - _bytes(find(present, f"{name}.memory") for name in _RESERVATIONS)
-    free = node.kubelet.get("unrequested_memory")
-    if needed <= (free or 0):
+    needed, free = added_reservation(node, defaults, present), node.kubelet.get("unrequested_memory")
+    if not needed or needed <= (free or 0):
         return ""
     if free is None:
         return "the requests of its pods are unknown"
-    return f"the requests of its pods leave {max(free, 0) // _MIB}Mi of the {wanted} that it needs"
+    return (
+        f"the requests of its pods leave {max(free, 0) // _MIB}Mi of the {defaults[RESERVED]['memory']} that it needs"
+    )
+
+
+def added_reservation(node: Observation, defaults: Mapping[str, Any], present: Mapping[str, Any]) -> int:
+    """Return the bytes of memory that these defaults take from what the node offers to pods now."""
+    wanted = find(defaults, f"{RESERVED}.memory")
+    if not wanted or find(recorded(node), f"{RESERVED}.memory"):
+        return 0
+    return _bytes([wanted]) - _bytes(find(present, f"{name}.memory") for name in _RESERVATIONS)
 
 
 def _bytes(quantities: Iterable[Any]) -> int:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import by_value, some
@@ -15,16 +16,19 @@ from ...._health.finding import State
 from ...._state.observation import Observation
 from ...._subjects.control_plane import kubelet_defaults, kubelets, settings
 from ...._subjects.control_plane.kubelet_defaults import FIRST_MINOR, PERIOD, RESERVED, Own
-from .plan import Protection
+from .plan import Protection, Protections
 
 NAME = "kubelet_defaults"
 _RESERVATIONS, _SHUTDOWN = "the reservations for the system", "the orderly shutdown"
 
 
-def offers(state: State, made: rolling.Rolling, drained: Mapping[str, str]) -> Iterator[Protection]:
+def offers(
+    state: State, made: rolling.Rolling, drained: Mapping[str, str], new_requests: int = 0
+) -> Iterator[Protection]:
     """Yield one offer for all nodes that get something, and one for each reason to leave some out.
 
-    ``drained`` has the present version of each kubelet that the run drains.
+    ``drained`` has the present version of each kubelet that the run drains. ``new_requests`` are the bytes of memory
+    for the pods that the run adds to each node.
     """
     # kubeadm writes the configuration of these while they are drained, so that they need no restart of their own.
     upgraded = {host for host, version in drained.items() if version != f"v{state.wanted.version}"}
@@ -35,6 +39,7 @@ def offers(state: State, made: rolling.Rolling, drained: Mapping[str, str]) -> I
         node = state.answered.get(host)
         if not node or not node.has_run:
             continue
+        node = _with_requests(node, new_requests)
         own = kubelets.own(state.wanted.details, host, node, state.api.settings.get("kubelet", ""))
         present, former = kubelets.present(node), kubelet_defaults.recorded(node) or {}
         general = _general_obstacle(state, node, is_upgraded=host in upgraded)
@@ -60,6 +65,22 @@ def offers(state: State, made: rolling.Rolling, drained: Mapping[str, str]) -> I
     for title, reasons in obstacles.items():
         for reason, hosts in by_value(reasons).items():
             yield Protection(NAME, f"{title} on {some(hosts)}", obstacle=reason)
+
+
+def reservations(state: State, protections: Protections) -> list[dict[str, Any]]:
+    """Return the memory that the run takes from the pods of each node, as the module ``drain_plan`` reads it."""
+    reserved = []
+    for host, options in protections.result().get(NAME, {}).get("options", {}).items():
+        node = state.answered[host]
+        if amount := kubelet_defaults.added_reservation(node, options["defaults"], kubelets.present(node)):
+            has_own_restart = "configuration" in options
+            reserved.append({"node": node.node_name, "memory_bytes": amount, "at_drain": not has_own_restart})
+    return reserved
+
+
+def _with_requests(node: Observation, memory_bytes: int) -> Observation:
+    free = node.kubelet.get("unrequested_memory")
+    return node if free is None else replace(node, kubelet={**node.kubelet, "unrequested_memory": free - memory_bytes})
 
 
 def _general_obstacle(state: State, node: Observation, *, is_upgraded: bool) -> str:

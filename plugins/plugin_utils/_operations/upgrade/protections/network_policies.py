@@ -11,6 +11,7 @@ from dataclasses import replace
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import POLICIES
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import enforcer_place
 
 from ...._frame.rolling import Rolling
 from ...._health.finding import State
@@ -65,6 +66,11 @@ def offer(inventory: Inventory, state: State, made: Rolling) -> Protection | Non
         advice = "Read `kubectl get networkpolicies --all-namespaces`. Set it to true to enforce them, or to false."
         return replace(offered, choice=choice("cluster_network_policy", found=found, action=advice))
     return offered
+
+
+def memory_request(offered: Protection | None) -> int:
+    """Return the bytes that kube-router will request of each node, if the run brings it."""
+    return enforcer_place.MEMORY_BYTES if offered and not offered.obstacle and not offered.choice else 0
 
 
 def wanted_after(wanted: Wanted, protections: Protections) -> Wanted:
