@@ -81,7 +81,7 @@ class Inventory:
     def __init__(self, options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Templar) -> None:
         """From the options of an action: ``scope``, and the hosts of each group. The templar is that of the action."""
         self._hostvars = task_vars["hostvars"]
-        self._role_defaults, self._of_play = _split_role_defaults(_of_play(task_vars))
+        self._of_play = _of_play(task_vars)
         self._task_vars = task_vars
         self._with_dead = task_vars.get("groups") or {}
         self.folder: str = task_vars.get("inventory_dir") or ""
@@ -156,7 +156,7 @@ class Inventory:
         if host not in self._templars:
             # hostvars[host] would resolve them without "hostvars", which many templates use.
             of_host = {"ansible_host": host, **self._hostvars.raw_get(host)}
-            variables = {**self._role_defaults, **of_host, **self._of_play, "hostvars": self._hostvars}
+            variables = {**of_host, **self._of_play, "hostvars": self._hostvars}
             self._templars[host] = self._templar.copy_with_new_env(available_variables=variables)
         return self._templars[host]
 
@@ -237,7 +237,7 @@ class Inventory:
                     self._problems += variables.empty(host, name) if is_empty else self._content(host, name)
                 elif variables.is_users(name):
                     self._problems.append(variables.unknown(host, name))
-                elif name.startswith(variables.LATER_ROLES) and self._is_of_host(host, name):
+                elif name.startswith(variables.LATER_ROLES) and name not in self._of_play:
                     self._problems += self._content(host, name)
         for host in self._first_control_plane():
             for name in (*_WITH_ENTRIES, "cluster_backup"):
@@ -302,12 +302,6 @@ class Inventory:
     def _is_of_role(self, name: str) -> bool:
         """Whether the user sets it for a role. The defaults of a play's roles can use names that are defined later."""
         return name.startswith(variables.ROLES) and name not in self._of_play
-
-    def _is_of_host(self, host: str, name: str) -> bool:
-        """Return whether the host has this variable from the inventory or the command line."""
-        if name in self._role_defaults:
-            return self.given(host)[name] is not self._role_defaults[name]
-        return name not in self._of_play
 
     def misspelt(self, *, unknown: bool = False) -> list[Problem]:
         """Names that look like those of the collection or of kubespray, unless its variables use them."""
@@ -674,13 +668,3 @@ def _of_play(task_vars: Mapping[str, Any]) -> dict[str, Any]:
         for name, value in task_vars.items()
         if not name.startswith("ansible_") and not is_of_host(name, value)
     }
-
-
-def _split_role_defaults(of_play: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the defaults of the role that makes a plan, and the other variables of the play.
-
-    Ansible gives a task both alike. But the value of a host overrides a default, and the other variables override it.
-    """
-    known = variables.plan_defaults()
-    defaults = {name: value for name, value in of_play.items() if name in known and value == known[name]}
-    return defaults, {name: value for name, value in of_play.items() if name not in defaults}

@@ -56,19 +56,19 @@ ROLES = (
     "etcd_",
 )
 """Prefixes of the variables of the roles that prepare hosts."""
-_PLAN_ROLES = ("reboot_", "recover_", "upgrade_")
+_PLAYBOOKS = ("reboot_", "recover_", "upgrade_")
 LATER_ROLES = (
     *("control_plane_init_", "control_plane_join_", "worker_join_", "node_labels_", "cluster_verify_"),
-    *_PLAN_ROLES,
+    *_PLAYBOOKS,
 )
-"""The same for roles that run after them, and for those of other playbooks."""
+"""The same for roles that run after them, and for other playbooks."""
 # An empty text is a value of these variables, as of those whose default is empty.
 _CAN_BE_EMPTY = ("container_runtime_repository", "container_runtime_repository_key", "virtual_ip_password")
 _OF_ONE_RUN = (
     *("cluster_approved_plan", "cluster_lease_wait_seconds", "cluster_kubeconfig_path"),
     *("recover_apply", "recover_confirm"),
 )
-# Variables with this prefix that users do not set: those of the roles cluster_plan and cluster_verify, and of a run.
+# Variables with this prefix that users do not set: those of the plays, of the role cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
 REGISTERED = ("cluster_plan_check", "cluster_plan_made", "cluster_join_credentials", "cluster_join_failure")
 # Inventory plugins, such as that of NetBox, describe the cluster of a hypervisor with these.
@@ -258,7 +258,7 @@ def role_defaults() -> dict[str, Any]:
 @functools.cache
 def plan_defaults() -> dict[str, Any]:
     """Return the defaults of the playbooks for reboots, recoveries and upgrades."""
-    return {name: option.default for name, option in _options_of(_PLAN_ROLES).items() if not option.required}
+    return {name: option.default for name, option in _options_of(_PLAYBOOKS).items()}
 
 
 @functools.cache
@@ -271,10 +271,7 @@ def _options_of(prefixes: tuple[str, ...]) -> dict[str, Option]:
     """Return the variables of the roles and playbooks with these prefixes."""
     options: dict[str, Option] = {}
     for owner in (prefix.rstrip("_") for prefix in prefixes):
-        if owner in index.ROLES:
-            options |= index.ROLES[owner].options
-        else:
-            options |= {name: option for name, option in OPTIONS.items() if name.startswith(f"{owner}_")}
+        options |= index.ROLES[owner].options if owner in index.ROLES else index.PLAYBOOKS[owner]
     return {name: option for name, option in options.items() if name not in _DRAIN_TIMEOUTS}
 
 

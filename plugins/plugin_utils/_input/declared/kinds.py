@@ -47,7 +47,7 @@ class Option(NamedTuple):
 
     Attributes:
         type: as in Ansible's argument specs. So are ``required``, ``elements``, ``choices`` and ``no_log``.
-        default: None if there is none, or if a template in the role's defaults/main.yml computes it.
+        default: None if there is none, or if a template computes it, as in a role's defaults/main.yml.
         default_text: how the documentation says the default, if the value alone does not say it.
         form: the check of its value, if not every value of its type is right.
         stands_for: the ``cluster_`` variable whose checks its value must pass, too.
