@@ -104,7 +104,7 @@ def publish(plan: Plan) -> dict[str, Any]:
         leave(plan.left)
     # A role can plan in the middle of a run, as encryption does in site.yml. The run's result keeps the approved steps.
     if "digest" not in run_notes.current():
-        run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests, published=True)
+        run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests)
     return {**plan.values, "groups": plan.groups}
 
 

@@ -15,8 +15,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._input import variables
-from . import advice, approval, lease, rules, run_notes, steps, unmanaged_pods
-from .action import refuse, registered
+from . import advice, approval, lease, rules, run_notes, unmanaged_pods
+from .action import refuse
 from .approval import Change
 from .current_run import OFF_VALUES, Run
 
@@ -48,17 +48,11 @@ def approve(run: Run) -> None:
 
 
 def _planned_steps(run: Run) -> list[Change]:
-    """Return the steps that the plan has noted itself, and those that follow from its result, each of them once."""
+    """Return the changes of the plan, with the pods that its drains would delete for good."""
     planned_steps = [Change(**fields) for fields in run.notes.get("steps", ())]
-    if run.name in steps.FROM_RESULT and "published" not in run.notes:
-        planned_steps += steps.FROM_RESULT[run.name](run.variables[run.record.result])
-    if run.name in steps.FROM_RESULT_OF_HOST and "published" not in run.notes:
-        results = registered({"scope": run.play_hosts, "observation": run.record.result}, run.variables)
-        for host, result in results.items():
-            planned_steps += [Change(host, action) for action in steps.FROM_RESULT_OF_HOST[run.name](result)]
     if not run.notes.get("forces_drains"):  # otherwise, pods that come and go would void each approval
         planned_steps += unmanaged_pods.steps(run.notes.get("unmanaged_pods", ()))
-    return list(dict.fromkeys(planned_steps))
+    return planned_steps
 
 
 def _goal(run: Run) -> list[object]:

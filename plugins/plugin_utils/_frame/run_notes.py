@@ -60,8 +60,7 @@ class RunNotes(TypedDict, total=False):
             problems are left, it sets ``incomplete`` instead.
         goal: the digest of the inventory. The action ``inventory_check`` writes it.
         charts: the digests of the charts that the plan installs, from the action that makes the plan.
-        steps: the fields of each ``approval.Change``. The plans of site.yml and recover.yml write theirs, and the step
-            ``approve`` adds those of other operations.
+        steps: the fields of each ``approval.Change``, from ``action.publish``.
         unmanaged_pods: the pods without a controller that the drains delete, from the action ``drain_plan``.
         forces_drains: whether the inventory lets drains delete each such pod, from the same action.
         digest: the digest of the plan, from the step ``approve``.
@@ -83,7 +82,6 @@ class RunNotes(TypedDict, total=False):
     status: Literal["refused", "planned", "started", "done", "incomplete"]
     goal: str
     charts: Sequence[Any] | None
-    published: bool
     steps: list[dict[str, Any]]
     unmanaged_pods: list[str]
     forces_drains: bool
