@@ -1,0 +1,80 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a run changes in the settings of a running cluster, and how the plan prints it. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, by_value, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import Difference
+
+from .yaml_text import Document
+
+KUBEADM_CONFIG, KUBELET_CONFIG, KUBE_PROXY = "kubeadm-config", "kubelet-config", "kube-proxy"
+
+
+@dataclass
+class Decision:
+    """What a run changes.
+
+    Attributes:
+        differences: each with the hosts and ConfigMaps that have it.
+        cluster: the new ClusterConfiguration, for the control planes.
+        control_planes: hosts whose control plane pods or certificates change.
+        members: hosts whose stacked etcd member changes.
+        undone: by host, the changes by hand that kubeadm would undo in this run.
+        kubelets: the new configuration of the kubelet, by host.
+        kubelet_defaults: by host, the new content of the patch with its defaults.
+        recorded: by host or ConfigMap, fields that the kubelets already have, and that are recorded for upgrades.
+        kube_proxy: the new configuration of kube-proxy; empty if it does not change.
+        objects: parts of ConfigMaps to apply in the cluster.
+        refusals: errors. With an error, the run changes nothing.
+    """
+
+    differences: dict[Difference, list[str]] = field(default_factory=dict)
+    cluster: Document = field(default_factory=dict)
+    control_planes: list[str] = field(default_factory=list)
+    members: list[str] = field(default_factory=list)
+    undone: dict[str, list[Difference]] = field(default_factory=dict)
+    kubelets: dict[str, str] = field(default_factory=dict)
+    kubelet_defaults: dict[str, Document] = field(default_factory=dict)
+    recorded: dict[str, list[str]] = field(default_factory=dict)
+    kube_proxy: str = ""
+    objects: list[Document] = field(default_factory=list)
+    refusals: list[Problem] = field(default_factory=list)
+
+    def add(self, place: str, differences: Iterable[Difference]) -> None:
+        """Note the differences of one host or ConfigMap."""
+        for difference in differences:
+            self.differences.setdefault(difference, []).append(place)
+
+    def groups(self, host: str) -> list[str]:
+        """Return the groups of the plays that change settings on this host, or through it in the cluster."""
+        groups = {
+            "plan_control_plane_settings": bool(self.parts(host)),
+            "plan_kubelet_settings": host in self.kubelets,
+            "plan_cluster_settings": bool(self.objects or self.kube_proxy),
+        }
+        return [name for name, belongs in groups.items() if belongs]
+
+    def parts(self, host: str) -> list[str]:
+        """Return the option of the module ``control_plane_settings``."""
+        return [name for name, hosts in (("etcd", self.members), ("kubernetes", self.control_planes)) if host in hosts]
+
+    def lines(self) -> list[str]:
+        """Return each difference, with the places that have it."""
+        return [
+            f"{change.setting}: {change.found} → {change.wanted} ({some(places)})"
+            for change, places in self.differences.items()
+        ]
+
+    def text(self) -> str:
+        """Return the lines of the printed plan, or an empty text."""
+        lines = self.lines()
+        parts = ["\n  ".join(["Settings to change, one host at a time:", *lines])] if lines else []
+        for names, hosts in by_value({host: ", ".join(names) for host, names in self.recorded.items()}).items():
+            parts.append(f"Settings of kubelets that stay, and that upgrades then keep: {names} ({some(hosts)})")
+        return "\n".join(parts)
