@@ -12,7 +12,7 @@ CODES = {*re.findall(r"(?m)^\| `(\w+)", (ROOT / "docs/messages.md").read_text())
 REPORT = """
 plugin_utils/_health/*.py module_utils/_inspection/*.py plugin_utils/_state/*.py plugin_utils/_operations/site/*.py
 plugin_utils/_frame/action.py plugin_utils/_subjects/hosts/*.py plugin_utils/_subjects/network/*.py
-plugin_utils/_subjects/control_plane/etcd_hosts.py plugin_utils/_subjects/control_plane/settings.py
+plugin_utils/_subjects/control_plane/etcd_hosts.py plugin_utils/_subjects/control_plane/changed_settings/*.py
 plugin_utils/_subjects/control_plane/certificates.py module_utils/_etcd/external.py
 module_utils/_snapshot/restore_tool.py
 """
