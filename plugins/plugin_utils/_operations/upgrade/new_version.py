@@ -102,14 +102,24 @@ def _feature_gates(observations: Mapping[str, Observation], recorded: Mapping[st
             yield f"feature-gates={values}", f"featureGates of {place}"
 
 
-def surprises(state: State, rewritten: Collection[str], path: Sequence[Version]) -> Iterator[Problem]:
-    """Yield the problems for the case that kubeadm upgrades these control planes to these versions."""
+def surprises(state: State, rewritten: Collection[str]) -> Iterator[Problem]:
+    """Yield the problems for the case that kubeadm upgrades these control planes."""
     if not rewritten or not state.control_planes:
         return
     findings = [*next_upgrade.removed_apis.function(state), *next_upgrade.rewritten.function(state)]
     yield from (finding.problem for finding in findings if finding.problem.host in (CLUSTER, *rewritten))
-    recorded = state.api.settings.get("cluster", "")
-    if path and dns.is_of_kubespray(recorded) and not dns.stays_in_upgrade(recorded, path[0].minor):
-        expected = f"that of kubeadm, because kubeadm {path[0]} cannot skip it"
-        action = "The upgrade replaces its image, and adds the Service kube-dns. Read docs/kubespray.md first."
-        yield Problem(CLUSTER, "CoreDNS", "that of kubespray", expected, action, "ChangedByHand")
+
+
+def replaced_coredns(cluster: Observation, path: Sequence[Version]) -> list[Problem]:
+    """Return the problem that kubeadm would write its own CoreDNS over that of kubespray, with the user's settings."""
+    recorded = cluster.settings.get("cluster", "")
+    if not path or not cluster.coredns or not dns.is_of_kubespray(recorded):
+        return []
+    if dns.stays_in_upgrade(recorded, path[0].minor):
+        return []
+    expected = f"that of kubeadm, because kubeadm {path[0]} cannot skip it"
+    action = (
+        "The upgrade would replace it. Save `kubectl -n kube-system get deployment,configmap coredns -o yaml`, "
+        "so that you can apply your settings again afterwards. See docs/reference/kubespray.md."
+    )
+    return [Problem(CLUSTER, "CoreDNS", "that of kubespray", expected, action, "KubesprayCoreDNS")]

@@ -311,9 +311,10 @@ def _look_first(made: Upgrade, state: State) -> None:
         loses_data = settings.lost_encryption(problem.host, [Difference(problem.subject, problem.found, "")])
         findings.append(Finding(FAIL, problem, ignorable=not loses_data and problem.subject != ETCD_FOLDER))
     findings += each(FAIL, health.problems(state, [drift.kubelets_by_hand], {*rewritten, *made.kubelets}))
-    for problem in new_version.surprises(state, rewritten, made.path):
+    for problem in new_version.surprises(state, rewritten):
         undoes_static_pod = problem.code == "ChangedByHand" and problem.host != CLUSTER
         findings.append(Finding(FAIL if undoes_static_pod else WARN, problem))
+    findings += each(FAIL, new_version.replaced_coredns(state.answered[made.api_host], made.path))
     findings += standby.before_api_server_restarts(state, rewritten)
     rolling.look_first(made, state, findings, {made.names[host] for host in made.kubelets})
 

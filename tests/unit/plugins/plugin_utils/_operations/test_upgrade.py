@@ -512,15 +512,38 @@ def test_workers_are_upgraded_without_a_wait_for_a_dead_control_plane():
     assert (made.refusals, made.control_planes, [*made.kubelets]) == ([], ["cp1", "cp2"], ["w1", "w2"])
 
 
-@pytest.mark.parametrize(
-    ("present", "target", "folder", "is_named"),
-    [("1.30.1", 31, "ssl", True), ("1.31.2", 32, "ssl", False), ("1.30.1", 31, "pki", False)],
-)
-def test_coredns_of_kubespray_is_named_if_kubeadm_cannot_skip_it(present, target, folder, is_named) -> None:
+def with_coredns(present, folder="ssl", coredns=True):
     cluster = Cluster.of(present)
     cluster.more = {"settings": {"cluster": f"certificatesDir: /etc/kubernetes/{folder}\n"}}
-    made = upgrade.decide(cluster.wanted(NEWEST[target]), cluster.looks(), upgrade.Ask())
-    assert (made.refusals, "CoreDNS" in {one.subject for one in made.warnings}) == ([], is_named)
+    cluster.more["coredns"] = {"present": {}, "original": {}, "unfinished": False} if coredns else {}
+    return cluster
+
+
+@pytest.mark.parametrize(
+    ("cluster", "target", "is_refused"),
+    [
+        (with_coredns("1.30.1"), "1.31.9", True),
+        (with_coredns("1.31.2"), "1.31.9", True),
+        (with_coredns("1.30.1"), "1.32.9", True),
+        (with_coredns("1.31.2"), "1.32.9", False),
+        (with_coredns("1.31.9"), "1.31.9", False),
+        (with_coredns("1.30.1", folder="pki"), "1.31.9", False),
+        (with_coredns("1.30.1", coredns=False), "1.31.9", False),
+    ],
+)
+def test_upgrade_is_refused_if_kubeadm_would_replace_the_coredns_of_kubespray(cluster, target, is_refused):
+    made = cluster.decide(target)
+    assert codes(made) == ({"KubesprayCoreDNS"} if is_refused else set())
+    assert "CoreDNS" not in {warning.subject for warning in made.warnings}
+
+
+def test_coredns_of_kubespray_is_replaced_only_with_a_consent_of_its_own():
+    cluster = with_coredns("1.30.1")
+    (refusal,) = cluster.decide("1.31.9", needs=Needs(ignored=frozenset(["changedbyhand"]))).refusals
+    assert "add KubesprayCoreDNS to cluster_kubeadm_ignore_preflight_errors" in refusal.action
+    made = cluster.decide("1.31.9", needs=Needs(ignored=frozenset(["kubespraycoredns"])))
+    assert made.refusals == []
+    assert "KubesprayCoreDNS" in {warning.code for warning in made.warnings}
 
 
 def test_hosts_pull_the_images_of_each_version_from_the_registry_of_the_cluster():
