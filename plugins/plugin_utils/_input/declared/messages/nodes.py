@@ -72,6 +72,10 @@ CODES = {
     "KubeletUpgrade": Code(
         "The node is not Ready with the new kubelet.", "See the kubelet's journal, and run the same command again."
     ),
+    "KubesprayCoreDNS": Code(
+        "An upgrade to Kubernetes 1.31 or older would replace the CoreDNS that kubespray has installed.",
+        "[Save its settings, and allow the replacement](reference/kubespray.md#coredns-of-older-clusters).",
+    ),
     "LastControlPlane": Code("The host is the only control plane.", "To remove the whole cluster, run `reset.yml`."),
     "ManifestsDiffer": Code(
         "Self-hosting: the static pods of the control planes differ in more than their addresses. Or a pod differs "
