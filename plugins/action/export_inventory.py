@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import wr
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, leave, module_errors, refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import export, hosts, writing
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import errors, export, hosts, writing
 
 _CONNECTION_VARIABLES = {"ansible_python_interpreter"}.union(*constants.MAGIC_VARIABLE_MAPPING.values())
 _PLUGIN_VARIABLE = re.compile(r"ansible_(ssh|sudo|su|become|paramiko)_")
@@ -37,16 +37,11 @@ class ActionModule(PlanAction):
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        if not options["path"]:
-            action = "Add -e export_path=FOLDER."
-            refuse([Problem(CLUSTER, "export_path", "nothing", "a new folder", action, "MissingVariable")])
-        if not options["scope"]:
-            action = "Name the hosts of the cluster with -i."
-            refuse([Problem(CLUSTER, "inventory", "no host", "at least one", action, "MissingHosts")])
+        refuse(errors.of_options(options["path"], options["scope"]))
         folder = Path(os.path.abspath(options["path"]))
         try:
             if folder.exists() and not (folder / writing.HOSTS).exists() and any(folder.iterdir()):
-                refuse([_exists(folder, "other files")])
+                refuse([errors.exists(folder, "other files")])
             if options["observation"] is None:  # the playbook checks its options before it asks the hosts
                 return {}
             sources = self._sources(options, task_vars)
@@ -59,7 +54,7 @@ class ActionModule(PlanAction):
             found, advice = f"{folder} ({error.strerror})", "Choose another folder."
             problem = Problem(CLUSTER, "export_path", found, "a folder to write to", advice, "InvalidVariable")
             raise AnsibleActionFail(str(problem)) from None
-        leave([_not_read(host, source.error) for host, source in sources.items() if source.found is None])
+        leave(errors.not_read(sources))
         if self._task.check_mode:
             last_line = f"A run without --check writes {folder}."
         else:
@@ -76,7 +71,7 @@ class ActionModule(PlanAction):
         """Write the files that do not exist yet, and return them. Refuse if one exists with another content."""
         differing = [path for path, content in files.items() if path.exists() and path.read_bytes() != content]
         if differing:
-            refuse([_exists(folder, f"another {some([str(path.relative_to(folder)) for path in differing])}")])
+            refuse([errors.exists(folder, f"another {some([str(path.relative_to(folder)) for path in differing])}")])
         new_files = {path: content for path, content in files.items() if not path.exists()}
         if not self._task.check_mode:
             for path, content in new_files.items():
@@ -96,22 +91,12 @@ class ActionModule(PlanAction):
             variables = inventory.values(host, {*connection, *hosts.IDENTIFYING, *hosts.KEPT} - set(passwords))
             if self._task.become:  # as with --become, which users of kubespray pass
                 variables.setdefault("ansible_become", True)
-            errors = module_errors({host: result}, "export_info", "found")
+            failures = module_errors({host: result}, "export_info", "found")
             sources[host] = hosts.Source(
                 variables=json.loads(json.dumps(variables)),  # plain values, without Ansible's own types
                 passwords=passwords,
                 groups=list(host_vars.get("group_names", ())),
                 found=json.loads(result["found"]) if "found" in result else None,
-                error=errors[0].found if errors else "no answer",
+                error=failures[0].found if failures else "no answer",
             )
         return sources
-
-
-def _not_read(host: str, error: str) -> Problem:
-    action = "The export lacks its settings. Repair the host or leave it out with --limit, and export to a new folder."
-    return Problem(host, "export", error, "the state of the host", action, "Unreachable")
-
-
-def _exists(folder: Path, found: str) -> Problem:
-    action = "Choose a new folder, or delete this one. An export replaces no file."
-    return Problem(CLUSTER, "export_path", f"{folder} with {found}", "a new or empty folder", action, "ExportExists")

@@ -8,10 +8,9 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -20,24 +19,21 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, report
-from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.bundle import bundle_options
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.bundle import bundle_options, requirements
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
     debs,
     needs,
     software,
     store,
     tools,
-    verification,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.artifacts import (
     IMAGE,
     PACKAGE,
     Artifact,
     Platform,
-    Reference,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.registries import Registries
 
@@ -67,7 +63,9 @@ class ActionModule(action.PlanAction):
         bundle_path = inventory.cluster["cluster_bundle"]
         makes_bundle = options["state"] == "present"
         problems = list(bundle_options.check(options, versions.parse(inventory.cluster["cluster_kubernetes_version"])))
-        bundle_problems = list(_check_bundle_input(inventory, options, task_vars))
+        bundle_problems = list(
+            requirements.check_input(inventory, options, task_vars.get("ansible_inventory_sources", ()))
+        )
         if makes_bundle:
             problems += bundle_problems
         action.refuse(problems)
@@ -115,23 +113,25 @@ class ActionModule(action.PlanAction):
         """Download what the bundle lacks, and push its images to the mirrors if the user asks for it."""
         access = tools.Access.of(inventory.cluster)
         artifacts = needed.all()
-        optional_images = _advice_by_optional_image(needed)
+        optional_images = requirements.optional_images(needed)
         paths_by_image: dict[str, list[str]] = {}
         for artifact in artifacts:
             if artifact.kind == IMAGE:
                 paths_by_image.setdefault(artifact.name, []).append(artifact.path)
-        missing_mirrors = list(_without_mirror(paths_by_image.keys() - optional_images, access))
+        missing_mirrors = list(requirements.without_mirror(paths_by_image.keys() - optional_images, access))
         if options["push"]:
             action.refuse(missing_mirrors)
-        _warn_of_systems_without_apt(options["systems"])
+        for problem in requirements.systems_without_apt(options["systems"]):
+            Display().warning(str(problem))
 
-        supported = [artifact for artifact in artifacts if artifact.kind != PACKAGE or artifact.system in debs.SUITES]
+        supported = [artifact for artifact in artifacts if requirements.can_hold(artifact)]
         lacking = [artifact for artifact in supported if not bundle.has(artifact)]
         if self._task.check_mode:
             Display().display(bundle_options.text(lacking))
         else:
             downloads = list(_downloads(supported, lacking, bundle, Registries(access, bundle), options["sources"]))
-            for left_out in _run_downloads(downloads, lacking, optional_images | _optional_containerd(inventory)):
+            optional = optional_images | requirements.optional_containerd(inventory)
+            for left_out in _run_downloads(downloads, lacking, optional):
                 lacking.remove(left_out)
                 if left_out.kind == IMAGE:
                     paths_by_image[left_out.name].remove(left_out.path)
@@ -164,7 +164,7 @@ class ActionModule(action.PlanAction):
         pushed = []
 
         def push(name: str) -> None:
-            if problems := list(_without_mirror([name], access)):
+            if problems := list(requirements.without_mirror([name], access)):
                 raise Refusal(problems)
             if name in not_downloaded or registries.push(name, paths_by_image[name], check_mode=self._task.check_mode):
                 pushed.append(name)
@@ -172,13 +172,6 @@ class ActionModule(action.PlanAction):
         pushes = [(f"push {name}", partial(push, name)) for name, paths in paths_by_image.items() if paths]
         _run_steps(pushes, {f"push {name}": advice for name, advice in optional_images.items()})
         return pushed
-
-
-def _warn_of_systems_without_apt(systems: Iterable[str]) -> None:
-    advice = "Its hosts need their own repositories, or must have the packages."
-    for system in sorted(set(systems) - set(debs.SUITES)):
-        found = f"{system}, whose packages a bundle cannot have"
-        Display().warning(str(Problem(CLUSTER, "bundle_systems", found, "a system with apt", advice, store.MISSING)))
 
 
 def _announce(name: str) -> None:
@@ -196,35 +189,6 @@ def _newest_release(inventory: Inventory, folder: store.Store, minor: int) -> st
                 return str(release)
         return store.text_at(f"{server}/stable-1.{minor}.txt")
     return ""
-
-
-def _check_bundle_input(
-    inventory: Inventory, options: Mapping[str, Any], task_vars: Mapping[str, Any]
-) -> Iterator[Problem]:
-    """Check the variables that a bundle needs, and a list does not."""
-    folder = inventory.cluster["cluster_bundle"]
-    if not folder:
-        yield Problem(
-            CLUSTER, "cluster_bundle", "none", "the folder to write", "Set it to an absolute path.", "MissingVariable"
-        )
-    if not options["systems"]:
-        expected = f"those of the hosts, from {', '.join(bundle_options.SYSTEMS)}"
-        yield Problem(
-            CLUSTER, "bundle_systems", "none", expected, "Set it. This run contacts no host.", "MissingVariable"
-        )
-    path = Path(folder or "/").expanduser().resolve()
-    for source in (Path(name).resolve() for name in task_vars.get("ansible_inventory_sources", ())):
-        if path.is_relative_to(source) and not any(part.startswith(".") for part in path.relative_to(source).parts):
-            advice = "Choose another folder. Ansible would read each file as an inventory."
-            yield Problem(CLUSTER, "cluster_bundle", f"a folder in {source}", "one outside", advice, "InvalidVariable")
-    if not options["push"]:
-        yield from verification.conflicts(inventory)
-
-
-def _without_mirror(images: Iterable[str], access: tools.Access) -> Iterator[Problem]:
-    for registry in sorted({Reference.parse(name).registry for name in images} - set(access.mirrors)):
-        found, expected = f"no mirror for {registry}", "one to which bundle_push can copy its images"
-        yield Problem(CLUSTER, "cluster_registry_mirrors", found, expected, "Add your registry.", "MissingVariable")
 
 
 def _downloads(
@@ -254,20 +218,6 @@ def _run_downloads(
     advice_by_step = {str(artifact): optional[artifact.name] for artifact in lacking if artifact.name in optional}
     failed_steps = _run_steps(downloads, advice_by_step)
     return [artifact for artifact in lacking if str(artifact) in failed_steps]
-
-
-def _optional_containerd(inventory: Inventory) -> dict[str, str]:
-    """Return the advice for the default release of containerd, if the mirrors of this site may lack it."""
-    version = versions.parse(inventory.cluster["cluster_kubernetes_version"])
-    wanted = [software.wanted_runtime(inventory, host, version) for host in inventory.with_kubelet]
-    advice = "Hosts without containerd get the package of their distribution. Set cluster_containerd_url to a mirror."
-    return {CONTAINERD: advice} if all(runtime.lacks_mirror or not runtime.version for runtime in wanted) else {}
-
-
-def _advice_by_optional_image(needed: needs.Needs) -> dict[str, str]:
-    """Return the images without which the run goes on, each with the advice for its warning."""
-    advice = dict.fromkeys(needed.optional, "If no pod uses this image, add it to cluster_bundle_skip_images.")
-    return advice | dict.fromkeys(needed.for_restores, "Without this image, etcd cannot be restored.")
 
 
 def _run_steps(steps: Sequence[_Step], advice_by_optional_step: Mapping[str, str]) -> set[str]:

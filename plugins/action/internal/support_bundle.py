@@ -30,6 +30,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.scrubber import
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health import bundle_content
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 ALL_BYTES = 256 << 20
@@ -74,7 +75,9 @@ class ActionModule(HostAction):
         scope = list(variables["ansible_play_hosts_all"])
         if step == "start":
             all_hosts = {host for group in GROUPS for host in variables["groups"].get(group, ())}
-            hosts, left_out = choose(options["report"], scope, all_hosts, variables["groups"].get("workers", ()))
+            hosts, left_out = bundle_content.choose(
+                options["report"], scope, all_hosts, variables["groups"].get("workers", ())
+            )
             parts.start(hosts, left_out)
             return {**result, "hosts": hosts}
         if not parts.started():
@@ -84,7 +87,7 @@ class ActionModule(HostAction):
             return result
         scrubber = Scrubber({password for host in scope for password in self._passwords(host, variables)})
         try:
-            path = parts.write(directory, formats.files(scrubbed(options["report"], scrubber)))
+            path = parts.write(directory, formats.files(bundle_content.scrubbed(options["report"], scrubber)))
         except OSError as error:
             found = f"{directory} ({error.strerror})"
             raise _refusal("health_directory", found, "a folder to write to", "Choose another folder.") from error
@@ -92,7 +95,8 @@ class ActionModule(HostAction):
         return {**result, "path": path}
 
     def _passwords(self, host: str, variables: Mapping[str, Any]) -> list[str]:
-        return passwords(Inventory.of_groups([host], variables, self._templar).values(host, _WITH_PASSWORDS))
+        values = Inventory.of_groups([host], variables, self._templar).values(host, _WITH_PASSWORDS)
+        return bundle_content.passwords(values)
 
     def _collect(self, parts: Parts, options: Mapping[str, Any], variables: dict[str, Any]) -> None:
         host = self._task.delegate_to or variables["inventory_hostname"]
@@ -116,43 +120,6 @@ class ActionModule(HostAction):
 def _refusal(subject: str, found: str, expected: str, advice: str) -> Exception:
     error: Exception = AnsibleActionFail(str(Problem(CLUSTER, subject, found, expected, advice, "InvalidVariable")))
     return error
-
-
-def passwords(values: Mapping[str, Any]) -> list[str]:
-    """Return the passwords in the variables of a host. A variable is a password, or has credentials by registry."""
-    candidates = []
-    for value in values.values():
-        if isinstance(value, Mapping):
-            candidates += [login.get("password") for login in value.values() if isinstance(login, Mapping)]
-        else:
-            candidates.append(value)
-    return [str(password) for password in candidates if password]
-
-
-def choose(
-    report: Mapping[str, Any], scope: Collection[str], all_hosts: Collection[str], workers: Collection[str]
-) -> tuple[list[str], dict[str, str]]:
-    """Return the hosts to read, and why the others are missing.
-
-    Healthy workers come last, so that they are the first to be dropped at the limits of time and size.
-    """
-    faults = [finding for finding in report["findings"] if finding["status"] != "pass"]
-    troubled = {finding["host"] for finding in faults}
-    unreachable = {finding["host"] for finding in faults if finding["code"] == "Unreachable"}
-    left_out = dict.fromkeys(set(all_hosts) - set(scope), "missing: not in this run")
-    left_out |= dict.fromkeys(unreachable & set(scope), "missing: unreachable")
-    worker_set = set(workers)
-    hosts = sorted(set(scope) - unreachable, key=lambda host: (host in worker_set, host not in troubled, host))
-    return hosts, left_out
-
-
-def scrubbed(report: Mapping[str, Any], scrubber: Scrubber) -> dict[str, Any]:
-    """Return the report without secrets, because its findings quote logs and flags."""
-    findings = []
-    for finding in report["findings"]:
-        texts = {key: scrubber.document(finding[key]) for key in ("subject", "found", "expected", "action")}
-        findings.append({**finding, **texts})
-    return {**report, "findings": findings}
 
 
 class Parts:

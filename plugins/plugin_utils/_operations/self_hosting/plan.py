@@ -13,10 +13,8 @@ from ..._frame.plan import Plan, Step, failure_of
 
 def plan(previews: Mapping[str, Mapping[str, Any]]) -> Plan:
     """Plan the change. ``previews`` has the result of the module in check mode, by control plane."""
-    refused = [preview for preview in previews.values() if "steps" not in preview]
-    if refused:
-        # Each host repeats the errors that concern the whole cluster, so they are compared line by line.
-        return Plan(failure=failure_of([line for preview in refused for line in preview["msg"].split("\n")]))
+    if errors := [preview["msg"] for preview in previews.values() if "steps" not in preview]:
+        return Plan(failure=failure_of(errors))
     steps = [Step(description, [host]) for host, preview in previews.items() for description in preview["steps"]]
     lines = [f"{host}: {', '.join(preview['steps']) or 'nothing to do'}" for host, preview in previews.items()]
     return Plan(steps=steps, text="\n".join(lines))

@@ -7,6 +7,7 @@ import json
 import tarfile
 
 from ansible_collections.kubeadm.ha.plugins.action.internal import support_bundle
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health import bundle_content
 
 
 def unpacked(parts, folder):
@@ -20,7 +21,7 @@ def test_healthy_workers_come_last_and_dead_hosts_are_not_asked():
         {"host": "cp1", "code": "Unreachable", "status": "unknown"},
     ]
     scope = ["w1", "w2", "x1", "cp1"]
-    hosts, left_out = support_bundle.choose({"findings": findings}, scope, [*scope, "w3"], ["w1", "w2", "w3"])
+    hosts, left_out = bundle_content.choose({"findings": findings}, scope, [*scope, "w3"], ["w1", "w2", "w3"])
     assert hosts == ["x1", "w2", "w1"]
     assert left_out == {"cp1": "missing: unreachable", "w3": "missing: not in this run"}
 
@@ -50,6 +51,6 @@ def test_bundle_has_a_time_limit(tmp_path, monkeypatch):
 
 def test_findings_lose_the_passwords_of_the_inventory():
     values = {"credentials": {"registry": {"username": "me", "password": 123456}}, "vrrp": "sesame"}
-    scrubber = support_bundle.Scrubber(support_bundle.passwords(values))
+    scrubber = support_bundle.Scrubber(bundle_content.passwords(values))
     finding = {"subject": "kubelet", "found": "its log: me 123456 sesame", "expected": "", "action": ""}
-    assert support_bundle.scrubbed({"findings": [finding]}, scrubber)["findings"][0]["found"] == "its log: me *** ***"
+    assert bundle_content.scrubbed({"findings": [finding]}, scrubber)["findings"][0]["found"] == "its log: me *** ***"

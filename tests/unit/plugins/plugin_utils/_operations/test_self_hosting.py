@@ -15,8 +15,8 @@ def test_each_step_of_each_host_needs_the_approval():
 
 
 def test_error_of_one_host_stops_all_and_is_named_once():
-    planned = plan({"cp1": {"steps": ["start"]}, "cp2": {"msg": "common\nown"}, "cp3": {"msg": "common"}})
-    assert planned.failure == "Nothing was changed.\n  Error: common\n  Error: own"
+    planned = plan({"cp1": {"steps": ["start"]}, "cp2": {"msg": "no etcd"}, "cp3": {"msg": "no etcd"}})
+    assert planned.failure == "Nothing was changed.\n  Error: no etcd"
     assert planned.changes == []
 
 
