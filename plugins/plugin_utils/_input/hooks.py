@@ -25,14 +25,14 @@ def read(
 ) -> tuple[dict[str, dict[str, str]], list[Problem]]:
     """Return the absolute paths of the hooks by host and name, and the problems of files that cannot run."""
 
-    @functools.cache
-    def check(variable: str, path: str) -> Problem | None:
+    @functools.cache  # it takes a second, and both hooks are often the same file
+    def check(path: str) -> Problem | None:
         try:
             task_files.validate(path, loader)
         except task_files.InvalidTasks as error:
-            return Problem(CLUSTER, variable, error.found, "a task file", error.action, "InvalidVariable")
+            return Problem(CLUSTER, path, error.found, "a task file", error.action, "InvalidVariable")
         except limits.TooLarge as error:
-            return error.problem(CLUSTER, variable)
+            return error.problem(CLUSTER, path)
         return None
 
     paths_by_host: dict[str, dict[str, str]] = {}
@@ -43,7 +43,7 @@ def read(
                 continue
             path = os.path.abspath(os.path.join(inventory.folder, os.path.expanduser(inventory.value(host, variable))))
             paths_by_host.setdefault(host, {})[name] = path
-            if problem := check(variable, path):
-                problems.append(replace(problem, host=host))
+            if problem := check(path):
+                problems.append(replace(problem, host=host, subject=variable))
         problems += inventory.problems_of(variable)
     return paths_by_host, variables.merge(problems, hosts)
