@@ -8,12 +8,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import NONE, Difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, show
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import nanoseconds, show
 
 from .yaml_text import Document
 
@@ -26,8 +25,6 @@ _OMITTED = frozenset(
         *("maxPods", "podsPerCore", "maxOpenFiles", "kubeAPIBurst", "evictionMaxPodGracePeriod"),
     )
 )
-_DURATION_PART = re.compile(r"(\d+\.?\d*|\.\d+)(h|ms|m|s|us|\u00b5s|\u03bcs|ns)")
-_NANOSECONDS = {"h": 3600e9, "m": 60e9, "s": 1e9, "ms": 1e6, "us": 1e3, "\u00b5s": 1e3, "\u03bcs": 1e3, "ns": 1.0}
 
 
 def changes(present: Mapping[str, Any], named: Mapping[str, Any], prefix: str = "") -> list[Difference]:
@@ -100,7 +97,7 @@ def _is_same(name: str, value: Any, wanted: Any) -> bool:
         value, wanted = _by_name(entry for entry in value or () if entry not in others), _by_name(wanted)
     if isinstance(wanted, list) and isinstance(value, list):
         return len(value) == len(wanted) and all(_is_same(name, old, new) for old, new in zip(value, wanted))
-    return bool(value == wanted) or (_duration(value) is not None and _duration(value) == _duration(wanted))
+    return bool(value == wanted) or (nanoseconds(value) is not None and nanoseconds(value) == nanoseconds(wanted))
 
 
 def _is_omitted(name: str, value: Any) -> bool:
@@ -124,11 +121,3 @@ def _other_entries(entries: Any, wanted: Iterable[Mapping[str, Any]]) -> list[An
 
 def _by_name(entries: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
     return sorted(entries, key=lambda entry: str(entry["name"]))
-
-
-def _duration(value: Any) -> int | None:
-    """Return a duration of Go in nanoseconds. kubeadm writes 5m as 5m0s."""
-    if not TYPES["duration"].accepts(value):
-        return None
-    total = round(sum(float(number) * _NANOSECONDS[unit] for number, unit in _DURATION_PART.findall(value)))
-    return -total if value.startswith("-") else total
