@@ -41,7 +41,7 @@
   tasks:
     - name: Encrypt it if the inventory has a public key
       when: recover_made.encryption | default({}) is truthy
-      ignore_errors: true # noqa: ignore-errors - the cluster is repaired, and the summary names the error
+      ignore_errors: true # noqa: ignore-errors - the summary names the error, and the run fails at its end
       block:
         - name: Install the encryption library
           kubeadm.ha.host_packages:

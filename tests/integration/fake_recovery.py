@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The actions of recover.yml that need a cluster, for test_recover.py, which installs this file under their names.
 
-Variables: ``fake_restores`` is the host that restores etcd, and ``fake_fails`` the action that fails.
+Variables: ``fake_restores`` is the host that restores etcd, ``fake_saves`` the one that takes a snapshot of it, and
+``fake_fails`` the action that fails.
 """
 
 from __future__ import annotations
@@ -21,14 +22,17 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.req
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 
-def _plan(options: dict[str, Any], inventory: Inventory, restores: str | None) -> dict[str, Any]:
+def _plan(options: dict[str, Any], inventory: Inventory, variables: dict[str, Any]) -> dict[str, Any]:
     wanted = Wanted(versions.parse("1.36.2"), "192.0.2.10:6443", frozenset(options["control_plane"]))
     seen = {host: Observation(host, "192.0.2.11") for host in wanted.control_plane}
+    restores, saves = variables.get("fake_restores"), variables.get("fake_saves")
     actions = [recover.Action(recover.RESTORE, restores, "", restores)] if restores else []
+    actions += [recover.Action(recover.SNAPSHOT, saves, saves, saves)] if saves else []
     ask = recover.Ask(snapshot=options["snapshot"], private_key=bool(options["sources"]["private_key"]))
-    made = recover.Recovery(actions=actions, restores=restores)
+    made = recover.Recovery(actions=actions, restores=restores, etcd_host=saves)
     diagnosis.diagnose = lambda *_given: diagnosis.Diagnosis(made)  # each task has a process of its own
-    planned = plan(Request(inventory, wanted, seen, ask, apply=options["apply"]))
+    public_key = variables.get("snapshot_public_key", "")
+    planned = plan(Request(inventory, wanted, seen, ask, apply=options["apply"], public_key=public_key))
     return {**planned.values, "groups": planned.groups}
 
 
@@ -41,7 +45,9 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         if name == "inventory_check":
             return {"checked_at": time.time(), "network_objects": []}
         if name == "recover_plan":
-            return _plan(options, Inventory(options, variables, self._templar), variables.get("fake_restores"))
+            return _plan(options, Inventory(options, variables, self._templar), variables)
+        if name in ("cluster_snapshot", "etcd_snapshot"):
+            return {"path": options["dest"]}
         if name == "open_snapshot":
             Path(options["dest"]).write_text(f"decrypted {options['src']}")
         if name == "etcd_restore" and options["source"] == recover.FROM_SNAPSHOT:

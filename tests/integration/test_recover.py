@@ -12,13 +12,17 @@ from typing import Any
 
 import pytest
 import yaml
-from support import JOBS, ROOT, Run, playbook, succeed
+from support import JOBS, ROOT, Run, needs_attention, playbook, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import SNAPSHOTS
 
 FAKED = (
     "internal/inventory_check",
     "internal/recover_plan",
+    "internal/etcd_former_data",
+    "host_packages",
+    "cluster_snapshot",
+    "etcd_snapshot",
     "open_snapshot",
     "etcd_restore",
     "control_plane_pods",
@@ -122,6 +126,22 @@ def test_failed_restore_deletes_the_decrypted_snapshot_and_stops_the_run(copy: C
     later = "Stop the API server" if action == "etcd_restore_check" else "Set the statistic"
     assert [line["task"] for line in failed.tasks if later in line["task"]] == []
     assert restored(succeed(copy.restore(**ENCRYPTED))) == ["decrypted new.age"]
+
+
+WITH_PUBLIC_KEY = {"recover_apply": True, "fake_saves": "cp1", "snapshot_public_key": "age1example"}
+
+
+def test_repair_that_encrypts_its_copies_succeeds(copy):
+    assert "It is encrypted" in succeed(copy.run(**WITH_PUBLIC_KEY)).output
+
+
+@pytest.mark.parametrize("action", ["cluster_snapshot", "etcd_former_data"])
+def test_repair_that_cannot_encrypt_a_copy_finishes_and_then_fails(copy, action):
+    run = needs_attention(copy.run(fake_fails=action, **WITH_PUBLIC_KEY))
+    assert any("Print a summary" in line["task"] for line in run.tasks)
+    assert run.result["status"] == "incomplete"
+    (error,) = run.result["errors"]
+    assert (error["host"], error["subject"].split()[0]) == ("cp1", "encryption")
 
 
 def test_repair_deletes_what_earlier_runs_have_decrypted_and_a_diagnosis_does_not(copy: Copy) -> None:
