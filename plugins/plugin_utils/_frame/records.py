@@ -111,7 +111,12 @@ OPERATIONS = {
         blocked_by=(),
         repairs=True,
         options=("snapshot", "survivor", "forget"),
-        goes_on_after={"__site_coredns": "settings of CoreDNS", "__recover_restarted": "restart of pods"},
+        goes_on_after={
+            "__site_coredns": "settings of CoreDNS",
+            "__recover_restarted": "restart of pods",
+            "__recover_unencrypted": "encryption of the snapshot",
+            "__recover_former": "encryption of etcd's former data",
+        },
     ),
     "certificates": Operation(
         WITH_KUBELET,
