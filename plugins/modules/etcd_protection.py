@@ -37,7 +37,7 @@ seealso:
 
 EXAMPLES = r"""
 - name: Protect the member without a restart
-  kubeadm.ha.internal.etcd_protection:
+  kubeadm.ha.etcd_protection:
 """
 
 RETURN = r"""
