@@ -39,7 +39,7 @@ action_groups:
     - internal.etcd_maintenance_plan
     - etcd_member
     - etcd_member_info
-    - internal.etcd_protection
+    - etcd_protection
     - etcd_restore
     - etcd_snapshot
     - etcd_static_pod
@@ -192,7 +192,7 @@ plugin_routing:
     etcd_maintenance: *with_yaml
     etcd_member: *with_yaml
     etcd_member_info: *with_yaml
-    internal.etcd_protection: *with_yaml
+    etcd_protection: *with_yaml
     etcd_restore: *with_yaml
     etcd_snapshot: *with_yaml
     etcd_static_pod: *with_yaml

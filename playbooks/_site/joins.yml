@@ -182,5 +182,5 @@
       ansible.builtin.import_tasks: tasks/gate.yml
 
     - name: Protect the etcd member
-      kubeadm.ha.internal.etcd_protection:
+      kubeadm.ha.etcd_protection:
         restart: "{{ 'plan_etcd_restart' in group_names }}"

@@ -6,5 +6,5 @@
   max_fail_percentage: 0
   tasks:
     - name: Protect the etcd member
-      kubeadm.ha.internal.etcd_protection:
+      kubeadm.ha.etcd_protection:
         restart: true

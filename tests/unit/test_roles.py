@@ -15,7 +15,6 @@ import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from jinja2 import nodes
 
-from ansible_collections.kubeadm.ha.plugins.lookup.renamed import ROLES as FORWARDING
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables as users_variables
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -279,8 +278,7 @@ def test_options_with_secrets_have_no_log(role: str) -> None:
 
 @by_role
 def test_variables_have_the_prefix_of_the_role(role: str) -> None:
-    # The old name of a role exchanges variables with the current one.
-    prefixes = (f"{role}_", f"__{role}_", f"{FORWARDING.get(role, role)}_")
+    prefixes = (f"{role}_", f"__{role}_")
     read = {name for path in working_files(role) for name in names_read(path)} - MAGIC
     others = {name for name in read if not name.startswith((*prefixes, "cluster_", "ansible_"))}
     assert others == set()
@@ -328,7 +326,7 @@ def test_playbooks_use_existing_options_and_all_required_ones() -> None:
     # These are no public names: only the collection's own playbooks pass them.
     private = {name for path in ROOT.glob("roles/*/*/*.yml") for name in names_read(path) if name.startswith("__")}
     assert passed - known - private == set()
-    assert {name for role in ROLES if role not in FORWARDING for name in required(role)} - passed == set()
+    assert {name for role in ROLES for name in required(role)} - passed == set()
 
 
 def test_no_plan_lets_each_host_validate_the_list_of_all_workers():

@@ -81,9 +81,8 @@ def read_manifest(src: str, private_key: str, cluster_id: str, passphrase: str =
 
 
 def passphrase_in(task_vars: Mapping[str, Any], templar: Any) -> str:
-    """Return the passphrase of a private key in PEM, from the role open_snapshot or from its former name."""
-    passphrases = (task_vars.get(f"{role}_passphrase_secret") for role in ("open_snapshot", "snapshot_open"))
-    return str(next(filter(None, map(templar.template, passphrases)), ""))
+    """Return the passphrase of a private key in PEM."""
+    return str(templar.template(task_vars.get("open_snapshot_passphrase_secret")) or "")
 
 
 def _read_private_key(private_key: str) -> str:
