@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps that a user approves for an upgrade, and the hosts that its plays get."""
+
+from dataclasses import replace
+
+import pytest
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import approval
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade.plan import plan
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.upgrade_requests import request
+from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._operations.test_upgrade import (
+    NEWEST,
+    Cluster,
+    member,
+)
+
+
+def request_for(cluster, target, releases=NEWEST):
+    return request(cluster.wanted(versions.parse(target)), cluster.looks(), upgrade.Ask(releases))
+
+
+def hosts_of(result, group):
+    return [host for host, groups in result.groups.items() if group in groups]
+
+
+def test_check_mode_has_the_same_steps_and_gives_no_play_a_host():
+    asked = request_for(Cluster.of("1.34.3", workers=1), "1.36.2")
+    applied, checked = plan(asked, check_mode=False), plan(asked, check_mode=True)
+    assert approval.lines(applied.changes) == [
+        "Step for cluster: upgrade the control planes to 1.35.9",
+        "Step for cluster: upgrade the control planes to 1.36.2",
+        "Step for cp1, cp2, cp3, w1: drain the node, and upgrade the kubelet from v1.34.3",
+    ]
+    assert hosts_of(applied, "upgrade_round_2") == ["cp1", "cp2", "cp3"]
+    assert len(hosts_of(applied, "upgrade_snapshot")) == 1
+    assert (checked.changes, checked.groups) == (applied.changes, {})
+
+
+def test_leader_of_etcd_is_upgraded_last():
+    members = (member("e1"), member("e2", leader=True), member("e3"))
+    cluster = replace(Cluster.of("1.35.1"), etcd=dict.fromkeys(["e1", "e2", "e3"], "1.35.1"), members=members)
+    result = plan(request_for(cluster, "1.36.2"), check_mode=False)
+    assert (hosts_of(result, "upgrade_etcd"), hosts_of(result, "upgrade_etcd_last")) == (["e1", "e3"], ["e2"])
+
+
+def test_refused_plan_has_no_steps():
+    result = plan(request_for(Cluster.of("1.36.2"), "1.35.1"), check_mode=False)
+    assert ({refusal.code for refusal in result.refusals}, result.changes, result.groups) == ({"Downgrade"}, [], {})
+
+
+@pytest.mark.parametrize(
+    ("target", "releases", "minors"), [("1.36.2", {}, [34, 35]), ("1.36.2", {34: NEWEST[34]}, [35]), ("1.34.3", {}, [])]
+)
+def test_download_server_is_asked_only_for_unknown_releases_on_the_way(target, releases, minors):
+    asked = request_for(Cluster.of("1.33.4"), target, releases)
+    assert upgrade.unknown_minors(asked.state, asked.options) == (minors, "cp1")
