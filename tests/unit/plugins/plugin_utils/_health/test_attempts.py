@@ -198,7 +198,7 @@ def test_warning_stops_nothing_and_can_be_waived():
     assert checks.run(seen) == checks.run(state(w1=[]))
 
 
-@pytest.mark.parametrize(("added", "expected"), [({}, ()), ({"repeated": [LATE]}, (LATE,))])
+@pytest.mark.parametrize(("added", "expected"), [({"repeated": []}, ()), ({"repeated": [LATE]}, (LATE,))])
 def test_observation_with_and_without_the_record(monkeypatch, added, expected):
     monkeypatch.setattr(f"{Observation.__module__}.Host.from_dict", lambda _values: None)
     result = {"node_name": "w1", "api": None, "etcd": None, "kubeadm_files": [], "problems": []}
