@@ -285,9 +285,7 @@ class Observation:
             "health": health and Host.from_dict(health["host"]),
             "cluster_health": health and health["cluster"] and Cluster.from_dict(health["cluster"]),
             "cluster_health_error": health and health["error"],
-            # Release 1.1 does not return these.
-            **{name: result.get(name) for name in ("certificate_timer", "coredns", "manifests", "patch_files")},
-            "repeated": health and health.get("repeated"),  # release 1.1 does not return it
+            "repeated": health and health["repeated"],
             **dict.fromkeys((*_OF_API, "api_error", "api_forbids", "init_phases", "etcd_record")),
             "schedules": result.get("schedules"),
             "api_answers": api and api["answers"],
