@@ -42,7 +42,8 @@ def test_approved_plan_continues_after_a_kill_and_nothing_else_runs():
 def test_second_run_is_refused_or_waits_and_a_report_does_not(tmp_path):
     go, holder = tmp_path / "go", tmp_path / "holder.yml"
     holder.write_text(
-        "- {import_playbook: kubeadm.ha.phases.open, vars: {__operation: etcd_maintenance}}\n"
+        "- import_playbook: kubeadm.ha._shared.open\n"
+        "  vars: {__operation: etcd_maintenance, __operation_plan: _etcd_maintenance/tasks/plan.yml}\n"
         f"- {{hosts: localhost, gather_facts: false, tasks: [{{wait_for: {{path: {go}}}}}]}}\n"
     )
     with ThreadPoolExecutor() as pool:

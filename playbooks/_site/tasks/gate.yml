@@ -1,7 +1,7 @@
 ---
 # Only for plays that have no hosts in a run without changes. A repair goes on without the lease, and a restore has its own gate.
-- name: End a run that has lost a host or its lease
+- name: End a run that has lost its lease
   kubeadm.ha.internal.operation:
-    step: gate
+    step: hold
   run_once: true
   when: cluster_plan_made.mode == 'build'

@@ -11,7 +11,7 @@ A playbook calls this action once or more for each step, in this order:
 4. ``approve`` does the same, prints the digest of the plan, and compares it with ``cluster_approved_plan``.
 5. ``report`` publishes ``operation_result``, also after a refusal. Then the playbook makes its changes.
 6. ``gate`` ends a run that has lost a host or its lease. A repair goes on without the lease. Playbooks that take hosts
-   down call it before each one. site.yml calls it before joins and restarts. The others notice it only in ``close``.
+   down call it before each one. site.yml calls ``hold`` before joins and restarts, which checks only the lease.
 7. ``close`` releases the lease, and publishes the final result. It returns an error unless the run has done what was
    asked, or has found nothing wrong. Another task fails with it, because a task that fails publishes nothing.
 
@@ -51,7 +51,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import (
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.current_run import OBSERVATION, Run
 
-STEPS = ("open", "lease", "check", "approve", "report", "gate", "close")
+STEPS = ("open", "lease", "check", "approve", "report", "hold", "gate", "close")
+STOPPED = "The run has stopped."
 
 
 class ActionModule(PlanAction):
@@ -77,6 +78,8 @@ class ActionModule(PlanAction):
         elif step == "approve":
             _check_cluster(run)
             approve_step.approve(run)
+        elif step == "hold":
+            _hold_lease(run)
         elif step == "gate":
             _gate(run)
         elif step == "close":
@@ -126,18 +129,21 @@ def _next_command(run: Run) -> advice.Command | None:
 
 
 def _gate(run: Run) -> None:
-    heading = "The run has stopped."
     # Ansible goes on after a host has become unreachable, also with any_errors_fatal.
     failed_hosts = sorted(set(run.play_hosts) - set(run.variables["ansible_play_hosts"]))
     if failed_hosts:
         found = f"an unfinished step on {listed(failed_hosts)}"
         action = "See the error above, and run the same command again."
-        refuse([Problem(CLUSTER, f"{run.name}.yml", found, "none", action, "UnfinishedRun")], heading)
+        refuse([Problem(CLUSTER, f"{run.name}.yml", found, "none", action, "UnfinishedRun")], STOPPED)
+    _hold_lease(run)
+
+
+def _hold_lease(run: Run) -> None:
     if warning := lease.check_renewal(run.notes["lease"]):
         Display().warning(str(warning))
     if not run.record.repairs and lease.is_lost(run.notes["lease"]):
         action = "This run has lost the lease. When the other one has ended, run the same command again."
-        refuse([lease_file.problem({}, action)], heading)
+        refuse([lease_file.problem({}, action)], STOPPED)
 
 
 def _close(run: Run) -> dict[str, Any]:
