@@ -11,18 +11,18 @@ action_groups:
     - certificate_renew
     - certificate_request
     - certificate_timer
-    - internal.certificates_plan
-    - internal.certificates_restart_check
+    - kubeadm.ha.internal.certificates_plan
+    - kubeadm.ha.internal.certificates_restart_check
     - cluster_backup
     - cluster_ca
     - cluster_ca_published
     - cluster_dns
     - cluster_endpoint
     - cluster_health
-    - internal.cluster_manifests
+    - kubeadm.ha.internal.cluster_manifests
     - cluster_node
-    - internal.cluster_plan
-    - internal.cluster_restore
+    - kubeadm.ha.internal.cluster_plan
+    - kubeadm.ha.internal.cluster_restore
     - cluster_snapshot
     - container_runtime
     - control_plane_files
@@ -30,13 +30,13 @@ action_groups:
     - control_plane_settings
     - coredns_settings
     - drain_plan
-    - internal.encryption_keys
-    - internal.encryption_plan
+    - kubeadm.ha.internal.encryption_keys
+    - kubeadm.ha.internal.encryption_plan
     - etcd_authority
-    - internal.etcd_former_data
+    - kubeadm.ha.internal.etcd_former_data
     - etcd_image
     - etcd_maintenance
-    - internal.etcd_maintenance_plan
+    - kubeadm.ha.internal.etcd_maintenance_plan
     - etcd_member
     - etcd_member_info
     - etcd_protection
@@ -46,17 +46,17 @@ action_groups:
     - etcd_wipe
     - export_info
     - export_inventory
-    - internal.health_report
+    - kubeadm.ha.internal.health_report
     - held_packages
     - helm_release
     - host_firewall
     - host_packages
-    - internal.host_prepared
-    - internal.hung_api_server
+    - kubeadm.ha.internal.host_prepared
+    - kubeadm.ha.internal.hung_api_server
     - interrupted_packages
-    - internal.inventory_check
+    - kubeadm.ha.internal.inventory_check
     - join_credentials
-    - internal.kube_proxy_mode
+    - kubeadm.ha.internal.kube_proxy_mode
     - kube_proxy_settings
     - kube_vip_handover
     - kube_vip_upgrade
@@ -70,10 +70,10 @@ action_groups:
     - kubelet_settings
     - kubelet_upgrade
     - kubernetes_objects
-    - internal.kubespray_etcd
-    - internal.kubespray_node
-    - internal.latest_snapshot
-    - internal.local_backup
+    - kubeadm.ha.internal.kubespray_etcd
+    - kubeadm.ha.internal.kubespray_node
+    - kubeadm.ha.internal.latest_snapshot
+    - kubeadm.ha.internal.local_backup
     - local_proxy
     - network_agent
     - node_drain
@@ -85,36 +85,36 @@ action_groups:
     - node_settings
     - offline_bundle
     - open_snapshot
-    - internal.operation
+    - kubeadm.ha.internal.operation
     - pki_export
     - pki_import
     - pod_addresses
     - pod_bridge
-    - internal.pod_probe
+    - kubeadm.ha.internal.pod_probe
     - reboot_info
-    - internal.reboot_plan
-    - internal.recover_plan
-    - internal.recover_verify
+    - kubeadm.ha.internal.reboot_plan
+    - kubeadm.ha.internal.recover_plan
+    - kubeadm.ha.internal.recover_verify
     - rehearse_restore
-    - internal.remove_node_hosts
-    - internal.remove_node_plan
-    - internal.reset_plan
-    - internal.reset_variables
+    - kubeadm.ha.internal.remove_node_hosts
+    - kubeadm.ha.internal.remove_node_plan
+    - kubeadm.ha.internal.reset_plan
+    - kubeadm.ha.internal.reset_variables
     - self_hosting
-    - internal.self_hosting_check
-    - internal.self_hosting_plan
+    - kubeadm.ha.internal.self_hosting_check
+    - kubeadm.ha.internal.self_hosting_plan
     - service_config
     - snapshot_etcd_key
     - static_pod_restart
-    - internal.support_bundle
-    - internal.take_over_etcd_plan
-    - internal.upgrade_path
-    - internal.upgrade_plan
-    - internal.upgrade_settings
+    - kubeadm.ha.internal.support_bundle
+    - kubeadm.ha.internal.take_over_etcd_plan
+    - kubeadm.ha.internal.upgrade_path
+    - kubeadm.ha.internal.upgrade_plan
+    - kubeadm.ha.internal.upgrade_settings
     - user_access
     - verified_binaries
     - virtual_ip_info
-    - internal.yaml_library
+    - kubeadm.ha.internal.yaml_library
 plugin_routing:
   callback:
     phases:

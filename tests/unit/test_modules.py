@@ -144,7 +144,7 @@ def test_action_accepts_the_documented_options(action: str, monkeypatch: pytest.
 
 def test_action_group_has_every_module() -> None:
     runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())
-    assert sorted(runtime["action_groups"]["all"]) == MODULES
+    assert sorted(name.removeprefix("kubeadm.ha.") for name in runtime["action_groups"]["all"]) == MODULES
 
 
 def test_actions_call_only_modules_that_exist():
