@@ -58,7 +58,7 @@
 - name: Check what the repair has left
   hosts: control_plane:workers:load_balancers:etcd:!cluster_dead
   gather_facts: false
-  vars_files: [living_hosts.yml]
+  vars_files: [vars/living_hosts.yml]
   tasks:
     - name: Diagnose the cluster again, if the first diagnosis has found faults
       ansible.builtin.include_tasks: tasks/verify_repair.yml
@@ -82,7 +82,7 @@
     restore: "{{ made.restore | default({}) | dict2items | selectattr('key', 'in', ['source', 'age_seconds', 'differences', 'steps']) | items2dict }}"
     started: "{{ (nodes | map('extract', hostvars, 'cluster_plan_check') | select('defined') | first).checked_at }}"
   tasks:
-    - name: Set the statistic recover_result
+    - name: Return the result of the repair to AWX and other programs
       ansible.builtin.set_stats:
         data:
           recover_result: "{{ made | combine({'seconds': now().strftime('%s') | int - started | int, 'restore': restore}) }}"

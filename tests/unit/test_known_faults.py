@@ -24,10 +24,10 @@ NO_FAULTS = {
     "files on the controller": """
         Checksum DamagedArtifact FileExists ImagePull ImagePullPolicy ImagePush InvalidChart InvalidManifest
         MissingArtifact SnapshotAmbiguous SnapshotMissing SnapshotVersion UnreadableChart UnreadableFile
-        UnreadableManifest WrongProgram KubeadmFailed KernelModule ManifestConflict""",
+        UnreadableManifest WrongProgram KubeadmFailed KernelModule ManifestConflict ExportExists""",
     "what one operation would destroy": "EndpointOnHost LastControlPlane LastKey StillAlive StillInCluster",
     "what a drain would do": "EvictionRefused GracePeriod Interruption LocalData UnmanagedPods WorkloadUnavailable",
-    "what the next version or the next CA needs": "ChoiceNeeded EtcdVersion FormerCA",
+    "what the next version or the next CA needs": "ChoiceNeeded EtcdVersion FormerCA KubesprayCoreDNS",
 }
 OTHER_NAMES = {
     "ControlPlaneNodesReady": "NodeNotReady",

@@ -28,6 +28,7 @@ def load(path: Path) -> list[Task]:
 
 def matching(folder: Path, name: str) -> list[Path]:
     """The files that a name can mean. A template in it stands for any text."""
+    name = name.replace("{{ __drain_work }}", "../../_*/tasks/*_node.yml")
     name = re.sub(r"{{ __operation_plan.*?}}", "_*/tasks/plan.yml", name)
     found = sorted(folder.glob(re.sub(r"{{.*?}}", "*", name)))
     assert found, f"{folder}/{name}"

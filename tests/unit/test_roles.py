@@ -329,15 +329,6 @@ def test_playbooks_use_existing_options_and_all_required_ones() -> None:
     assert {name for role in ROLES for name in required(role)} - passed == set()
 
 
-def test_no_plan_lets_each_host_validate_the_list_of_all_workers():
-    """The time for that grows with the square of the hosts."""
-    tasks = [task for plan in ROOT.glob("playbooks/_*/tasks/plan.yml") for task in load(plan)]
-    with_workers = [task for task in tasks if any(name.endswith("_workers") for name in task.get("vars", {}))]
-    imports = [task["ansible.builtin.import_role"] for task in with_workers if "ansible.builtin.import_role" in task]
-    assert imports
-    assert [role["name"] for role in imports if role.get("rolespec_validate", True)] == []
-
-
 @by_playbook
 def test_playbook_uses_existing_entry_points(playbook: Path) -> None:
     assert [

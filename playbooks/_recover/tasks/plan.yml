@@ -50,7 +50,7 @@
     - inventory_hostname in cluster_plan_control_plane + cluster_plan_etcd and seen.kubeadm_files is defined
     - (seen.security.keyring.configuration is truthy or not key) if named else is_down
 
-# plugins/plugin_utils/_operations/recover/plan.py decides.
+# plugins/plugin_utils/_operations/recover/plan.py makes the plan. diagnosis.py beside it chooses between repair and restore.
 - name: Find the problems, and plan the repair or the restore
   kubeadm.ha.internal.recover_plan:
     control_plane: "{{ cluster_plan_control_plane }}"

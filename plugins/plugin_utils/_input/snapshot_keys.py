@@ -27,7 +27,7 @@ def of(cluster_backup: Any, snapshot_public_key: Any) -> tuple[str, list[Problem
         except (age.AgeError, OSError, ValueError):
             # The value is not shown, because it may be a private key.
             found, expected = f"no usable key in entry {number}", "a public key from age-keygen, or its file"
-            action = "The snapshot of this run is not encrypted for it. Correct it."
+            action = "No snapshot can be encrypted for it. Correct it."
             warnings.append(Problem(CLUSTER, "snapshot_public_key", found, expected, action, "EncryptionKey"))
     return "\n".join(sorted(keys)), warnings
 

@@ -112,7 +112,7 @@ class Wanted:
         load_balancers: the hosts in this group.
         etcd: the hosts in this group; empty if etcd runs on the control planes or outside of the inventory.
         etcd_settings: settings of the members on these hosts, by host.
-        foreign_etcd: kubeadm's ``client.external`` for an etcd outside of the inventory; otherwise empty.
+        foreign_etcd: kubeadm's ``etcd.external`` for an etcd outside of the inventory; otherwise empty.
         cri_sockets: sockets of the container runtimes on nodes in scope, by host.
         external_etcd: etcd does not run on the control planes.
         skip_phases: phases of kubeadm init that the user skips.

@@ -66,7 +66,7 @@ class Request:
         hosts: hosts of the inventory by name.
         endpoint: ``host:port`` at which all nodes reach the API.
         external_etcd: etcd does not run on the control planes.
-        foreign_etcd: kubeadm's ``client.external`` for an etcd outside of the inventory; otherwise empty.
+        foreign_etcd: kubeadm's ``etcd.external`` for an etcd outside of the inventory; otherwise empty.
         virtual_ip: see ``state.Wanted``.
         least_voters: how many etcd voters must stay.
         drain_seconds: timeout for draining the node.
@@ -150,7 +150,7 @@ class Removal:
         followers: control planes whose API servers need new etcd endpoints.
         endpoints: the remaining etcd endpoints.
         etcd: options of ``etcd_member`` with which ``api_host`` reaches etcd.
-        external: kubeadm's ``client.external`` afterwards; empty with stacked etcd.
+        external: kubeadm's ``etcd.external`` afterwards; empty with stacked etcd.
         nodes: the other Ready nodes, which must be Ready afterwards.
         staying: the etcd members that stay.
         members: the other healthy voters, which must be healthy afterwards.

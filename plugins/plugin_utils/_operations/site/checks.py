@@ -4,7 +4,7 @@
 """The errors and warnings of site.yml. Pure.
 
 A check takes a ``Run``, changes nothing, and returns errors and warnings. To add one, write such a function, and name
-it in one of the lists at the end. ``site.make`` runs these lists, and warnings are printed in their order.
+it in one of the lists at the end. ``site.decide`` runs these lists, and warnings are printed in their order.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ from .effective import Effective
 
 @dataclass(frozen=True)
 class Run:
-    """What a check can read: the arguments of ``site.make``, and the plan so far."""
+    """What a check can read: the arguments of ``site.decide``, and the plan so far."""
 
     wanted: Wanted
     seen: Mapping[str, Observation | None]

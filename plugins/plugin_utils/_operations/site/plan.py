@@ -1,9 +1,10 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan of a build, for site.yml and plan.yml, and for the end of recover.yml. Pure.
+"""The plan of a build, for site.yml and plan.yml, and for the end of recover.yml.
 
-``site.py`` decides what each host needs, and ``steps.py`` lists the steps that follow from that.
+``site.py`` decides what each host needs, and ``steps.py`` lists the steps that follow from that. All that it reads
+comes through the ``Request``, whose functions can read files and ask servers for charts.
 """
 
 from __future__ import annotations

@@ -70,8 +70,8 @@ def _decide(request: Request) -> _Decisions:
         network = sources.network_step(upgrade, state, is_requested=request.with_network)
         upgrade.protections = _protections(request, upgrade)
         upgrade.refusals += upgrade.protections.refusals
-        snapshot_keys, key_warnings = sources.snapshot_keys(upgrade.api_host)
-        upgrade.warnings += key_warnings
+        snapshot_keys, unusable_keys = sources.snapshot_keys(upgrade.api_host)
+        upgrade.refusals += unusable_keys  # otherwise, the snapshot could stay unencrypted
 
     with_new_charts = network_policies.wanted_after(state.wanted, upgrade.protections)
     content = sources.content(upgrade, State(with_new_charts, state.seen), network)

@@ -76,25 +76,24 @@ def test_variables_of_the_play_are_those_of_all_hosts() -> None:
     assert [problem.subject for problem in found.problems] == ["variable cluster_zzz"]
 
 
-def test_value_of_a_host_overrides_a_default_of_the_role_but_no_variable_of_the_play() -> None:
+def test_value_of_a_host_counts_unless_the_play_has_one() -> None:
     hosts = {"w1": {}, "w2": {"reboot_timeout_seconds": 900}}
-    with_default = load({"reboot_timeout_seconds": 600}, **hosts)
-    assert [with_default.value(host, "reboot_timeout_seconds") for host in hosts] == [600, 900]
+    assert [load(**hosts).value(host, "reboot_timeout_seconds") for host in hosts] == [None, 900]
     assert load({"reboot_timeout_seconds": 30}, **hosts).value("w2", "reboot_timeout_seconds") == 30
 
 
 @pytest.mark.parametrize(
-    ("name", "default", "others"),
+    ("name", "others"),
     [
-        ("reboot_timeout_seconds", 600, (900, 30)),
-        ("upgrade_batch", "1", ("2", "3")),
-        ("recover_survivor", "", ("cp1", "cp2")),
+        ("reboot_timeout_seconds", (900, 30)),
+        ("upgrade_batch", ("2", "3")),
+        ("recover_survivor", ("cp1", "cp2")),
     ],
 )
-def test_digest_changes_with_a_value_of_one_host_in_a_play_with_the_defaults_of_the_role(name, default, others) -> None:
+def test_digest_changes_with_a_value_of_one_host(name, others) -> None:
     digests = set()
     for of_host in ({}, *({name: other} for other in others)):
-        found = load({name: default}, w1={}, w2=of_host)
+        found = load(w1={}, w2=of_host)
         assert found.problems == []
         digests.add(found.digest())
     assert len(digests) == 3

@@ -45,6 +45,13 @@ def test_leader_of_etcd_is_upgraded_last():
     assert (hosts_of(result, "upgrade_etcd"), hosts_of(result, "upgrade_etcd_last")) == (["e1", "e3"], ["e2"])
 
 
+def test_key_that_cannot_encrypt_the_snapshot_stops_the_upgrade():
+    cluster = Cluster.of("1.35.1")
+    wanted = cluster.wanted(versions.parse("1.36.2"))
+    asked = request(wanted, cluster.looks(), upgrade.Ask(NEWEST), snapshot_public_key="age1cut")
+    assert [refusal.code for refusal in plan(asked, check_mode=False).refusals] == ["EncryptionKey"]
+
+
 def test_refused_plan_has_no_steps():
     result = plan(request_for(Cluster.of("1.36.2"), "1.35.1"), check_mode=False)
     assert ({refusal.code for refusal in result.refusals}, result.changes, result.groups) == ({"Downgrade"}, [], {})
