@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 
-from ..._input import variables
+from ..._input.declared.index import VARIABLES
 from ..._input.inventory import Inventory
 from ..._subjects.bundle import artifacts, debs, needs
 from ..._subjects.bundle.artifacts import Artifact, Platform
@@ -38,7 +38,7 @@ def _invalid(variable: str, value: Any, expected: str) -> Problem:
 
 def check(options: Mapping[str, Any], target: Version) -> Iterator[Problem]:
     """Check the options of a bundle for this version of Kubernetes."""
-    for name, choices in (("systems", SYSTEMS), ("architectures", variables.VARIABLES["cluster_architecture"].choices)):
+    for name, choices in (("systems", SYSTEMS), ("architectures", VARIABLES["cluster_architecture"].choices)):
         for value in options[name]:
             if value not in choices:
                 yield _invalid(f"bundle_{name}", value, f"one of {', '.join(choices)}")
