@@ -38,7 +38,9 @@ def decide(run: checks.Run) -> kubelets.Decision:
         defaults = kubelet_defaults.of_new_node(node, own)
         if wanted.version.minor >= kubelet_defaults.FIRST_MINOR:
             decision.defaults[host] = defaults
-            gaps = _gaps(own, lacks_logind=kubelet_defaults.PERIOD in defaults and kubelet_defaults.lacks_logind(node))
+            if kubelet_defaults.PERIOD in defaults and kubelet_defaults.lacks_logind(node):
+                decision.without_logind.add(host)
+            gaps = _gaps(own, lacks_logind=host in decision.without_logind)
         else:
             gaps = [_TOO_OLD] if defaults else []
         if gaps:
@@ -59,7 +61,7 @@ def _gaps(own: kubelet_defaults.Own, *, lacks_logind: bool) -> list[str]:
     if own.against_shutdown and not own.sets_shutdown:
         gaps.append(f"get no orderly shutdown, because {own.against_shutdown}")
     if lacks_logind:
-        gaps.append("cannot delay a shutdown until systemd-logind runs")
+        gaps.append("cannot delay a shutdown until you start systemd-logind")
     return gaps
 
 

@@ -24,14 +24,21 @@ class Decision:
     defaults: dict[str, dict[str, Any]] = field(default_factory=dict)
     gaps: dict[str, str] = field(default_factory=dict)
     with_swap: set[str] = field(default_factory=set)
+    without_logind: set[str] = field(default_factory=set)
 
     def lines(self) -> list[str]:
-        described = {host: kubelet_defaults.described(defaults) for host, defaults in self.defaults.items() if defaults}
+        described = {host: text for host in self.defaults if (text := self._described(host))}
         return [
             f"Kubelets {text} ({some(hosts)})"
             for kind in (described, self.gaps)
             for text, hosts in by_value(kind).items()
         ]
+
+    def _described(self, host: str) -> str:
+        working = dict(self.defaults[host])
+        if host in self.without_logind:
+            del working[kubelet_defaults.PERIOD]
+        return kubelet_defaults.described(working)
 
 
 def own(

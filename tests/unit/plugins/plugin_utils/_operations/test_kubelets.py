@@ -23,6 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane
     kubelet_patches,
     settings,
 )
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane.kubelets import Decision
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 VERSION = versions.parse("1.34.3")
@@ -269,3 +270,11 @@ def test_patches_apply_in_the_order_of_their_names():
 )
 def test_swap_stays_if_the_kubelet_allows_it(details, expected):
     assert new_cluster(details)[0].get("allows_swap", False) is expected
+
+
+def test_plan_promises_no_delay_of_a_shutdown_without_logind():
+    decision = Decision({"w1": DEFAULTS, "w2": DEFAULTS}, without_logind={"w2"})
+    assert decision.lines() == [
+        "Kubelets reserve 768Mi of memory and 1000 process IDs, and delay a shutdown by up to 45s (w1)",
+        "Kubelets reserve 768Mi of memory and 1000 process IDs (w2)",
+    ]
