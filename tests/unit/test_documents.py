@@ -85,7 +85,7 @@ def possible_marks(place: str) -> set[str]:
     marks = set()
     for file in path.glob("test_*.py") if path.is_dir() else [path]:
         name, text = str(file.relative_to(ROOT / "tests")), file.read_text()
-        in_ci = name in CLUSTER_FILES_OF_CI or suite_of(name) in (*CHECKS, *SUITES_WITHOUT_HOSTS)
+        in_ci = name in CLUSTER_FILES_OF_CI or suite_of(name) in (*CHECKS, *SUITES_WITHOUT_HOSTS, "sanity")
         if not in_ci or "mark.on_demand" in text:
             marks.add("on demand")
         if in_ci and not re.search(r"(?m)^pytestmark = .*(\n .*)*on_demand", text):
