@@ -81,11 +81,11 @@ def possible_marks(place: str) -> set[str]:
     if not path.exists():
         return set()
     if place == "sanity":  # ansible-test has these tests
-        return {"on demand"}
+        return {"in CI"}
     marks = set()
     for file in path.glob("test_*.py") if path.is_dir() else [path]:
         name, text = str(file.relative_to(ROOT / "tests")), file.read_text()
-        in_ci = name in CLUSTER_FILES_OF_CI or suite_of(name) in (*CHECKS, *SUITES_WITHOUT_HOSTS, "sanity")
+        in_ci = name in CLUSTER_FILES_OF_CI or suite_of(name) in (*CHECKS, *SUITES_WITHOUT_HOSTS)
         if not in_ci or "mark.on_demand" in text:
             marks.add("on demand")
         if in_ci and not re.search(r"(?m)^pytestmark = .*(\n .*)*on_demand", text):

@@ -149,7 +149,7 @@ def test_takes_over_without_a_change_of_certificates_and_manifests(cluster: Clus
     assert f"did not create: {', '.join(NODES)}" in cluster.run("site.yml").output
     assert host(CONTROL_PLANE).check_output(checksums) == before
     health = succeed(playbook(inventory=cluster.inventory, book="playbooks/health.yml"))
-    assert findings(health) == set(), health.output
+    assert findings(health) == {"EncryptionIncomplete"}, health.output  # a takeover restarts nothing
 
 
 def test_upgrades_with_both_workers_in_one_batch(cluster: Cluster) -> None:
