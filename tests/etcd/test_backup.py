@@ -65,7 +65,7 @@ def test_hosts_take_one_snapshot_for_each_period_and_keep_the_newest(new_job, se
 def test_backups_of_one_second_do_not_replace_each_other(new_job, server):
     timer = new_job(keep=0)
     site(timer)
-    for _ in range(3):
+    for _round in range(3):
         timer.run(if_due=False)
     assert len(server.snapshots) == 4
 

@@ -47,7 +47,7 @@ def files():
 def test_each_host_keeps_its_newest_backups_encrypted_and_only_for_root(timer):
     (first,) = files()
     assert not timer(if_due=True)
-    assert [timer() for _ in range(3)] == [True] * 3
+    assert [timer() for _round in range(3)] == [True] * 3
     assert len(files()) == 3
     assert not first.exists()
     assert CANARY.encode() not in files()[-1].read_bytes()

@@ -45,7 +45,8 @@ class Outcome:
         return {error["code"] for error in self.result["errors"]}
 
 
-def run(folder, book, groups, *argv, options=OPTIONS):
+def run(folder, book, groups, *argv, options=None):
+    options = OPTIONS if options is None else options
     ssh, attempts = folder / "ssh", folder / "attempts"
     attempts.touch()
     ssh.write_text(f'#!/bin/sh\necho "$@" >>{attempts}\nexit 255\n')

@@ -26,7 +26,6 @@ with contextlib.suppress(ImportError):  # age.IMPORT_ERROR reports it
     from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
 
 PrivateKey = Union["X25519PrivateKey", "RSAPrivateKey"]
-PublicKey = Union["X25519PublicKey", "RSAPublicKey"]
 
 _LABEL = b"age-encryption.org/v1/ssh-rsa"
 _STANZA = re.compile(rb"^-> ssh-rsa \S+\n([A-Za-z0-9+/\n]*)^-", re.MULTILINE)
@@ -56,7 +55,7 @@ def private_key(pem: str, passphrase: str) -> PrivateKey:
     )
 
 
-def fingerprint(key: PublicKey) -> str:
+def fingerprint(key: X25519PublicKey | RSAPublicKey) -> str:
     der = key.public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
     return f"sha256:{hashlib.sha256(der).hexdigest()}"
 

@@ -42,7 +42,7 @@ def removal() -> Iterator[Change]:
     """Yield the changes that take ``changes`` back."""
     paths = {f"{FOLDER}/{name}": target for name, target in reversed(LINKS.items())}
     ours = [path for path, target in paths.items() if os.path.islink(path) and os.readlink(path) == target]
-    if ours != [next(iter(paths))]:  # alone, the link to /dev/null is that of an administrator
+    if ours != list(paths)[:1]:  # alone, the link to /dev/null is that of an administrator
         yield from (Change(path, f"a link to {paths[path]}", "", partial(os.unlink, path)) for path in ours)
 
 

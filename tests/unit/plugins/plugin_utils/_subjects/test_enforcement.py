@@ -29,9 +29,9 @@ RUNNING = replace(NEW, api_answers=True, nodes={"cp1": {}}, network={"network": 
 DORMANT = replace(RUNNING, network={"network": "bridge", "ignored_policies": ["shop/closed"]})
 
 
-def installed(value_names=VALUES, status="deployed"):
+def installed(value_names=tuple(VALUES), status="deployed"):
     revisions = {KEY: asdict(Revision(1, status, 0, "1.0.0", ""))}
-    releases = {"revisions": revisions, "add_ons": {KEY: {"value_names": value_names}}}
+    releases = {"revisions": revisions, "add_ons": {KEY: {"value_names": list(value_names)}}}
     return replace(RUNNING, network={"network": "bridge"}, releases=releases)
 
 
