@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts.preparation import INTERRUPTED
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 
 from ..._frame.plan import Step
@@ -97,13 +98,15 @@ def import_of_images(plan: build.Plan, host: str) -> Step:
 
 
 def _starts_kubelet(host: _Host, voters: int) -> bool:
-    """Return whether the run starts a kubelet whose service has changed since the host was prepared."""
+    """Return whether the run starts a kubelet that may have stopped since the host was prepared."""
     if not host.is_node or host.observation is None:
         return False
     if host.kubeadm.action != phases.NOTHING:
         return False  # kubeadm starts it
     if host.observation.etcd.flags and host.observation.etcd.lacks_data(voters):
         return False  # it would start a member of etcd without its data
+    if INTERRUPTED in (host.observation.preparation or {}).get("differences", ()):
+        return True  # no record tells whether it has stopped
     return "kubelet.service" in host_changes.since_preparation(host.observation)
 
 

@@ -106,8 +106,9 @@ def test_group_for_the_preparation() -> None:
     assert returned(phases.NOTHING, prepared=False)["groups"] == ["plan_prepare"]
 
 
-def test_only_a_node_that_has_joined_gets_its_stopped_kubelet_started():
-    stopped = replace(LOOK, preparation={"differences": ["kubelet.service"], "plan": []})
+@pytest.mark.parametrize("difference", ["kubelet.service", "an interrupted preparation"])
+def test_only_a_node_that_has_joined_gets_its_stopped_kubelet_started(difference):
+    stopped = replace(LOOK, preparation={"differences": [difference], "plan": []})
     assert "plan_kubelet_start" in returned(phases.NOTHING, look=stopped, prepared=False)["groups"]
     assert "plan_kubelet_start" not in returned(phases.REJOIN, look=stopped, prepared=False)["groups"]
 
