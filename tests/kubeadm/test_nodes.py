@@ -285,7 +285,8 @@ def test_deleted_node_is_also_removed_from_the_configuration_of_kubeadm(api: Kub
 def test_only_a_removal_loses_the_bare_pods_of_a_node_that_is_not_ready(api, node, monkeypatch, operation, lost):
     run_pod(api, "bare", node)
     set_ready(api, node, "Unknown")
-    result, options = {}, {"batches": [[node]], "operation": operation, "timeout_seconds": 300}
+    result = {}
+    options = {"batches": [[node]], "operation": operation, "timeout_seconds": 300, "reservations": []}
     module = SimpleNamespace(params=options, exit_json=result.update)
     monkeypatch.setattr(drain_plan, "AnsibleModule", lambda **_specification: module)
     monkeypatch.setattr(drain_plan.kube_api, "local_admin", lambda _seconds: api)
