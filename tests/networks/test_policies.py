@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Without any variable, a cluster enforces NetworkPolicy objects. The tests of a class build on each other.
 
-NETWORK_IMAGES is a folder with kube-router's image from `docker save` in kube-router/*.tar.
+NETWORK_IMAGES is a folder with kube-router's image from `docker save` in kube-router/*.tar. The test of Flannel also
+needs flannel/manifest.yml, and its images beside it.
 """
 
 import os
@@ -15,6 +16,7 @@ from support import STATE, eventually, findings, import_images, succeed
 from traffic import PODS, pod
 
 IMAGES = sorted(Path(os.environ.get("NETWORK_IMAGES", ""), "kube-router").glob("*.tar"))
+FLANNEL = Path(os.environ.get("NETWORK_IMAGES", ""), "flannel/manifest.yml").absolute()
 pytestmark = [
     pytest.mark.state("empty"),
     pytest.mark.skipif(not IMAGES, reason="NETWORK_IMAGES must name a folder with kube-router/*.tar"),
@@ -86,6 +88,17 @@ class TestNewCluster:
         assert report.code != 0
         assert "PolicyEnforcement" in findings(report)
         succeed(cluster.run("site"))
+        eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
+
+
+@pytest.mark.skipif(not FLANNEL.exists(), reason="NETWORK_IMAGES must name a folder with flannel/manifest.yml")
+class TestFlannel:
+    def test_new_cluster_denies_a_connection(self, cluster):
+        import_images(NODES, sorted(FLANNEL.parent.glob("*.tar")))
+        succeed(cluster.run("site", cluster_network="flannel", cluster_network_manifests=[str(FLANNEL)]))
+        start_pods(cluster)
+        eventually(lambda: admitted(cluster) == {*NODES}, "both clients reach the server")
+        cluster.api.create(POLICIES, CLOSED)
         eventually(lambda: admitted(cluster) == set(), "the policy denies both clients")
 
 

@@ -12,6 +12,9 @@ description: Internal. It can change in any release.
 author: The kubeadm.ha developers (@kubeadm-ha)
 """
 
-EXAMPLES = "# See playbooks/_shared/tasks/check_inventory.yml."
+EXAMPLES = r"""
+- name: Only the playbooks of this collection call it
+  kubeadm.ha.internal.inventory_check:
+"""
 
 RETURN = "#"

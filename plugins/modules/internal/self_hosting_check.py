@@ -12,6 +12,9 @@ description: Internal. It can change in any release.
 author: The kubeadm.ha developers (@kubeadm-ha)
 """
 
-EXAMPLES = "# See playbooks/_self_hosting/tasks/plan.yml."
+EXAMPLES = r"""
+- name: Only the playbooks of this collection call it
+  kubeadm.ha.internal.self_hosting_check:
+"""
 
 RETURN = "#"

@@ -12,6 +12,9 @@ description: Internal. It can change in any release.
 author: The kubeadm.ha developers (@kubeadm-ha)
 """
 
-EXAMPLES = "# See playbooks/_upgrade/tasks/plan.yml."
+EXAMPLES = r"""
+- name: Only the playbooks of this collection call it
+  kubeadm.ha.internal.upgrade_path:
+"""
 
 RETURN = "#"
